@@ -328,7 +328,7 @@ paths:
     handler: queue
     audit: read
     guarded: true
-    doc: "The state, progress and result of one job."
+    doc: "The state, progress and result of one job. A finished job with a history also has its body and headers."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
@@ -363,7 +363,7 @@ paths:
     handler: queue
     audit: read
     guarded: true
-    doc: "The records of a queue's completed and cancelled jobs. A job leaves one only if it or its queue has keep_finished."
+    doc: "The records of a queue's completed and cancelled jobs. A job leaves one only if it or its queue has keep_finished, or its queue has keep_history."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
@@ -490,7 +490,7 @@ paths:
     handler: queue
     audit: read
     guarded: true
-    doc: "The flow that a job belongs to: the jobs that are linked to it by steps. It examines up to 50,000 jobs, steps and links, failures first, and lists up to 200 jobs. A flow that changes meanwhile is not shown at one moment."
+    doc: "The flow that a job belongs to: the jobs that are linked to it by steps. It examines up to 50,000 jobs, steps and links, failures first, and lists up to 200 jobs. A flow that changes meanwhile is not shown at one moment. A finished job has its steps if its queue has keep_history."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
@@ -519,6 +519,23 @@ paths:
       - {status: 200, type: changed, doc: "The change is synced to disk. The count leaves out the jobs that died of those dead letters.", example: {count: 1, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes. Some of the jobs may have been retried.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_rerun:
+    path: /v1/queues/rerun
+    handler: queue
+    audit: change
+    guarded: true
+    changes: true
+    doc: "Sends a completed or cancelled job again, as a new job. Its queue must have had keep_history. Every step runs again."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
+      - {name: id, type: u64, required: true, example: "2", doc: "The finished job's ID."}
+      - {name: key, type: string, bound: queue_key_bytes_max, example: "ticket-81", doc: "An idempotency key, with which the request is safe to repeat."}
+    answers:
+      - {status: 200, type: changed, doc: "The new job is synced to disk. The count is 0 if the key was already used or an unfinished job has the unique key, and id is then that job's.", example: {count: 1, bytes: 120, id: "9"}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 409, type: failure, doc: "Nothing was stored: the job is unknown or has not finished, or its record has no history.", example: {error: {code: rerun.rejected, message: "the job has not finished"}}}
+      - {status: 503, type: failure, doc: "The store is not open, the queue has no room, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_signal:
     path: /v1/queues/signal
     handler: queue
@@ -1389,6 +1406,13 @@ types:
       - {name: expires_at, type: string, optional: true, doc: "When an unfinished job expires, RFC 3339."}
       - {name: waits, type: list<job_wait>, optional: true, doc: "Every cause for which it waits."}
       - {name: superseded, type: bool, optional: true, doc: "True if it is a dead letter, and a newer job with its unique key has completed."}
+      - {name: history_kept, type: bool, optional: true, doc: "True if it has finished, and keep_history has kept its body, failures and steps."}
+      - {name: history_dropped, type: bool, optional: true, doc: "True if its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body."}
+      - {name: size, type: u64, optional: true, doc: "Bytes of its body. Only /v1/queues/job has this member and the next four, and only with history_kept."}
+      - {name: body, type: string, optional: true, doc: "Its body in base64."}
+      - {name: headers, type: list<message_header>, optional: true, doc: "The headers that it was sent with."}
+      - {name: large_body, type: bool, optional: true, doc: "True if the body is larger than one record. The member body is then absent, and a client can read it."}
+      - {name: attachment_size, type: u64, optional: true, doc: "Bytes of its attachment."}
   job_failures:
     doc: The stored failures of a job.
     fields:
@@ -1429,6 +1453,9 @@ types:
       - {name: failing, type: bool, optional: true, doc: "True if it is delayed because it waits for its next attempt after a failure."}
       - {name: died_of_step, type: bool, optional: true, doc: "True if it is dead because that step is broken."}
       - {name: cause, type: bool, optional: true, doc: "True for the first five dead and the first five cancelled jobs that break the flow."}
+      - {name: history_kept, type: bool, optional: true, doc: "True if the requested job has finished, and keep_history has kept this one."}
+      - {name: sent_at, type: string, optional: true, doc: "If the requested job has finished and this one has a record: when the broker accepted it, RFC 3339."}
+      - {name: finished_at, type: string, optional: true, doc: "Likewise, when it was completed or cancelled."}
       - {name: dependents, type: u32, doc: "Steps of other jobs that it belongs to."}
       - {name: step_count, type: u32, doc: "Its steps."}
       - {name: steps, type: list<flow_step>, doc: "In the order of creation: all of the requested job, and otherwise the last ten, the awaited one and those with a listed job."}
@@ -1438,6 +1465,7 @@ types:
       - {name: name, type: string, doc: "Its name."}
       - {name: state, type: string, values: [open, done, broken], doc: "Its state."}
       - {name: created_at, type: string, optional: true, doc: "When it was first stored, RFC 3339. For a checkpoint, that is when its function returned."}
+      - {name: done_at, type: string, optional: true, doc: "When a value, a failure or its deadline ended it, if that came after its creation, RFC 3339."}
       - {name: value, type: string, optional: true, doc: "With the parameter values, the first 200 bytes of its value in base64."}
       - {name: value_size, type: u64, optional: true, doc: "With the parameter values, the bytes of the complete value."}
       - {name: failure, type: string, optional: true, doc: "With the parameter values, the type of its error and the reason."}
@@ -1554,7 +1582,7 @@ types:
       - {name: delayed, type: u64, optional: true, doc: "Requeued dead letters that still wait for the time that a send or a reschedule chose. They are part of count."}
       - {name: ready_at, type: string, optional: true, doc: "When the first of those is due, RFC 3339."}
       - {name: freed, type: u64, optional: true, doc: "With free_slots, the cancelled jobs whose slots were freed. They are not part of count."}
-      - {name: id, type: string, optional: true, doc: "After a send, the job's ID, or that of the unfinished job which has its unique key."}
+      - {name: id, type: string, optional: true, doc: "After a send or a rerun, the job's ID, or that of the unfinished job which has its unique key."}
   storage:
     doc: State of the store.
     fields:

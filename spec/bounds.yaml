@@ -942,6 +942,10 @@ bounds:
     {default: 256, unit: "bytes", scope: "progress of a reservation", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
      because: "Progress is in memory."}
+  queue_history_keep_ms:
+    {default: 86400000, unit: "ms", scope: "record in a queue with keep_history, if neither its job nor the policy has keep_finished", chosen_by: local, reaction: evict,
+     beyond: "the record is deleted with its history (Q-205)",
+     because: "keep_history alone must keep something, and typed queues keep their results as long."}
   queue_keep_ms_max:
     {default: 31536000000, unit: "ms", scope: "keep_finished, keep_dead and the expires_after of a schedule", chosen_by: peer, reaction: refuse,
      beyond: "the request's error for a bad value",

@@ -159,6 +159,11 @@ func (queueFunctions) QueueLargestGroups(context.Context, *admindispatch.QueueLa
 	return errors.New("the largest groups need Options.Queue")
 }
 
+// QueueRerun fails, because the deprecated options have no function for it.
+func (queueFunctions) QueueRerun(context.Context, *admindispatch.QueueRerun) (adminapi.Changed, error) {
+	return adminapi.Changed{}, errors.New("running a job again needs Options.Queue")
+}
+
 // QueueFailures fails, because the deprecated options have no function for it.
 func (queueFunctions) QueueFailures(context.Context, *admindispatch.QueueFailures) (adminapi.JobFailures, error) {
 	return adminapi.JobFailures{}, errors.New("the failures of a job need Options.Queue")

@@ -45,6 +45,7 @@ func (o Options) queuePages() map[string]http.Handler {
 		settings.AdminPathQueueSend:      changes(o, h.QueueSend),
 		settings.AdminPathQueueSignal:    changes(o, h.QueueSignal),
 		settings.AdminPathQueueFlowRetry: changes(o, h.QueueFlowRetry),
+		settings.AdminPathQueueRerun:     changes(o, h.QueueRerun),
 		settings.AdminPathDeadAdd:        changes(o, h.DeadAdd),
 		settings.AdminPathDeadRetry:      changes(o, h.DeadRetry),
 		settings.AdminPathDeadDrop:       changes(o, h.DeadDrop),

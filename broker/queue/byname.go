@@ -23,7 +23,7 @@ func (d *Domain) rejectsEmpty(s peer.Session, call peer.Call, field, name string
 
 // GetUnique replies with the record of the job that has a unique key.
 func (d *Domain) GetUnique(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueGetUniqueRequestView) {
-	path, key := r.Clone().Path(), string(req.Unique)
+	path, key, finished := r.Clone().Path(), string(req.Unique), req.Finished
 	if d.rejectsEmpty(s, call, "unique", key) {
 		return
 	}
@@ -37,6 +37,9 @@ func (d *Domain) GetUnique(s peer.Session, call peer.Call, r pattern.Route, req 
 				}
 			})
 			whole, err := f.Stored.WithLastError(found)
+			if finished && err == nil && whole.State == wire.QueueJobStateUnknown {
+				whole, err = f.Stored.GetUnique(path, key)
+			}
 			f.answerRecord(s, call, whole, err)
 		}
 		if q := f.Jobs.Queue(path); q != nil && (q.Changing() || q.Count(backlog.Stub) > 0 || f.isSteering(s)) { // ST-04

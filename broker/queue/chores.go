@@ -40,7 +40,11 @@ func (f *family) doChores() {
 	c := &chores{settlements: settlements{noRoom: f.Store.Recheck(store.Adding) != ""}}
 	for room := bounds.StorageSliceMax; room > 0 && f.Flows.HasChores(); room-- {
 		chore, n, step := f.Flows.TakeChore()
-		c.add(f, chore, n, step)
+		if chore == flow.DeleteStep && f.copiesSteps(n) {
+			step = c.cancelWhileCopying(f, n)
+		} else {
+			c.add(f, chore, n, step)
+		}
 		if step != nil {
 			room -= len(step.Jobs())
 		}

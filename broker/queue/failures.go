@@ -71,8 +71,9 @@ func (f *family) storeFailure(batch *store.Batch, x *fate) {
 func (d *Domain) Failures(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueFailuresRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		switch j := f.present(s, call, r, req.MessageID); {
-		case j == nil:
+		switch j := f.Jobs.Find(r, req.MessageID); {
+		case j == nil || j.Erased():
+			f.keptFailures(s, call, r, req.MessageID)
 		case j.MayHaveFailures():
 			f.AfterFlush(s, call, func(call peer.Call) { f.answerFailures(s, call, j.ID) }) // the row of a loss is buffered
 		default:

@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"crypto/sha256"
 	"encoding/binary"
+	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -12,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/queue/internal/failures"
+	"github.com/fitzwire/fitz/broker/queue/internal/flow"
 	"github.com/fitzwire/fitz/broker/queue/internal/history"
 	"github.com/fitzwire/fitz/broker/queue/internal/index"
 	"github.com/fitzwire/fitz/broker/queue/internal/matching"
@@ -37,13 +39,15 @@ type family struct {
 	pilots    pilots
 	roomTimer roomTimer
 
-	secret      [sha256.Size]byte    // from which tokens are drawn
-	keeping     map[*backlog.Job]int // KEEP requests whose write is not durable yet
-	configuring int                  // changes of policies that are not durable yet
-	steering    map[uint64]int       // likewise the changes of waiting jobs, by session
-	draining    bool                 // see DrainFamily
-	loading     bool                 // it has only some of its rows
-	choreSlices int                  // that are not done yet
+	secret      [sha256.Size]byte           // from which tokens are drawn
+	keeping     map[*backlog.Job]int        // KEEP requests whose write is not durable yet
+	configuring int                         // changes of policies that are not durable yet
+	steering    map[uint64]int              // likewise the changes of waiting jobs, by session
+	draining    bool                        // see DrainFamily
+	loading     bool                        // it has only some of its rows
+	copying     map[*flow.Node][]*flow.Step // ended jobs whose steps are being copied, with those whose children are to be cancelled
+	measuring   atomic.Bool                 // see hasRoomForHistory
+	choreSlices int                         // that are not done yet
 
 	nextPauseWarning clock.Instant // before which pauseForHandler logs nothing
 }
@@ -52,6 +56,7 @@ type family struct {
 func (f *family) Init() {
 	f.attempts.family, f.Stored.Family, f.keeping = f, &f.Base, map[*backlog.Job]int{}
 	f.steering, f.Bodies = map[uint64]int{}, &f.domain.bodies
+	f.copying = map[*flow.Node][]*flow.Step{}
 	f.Budget, f.roomTimer.family = f.domain.Budget, f
 	f.waiters = waiters{family: f, byJob: map[*backlog.Job]*list.List{}, bySession: map[uint64][]*waiter{}}
 	f.Matcher = matching.New(matching.Env{

@@ -174,7 +174,9 @@ func (p page) read(f *family) (value []byte, corrupt *state.Snapshot) {
 // ReadBody replies with the body of a job in any state.
 func (d *Domain) ReadBody(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueReadBodyRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) {
-		if j := f.present(s, call, r, req.MessageID); j != nil {
+		if req.Finished && f.hasLeft(r, req.MessageID) {
+			f.keptBody(s, call, r, req.MessageID)
+		} else if j := f.present(s, call, r, req.MessageID); j != nil {
 			x := state.SnapshotOf(j)
 			f.Then(func() { f.answerBody(s, call, x) })
 		}
@@ -188,15 +190,22 @@ func (f *family) answerBody(s peer.Session, call peer.Call, x state.Snapshot) {
 	if found {
 		files, found, err = x.Files(f.State())
 	}
-	switch files, fetchable := f.FilesFor(s, files); {
+	switch {
 	case err != nil:
 		f.ReplyCorrupt(s, call, x.Name())
 	case !found:
 		f.notFound(s, call, false)
-	case !fetchable:
-		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
 	default:
-		list := domain.ListFiles[wire.QueueFile](nil, 0, files)
-		s.Reply(call, domain.Encode(&wire.QueueReadBodyReply{Body: value[:x.Job.Size], Files: list, HasFiles: files.Any()}))
+		f.replyBody(s, call, value[:x.Job.Size], files)
 	}
+}
+
+func (f *family) replyBody(s peer.Session, call peer.Call, body []byte, files store.Files) {
+	files, fetchable := f.FilesFor(s, files)
+	if !fetchable {
+		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+		return
+	}
+	list := domain.ListFiles[wire.QueueFile](nil, 0, files)
+	s.Reply(call, domain.Encode(&wire.QueueReadBodyReply{Body: body, Files: list, HasFiles: files.Any()}))
 }

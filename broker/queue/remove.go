@@ -102,7 +102,7 @@ func (f *family) remove(batch *store.Batch, j *backlog.Job, e ending) removal {
 	}
 	x.recalled = j.State() == backlog.Reserved && !e.byHolder && !x.completed
 	leavesStub := j.State() == backlog.Reserved && !e.byHolder && !e.freeSlot && j.Exclusive()
-	j.Erase(batch, x.record != nil && x.record.ReasonBytes > 0)
+	f.erase(batch, j, x.record)
 	if keepMs > 0 {
 		x.record.Save(batch, f.Number, j.Queue.Route.Path())
 	}

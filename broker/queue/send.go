@@ -105,6 +105,14 @@ func (d *Domain) send(
 		d.ReplyDispatchError(s, call, code, text)
 		return
 	}
+	d.sendValid(s, call, r, jobs, files, key, parent, within)
+}
+
+// sendValid is send for jobs that have their files.
+func (d *Domain) sendValid(
+	s peer.Session, call peer.Call, r pattern.Route, jobs []Job, files domain.ItemFiles, key dedup.Use,
+	parent *parentStep, within time.Duration,
+) {
 	bytes := len(r.Text())
 	for i := range jobs {
 		bytes += len(jobs[i].value)
@@ -175,9 +183,12 @@ func (f *family) answerResend(request *domain.Pending, original rows.Receipt, wi
 func answerSend(request *domain.Pending, r rows.Receipt, resent bool) {
 	taken := len(r.Duplicates) > 0
 	shown := (resent || taken) && request.Session.Wants(wire.CapJobControl)
-	if request.Call.Type == wire.TypeQueueEnqueue {
+	switch request.Call.Type {
+	case wire.TypeQueueRerun:
+		request.Reply(domain.Encode(&wire.QueueRerunReply{MessageID: r.OnlyID(), Duplicate: resent || taken}))
+	case wire.TypeQueueEnqueue:
 		request.Reply(domain.Encode(&wire.QueueEnqueueReply{MessageID: r.OnlyID(), Duplicate: true, HasDuplicate: shown}))
-	} else {
+	default:
 		request.Reply(domain.Encode(&wire.QueueEnqueueBatchReply{
 			FirstID: r.FirstID, Duplicate: resent, Duplicates: r.Duplicates, HasDuplicates: shown && taken,
 		}))

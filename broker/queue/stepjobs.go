@@ -30,6 +30,10 @@ func (d *Domain) StepJobs(s peer.Session, call peer.Call, r pattern.Route, req w
 	}
 	d.Execute(s, call, store.Reading, len(req.Route)+len(name), func(f *family, now clock.Instant) {
 		f.Serve(now)
+		if req.Finished && f.hasLeft(r, req.MessageID) {
+			f.keptStepJobs(s, call, r, req.Owned())
+			return
+		}
 		if f.present(s, call, r, req.MessageID) == nil {
 			return
 		}
@@ -81,9 +85,7 @@ func (f *family) answerStepJobs(
 	for i, x := range jobs {
 		if i == 0 || x.node.Path() != r.Path() {
 			r, _ = domain.RouteOf(&route.Queue, x.node.Path())
-			if !s.AuthorizeRoute(wire.AccessAwait, r) {
-				text := wire.TextPermissionDenied + ": results need the access await to the queue of each of the step's jobs"
-				f.ReplyError(s, call, wire.CodeQueueUnauthorized, text)
+			if !f.authorizeResults(s, call, r) {
 				return
 			}
 		}
@@ -95,6 +97,16 @@ func (f *family) answerStepJobs(
 		reply.Jobs = append(reply.Jobs, item)
 	}
 	s.Reply(call, domain.Encode(reply))
+}
+
+// authorizeResults reports whether a session may see the results in a queue, and answers its request if not.
+func (f *family) authorizeResults(s peer.Session, call peer.Call, r pattern.Route) bool {
+	allowed := s.AuthorizeRoute(wire.AccessAwait, r)
+	if !allowed {
+		text := wire.TextPermissionDenied + ": results need the access await to the queue of each of the step's jobs"
+		f.ReplyError(s, call, wire.CodeQueueUnauthorized, text)
+	}
+	return allowed
 }
 
 func (x stepJob) read(f *family, r pattern.Route) (item wire.QueueStepJob, found bool, err error) {

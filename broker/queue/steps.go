@@ -19,7 +19,7 @@ var (
 	emptyPage = len(domain.Encode(&wire.QueueStepsReply{HasNext: true}))
 	stepsRoom = bounds.ReplyValueMax - emptyPage - bounds.QueueStepNameBytesMax
 	stepFrame = len(domain.Encode(&wire.QueueStepsReply{HasNext: true, Steps: []wire.QueueStep{
-		{HasDeadline: true, HasValue: true, HasClosed: true, HasAny: true},
+		{HasDeadline: true, HasValue: true, HasClosed: true, HasAny: true, HasCreatedAt: true, HasDoneAt: true},
 	}})) - emptyPage
 )
 
@@ -47,12 +47,16 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 	}
 	d.Execute(s, call, store.Reading, len(req.Route)+len(req.Name), func(f *family, now clock.Instant) {
 		f.Serve(now)
+		if req.Finished && f.hasLeft(r, req.MessageID) {
+			f.keptSteps(s, call, r, req.Owned())
+			return
+		}
 		j := f.present(s, call, r, req.MessageID)
 		if j == nil {
 			return
 		}
 		steps, rejection := selectSteps(f.Flows.Node(req.MessageID), &req)
-		if rejection == nil && req.HasName {
+		if rejection == nil && req.HasName && !req.Finished { // with that option, no handler asks
 			rejection = f.beginStep(j, string(req.Name))
 		}
 		if rejection != nil {

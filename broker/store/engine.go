@@ -133,6 +133,8 @@ const (
 	QueueEndingGaps     Table = 'G' // path: how many endings were not appended, when last, and why
 	QueueSteps          Table = 'S' // path, id and name: a job's step, with its value or its jobs
 	QueueOutcomes       Table = 'O' // path, id: the result of a completed job that a flow still needs
+	QueueKeptSteps      Table = 'K' // path, id and name: a finished job's step; without a name: the order and last states of its steps
+	QueueRecordKeys     Table = 'U' // path, unique key and id: nothing; it finds the record of a finished job
 	QueueIDs            Table = 'i' // the largest id that may be in use
 	StreamHeads         Table = 'h' // path: next, first, bytes, oldest, newest, and an unfinished deletion
 	StreamRecords       Table = 'r' // path, offset: record

@@ -132,7 +132,8 @@ func Describe(key []byte) string {
 		what = fmt.Sprintf("a pending ending of %q", "queue://"+k.Name)
 	case QueueEndingGaps:
 		what = fmt.Sprintf("the count of gaps in the endings of %q", "queue://"+k.Name)
-	case QueueSteps:
+	case QueueSteps, QueueKeptSteps:
+		what = fmt.Sprintf("the list of the steps of %q message %d", "queue://"+k.Name, n)
 		if len(k.Suffix) > 8 {
 			n, _ = Key{Suffix: k.Suffix[:8]}.Number()
 			what = fmt.Sprintf("the step %q of %q message %d", k.Suffix[8:], "queue://"+k.Name, n)
@@ -154,7 +155,7 @@ func Describe(key []byte) string {
 		}
 	case StreamRecords:
 		what = fmt.Sprintf("%q offset %d", "stream://"+k.Name, n)
-	case StreamCommits, KVExpiries, QueueRecordExpiries:
+	case StreamCommits, KVExpiries, QueueRecordExpiries, QueueRecordKeys:
 		what = "an index entry, which is rebuilt"
 	case Schedules:
 		what = fmt.Sprintf("%q", "schedule://"+k.Name)

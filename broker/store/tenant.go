@@ -150,6 +150,22 @@ func (t Tenant) Recheck(need Need) string {
 	return t.usedUp(t.measuredRoom())
 }
 
+// NearlyFull reports whether the family is within an eighth of its quota, or with files of a limit on those, or whether
+// the disk has less than twice its reserve free. Like Recheck, it relies on what Refusal(Adding) last measured.
+func (t Tenant) NearlyFull(files bool) bool {
+	const marginShare = 8
+	inQuota, onDisk := t.measuredRoom()
+	if inQuota < t.Quota()/marginShare || onDisk <= 0 || t.free.Load() < 2*t.reserve.Load() {
+		return true
+	}
+	if !files {
+		return false
+	}
+	near := func(used, limit int64) bool { return used > limit-limit/marginShare }
+	u := t.files.Usage(t.family)
+	return near(u.CountedBytes(), t.limits.AttachmentFamilyBytesMax) || near(u.CountedNames(), t.limits.AttachmentsPerFamilyMax)
+}
+
 // measuredRoom returns what Full last found left of the quota and of the share of the disk, less the writes since.
 func (t Tenant) measuredRoom() (inQuota, onDisk int64) {
 	r, pending := t.tenants.roomOf(t.family), t.tenants.queued.UsedBy(t.family)

@@ -71,6 +71,8 @@ names.error_code = {
   [4013] = "queue.message_not_waiting",
   [4014] = "queue.message_not_dead",
   [4015] = "queue.retry_blocked",
+  [4016] = "queue.no_history",
+  [4017] = "queue.message_not_finished",
   [5001] = "lease.held",
   [5002] = "lease.invalid_fence",
   [5003] = "lease.expired",
@@ -1248,6 +1250,10 @@ layouts["queue.job_record"] = {
     doc = "Every cause for which it waits. A job that has been ready for less than a second may have none."},
   {name = "superseded", kind = "bool", presence = "tail_flag",
     doc = "Whether it is a dead letter, and a newer job with its unique key has completed."},
+  {name = "history_kept", kind = "bool", presence = "tail_flag",
+    doc = "Whether it has finished, and keep_history has kept its body, failures and steps."},
+  {name = "history_dropped", kind = "bool", presence = "tail_flag",
+    doc = "Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body."},
 }
 layouts["queue.job_wait"] = {
   {name = "cause", kind = "string",
@@ -1351,7 +1357,7 @@ layouts["queue.step_job"] = {
   {name = "id", kind = "number", size = 8,
     doc = "The ID of the job."},
   {name = "state", kind = "number", size = 1, names = "queue.job_state", closed = true,
-    doc = "What has become of it. It is never unknown: a job that was removed counts as cancelled."},
+    doc = "What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the step's finished job and left no record."},
   {name = "result", kind = "bytes",
     doc = "The result that it was completed with, or empty."},
   {name = "last_error", kind = "string",
@@ -1462,6 +1468,14 @@ layouts["queue.step_flow_scope"] = {
     doc = "Why its function failed, if the handler has acted on that."},
   {name = "any", kind = "list", form = "counted", count = 4, item = {kind = "string"}, presence = "flag",
     doc = "The steps of which it waits for one, until it has the winner's name as its value."},
+}
+layouts["queue.step_job_history"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "created_at", kind = "number", size = 8, presence = "flag",
+    doc = "When it was first stored. For a checkpoint, that is when its function returned."},
+  {name = "done_at", kind = "number", size = 8, presence = "flag",
+    doc = "When a value, a failure or its deadline ended it, if that came after its creation."},
 }
 layouts["queue.enqueue.request"] = {
   {name = "route", kind = "route",
@@ -1716,6 +1730,8 @@ layouts["queue.read_body.request"] = {
     doc = "The queue."},
   {name = "message_id", kind = "number", size = 8,
     doc = "The ID of the message."},
+  {name = "finished", kind = "bool", presence = "tail_flag",
+    doc = "Also find a completed or cancelled job, if its queue has keep_history."},
 }
 layouts["queue.read_body.reply"] = {
   {name = "body", kind = "bytes",
@@ -1770,6 +1786,8 @@ layouts["queue.configure.request"] = {
     doc = "The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more deliveries than group_rate."},
   {name = "group_max_waiting", kind = "number", size = 4, presence = "tail_flag",
     doc = "The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children of a job."},
+  {name = "keep_history", kind = "bool", presence = "tail_flag",
+    doc = "Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it can be inspected and run again. Without any keep_finished, the record stays for a day."},
 }
 layouts["queue.configure.reply"] = {
 }
@@ -1846,6 +1864,8 @@ layouts["queue.info.reply"] = {
     doc = "The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more deliveries than group_rate."},
   {name = "group_max_waiting", kind = "number", size = 4, presence = "tail_flag",
     doc = "The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children of a job."},
+  {name = "keep_history", kind = "bool", presence = "tail_flag",
+    doc = "Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it can be inspected and run again. Without any keep_finished, the record stays for a day."},
 }
 layouts["queue.purge.request"] = {
   {name = "route", kind = "route",
@@ -1900,6 +1920,8 @@ layouts["queue.get_unique.request"] = {
     doc = "The queue."},
   {name = "unique", kind = "string",
     doc = "The unique key."},
+  {name = "finished", kind = "bool", presence = "tail_flag",
+    doc = "Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that keep_history has kept."},
 }
 layouts["queue.get_unique.reply"] = {
   {name = "record", kind = "struct", of = "queue.job_record",
@@ -2056,6 +2078,8 @@ layouts["queue.steps.request"] = {
     doc = "Only the step with this name, if the job has it."},
   {name = "after", kind = "string", presence = "flag",
     doc = "Start after the step with this name."},
+  {name = "finished", kind = "bool", presence = "tail_flag",
+    doc = "Also find a completed or cancelled job, if its queue has keep_history."},
 }
 layouts["queue.steps.reply"] = {
   {name = "next", kind = "string", presence = "flag",
@@ -2063,6 +2087,8 @@ layouts["queue.steps.reply"] = {
   {name = "steps", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step"},
     doc = "The steps."},
   {name = "steps_flow_scope", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_flow_scope"}, presence = "tail_flag",
+    doc = "The later fields of steps, for each item that has any, by rising index."},
+  {name = "steps_job_history", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_job_history"}, presence = "tail_flag",
     doc = "The later fields of steps, for each item that has any, by rising index."},
 }
 layouts["queue.step_jobs.request"] = {
@@ -2074,6 +2100,8 @@ layouts["queue.step_jobs.request"] = {
     doc = "The name of the step. It is not empty."},
   {name = "start", kind = "number", size = 4, presence = "flag",
     doc = "The index of the first job, from 0."},
+  {name = "finished", kind = "bool", presence = "tail_flag",
+    doc = "Also find a completed or cancelled job, if its queue has keep_history."},
 }
 layouts["queue.step_jobs.reply"] = {
   {name = "next", kind = "number", size = 4, presence = "flag",
@@ -2158,6 +2186,20 @@ layouts["queue.failures.request"] = {
 layouts["queue.failures.reply"] = {
   {name = "failures", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.job_failure"},
     doc = "The failures."},
+}
+layouts["queue.rerun.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID of the finished job."},
+  {name = "key", kind = "string", presence = "flag",
+    doc = "An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and that job's ID is returned."},
+}
+layouts["queue.rerun.reply"] = {
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID of the new job, or of the one that it duplicates."},
+  {name = "duplicate", kind = "bool",
+    doc = "Whether nothing was stored, because the key was already used or an unfinished job has the unique key."},
 }
 layouts["queue.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
@@ -3433,6 +3475,8 @@ messages.to_broker[264] = {name = "queue.largest_groups", form = "request", layo
 messages.to_client[264] = {name = "queue.largest_groups", form = "reply", status = true, layouts = {"queue.largest_groups.reply"}}
 messages.to_broker[265] = {name = "queue.failures", form = "request", layouts = {"queue.failures.request"}}
 messages.to_client[265] = {name = "queue.failures", form = "reply", status = true, layouts = {"queue.failures.reply"}}
+messages.to_broker[266] = {name = "queue.rerun", form = "request", layouts = {"queue.rerun.request"}}
+messages.to_client[266] = {name = "queue.rerun", form = "reply", status = true, layouts = {"queue.rerun.reply"}}
 messages.to_client[209] = {name = "queue.notify", form = "push", layouts = {"queue.notify"}}
 messages.to_client[224] = {name = "queue.recall", form = "push", layouts = {"queue.recall"}}
 messages.to_broker[600] = {name = "stream.begin", form = "request", layouts = {"stream.begin.request"}}

@@ -474,8 +474,12 @@ var refusals = /* @__PURE__ */ numbered({
     // 4013
     /* @__PURE__ */ meaning("queue.message_not_dead", QueueError),
     // 4014
-    /* @__PURE__ */ meaning("queue.retry_blocked", QueueError)
+    /* @__PURE__ */ meaning("queue.retry_blocked", QueueError),
     // 4015
+    /* @__PURE__ */ meaning("queue.no_history", QueueError),
+    // 4016
+    /* @__PURE__ */ meaning("queue.message_not_finished", QueueError)
+    // 4017
   ],
   5001: [
     /* @__PURE__ */ meaning("lease.held", LeaseHeldError, "backoff"),
@@ -1111,7 +1115,10 @@ var Capability = {
    * waiting jobs.
    */
   jobStates: 2199023255552n,
-  /** The failures of a job, with their causes and stack traces. */
+  /**
+   * The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs, and
+   * running one again.
+   */
   jobHistory: 4398046511104n
 };
 function decodeRefusal(value) {
@@ -1589,7 +1596,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0xc73a2dc0af2ecf71n;
+var specFingerprint = 0x94929113d6a0c67bn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -2025,6 +2032,7 @@ classify("request", [
   263,
   264,
   265,
+  266,
   300,
   301,
   400,

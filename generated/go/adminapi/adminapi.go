@@ -565,6 +565,9 @@ type QueuePolicy struct {
 	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children
 	// of a job.
 	GroupMaxWaiting uint32 `json:"group_max_waiting,omitempty"`
+	// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it can
+	// be inspected and run again. Without any keep_finished, the record stays for a day.
+	KeepHistory bool `json:"keep_history,omitempty"`
 }
 
 // QueueDemand is an object: the work that queues have for their workers.
@@ -644,6 +647,20 @@ type QueueJob struct {
 	Waits []JobWait `json:"waits,omitempty"`
 	// True if it is a dead letter, and a newer job with its unique key has completed.
 	Superseded bool `json:"superseded,omitempty"`
+	// True if it has finished, and keep_history has kept its body, failures and steps.
+	HistoryKept bool `json:"history_kept,omitempty"`
+	// True if its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
+	HistoryDropped bool `json:"history_dropped,omitempty"`
+	// Bytes of its body. Only /v1/queues/job has this member and the next four, and only with history_kept.
+	Size uint64 `json:"size,omitempty"`
+	// Its body in base64.
+	Body string `json:"body,omitempty"`
+	// The headers that it was sent with.
+	Headers []MessageHeader `json:"headers,omitempty"`
+	// True if the body is larger than one record. The member body is then absent, and a client can read it.
+	LargeBody bool `json:"large_body,omitempty"`
+	// Bytes of its attachment.
+	AttachmentSize uint64 `json:"attachment_size,omitempty"`
 }
 
 // Values of state of queue_job.
@@ -729,6 +746,12 @@ type FlowJob struct {
 	DiedOfStep bool `json:"died_of_step,omitempty"`
 	// True for the first five dead and the first five cancelled jobs that break the flow.
 	Cause bool `json:"cause,omitempty"`
+	// True if the requested job has finished, and keep_history has kept this one.
+	HistoryKept bool `json:"history_kept,omitempty"`
+	// If the requested job has finished and this one has a record: when the broker accepted it, RFC 3339.
+	SentAt string `json:"sent_at,omitempty"`
+	// Likewise, when it was completed or cancelled.
+	FinishedAt string `json:"finished_at,omitempty"`
 	// Steps of other jobs that it belongs to.
 	Dependents uint32 `json:"dependents"`
 	// Its steps.
@@ -758,6 +781,8 @@ type FlowStep struct {
 	State string `json:"state"`
 	// When it was first stored, RFC 3339. For a checkpoint, that is when its function returned.
 	CreatedAt string `json:"created_at,omitempty"`
+	// When a value, a failure or its deadline ended it, if that came after its creation, RFC 3339.
+	DoneAt string `json:"done_at,omitempty"`
 	// With the parameter values, the first 200 bytes of its value in base64.
 	Value string `json:"value,omitempty"`
 	// With the parameter values, the bytes of the complete value.
@@ -998,7 +1023,7 @@ type Changed struct {
 	ReadyAt string `json:"ready_at,omitempty"`
 	// With free_slots, the cancelled jobs whose slots were freed. They are not part of count.
 	Freed uint64 `json:"freed,omitempty"`
-	// After a send, the job's ID, or that of the unfinished job which has its unique key.
+	// After a send or a rerun, the job's ID, or that of the unfinished job which has its unique key.
 	ID string `json:"id,omitempty"`
 }
 

@@ -243,6 +243,10 @@ func (p *QueueConfigure) Parse(q Query) {
 		p.Request.GroupMaxWaiting = uint32(q.Number("group_max_waiting", 0, 1<<32-1))
 		p.Request.HasGroupMaxWaiting = true
 	}
+	if q.Has("keep_history") {
+		p.Request.KeepHistory = q.Flag("keep_history")
+		p.Request.HasKeepHistory = true
+	}
 }
 
 // QueueCancel are the parameters of /v1/queues/cancel.
@@ -379,6 +383,26 @@ func (p *QueueFlowRetry) Parse(q Query) {
 	p.Family = uint32(q.Number("family", 1, 1<<32-1))
 	p.Route = q.Route("route", &routeGrammar.Queue)
 	p.ID = q.Number("id", 0, 1<<64-1)
+}
+
+// QueueRerun are the parameters of /v1/queues/rerun.
+type QueueRerun struct {
+	Family uint32
+	Route  pattern.Route
+	ID     uint64
+	Key    string
+	HasKey bool
+}
+
+// Parse reads them from a request.
+func (p *QueueRerun) Parse(q Query) {
+	p.Family = uint32(q.Number("family", 1, 1<<32-1))
+	p.Route = q.Route("route", &routeGrammar.Queue)
+	p.ID = q.Number("id", 0, 1<<64-1)
+	if q.Has("key") {
+		p.Key = q.Text("key", bounds.QueueKeyBytesMax)
+		p.HasKey = true
+	}
 }
 
 // QueueSignal are the parameters of /v1/queues/signal.
@@ -659,6 +683,8 @@ type QueueHandler interface {
 	QueueFlow(ctx context.Context, p *QueueFlow) (adminapi.Flow, error)
 	// QueueFlowRetry serves /v1/queues/flow/retry.
 	QueueFlowRetry(ctx context.Context, p *QueueFlowRetry) (adminapi.Changed, error)
+	// QueueRerun serves /v1/queues/rerun.
+	QueueRerun(ctx context.Context, p *QueueRerun) (adminapi.Changed, error)
 	// QueueSignal serves /v1/queues/signal.
 	QueueSignal(ctx context.Context, p *QueueSignal) (adminapi.Changed, error)
 	// QueueSend serves /v1/queues/send.
@@ -705,5 +731,6 @@ func QueuePolicyOf(s *fieldset.PolicySettings) adminapi.QueuePolicy {
 		Endings:           s.Endings,
 		GroupBurst:        s.GroupBurst,
 		GroupMaxWaiting:   s.GroupMaxWaiting,
+		KeepHistory:       s.KeepHistory,
 	}
 }

@@ -574,6 +574,9 @@ const (
 	QueueResultBytesMax = 16384
 	// QueueProgressBytesMax: bytes, per progress of a reservation. Beyond it: 4006.
 	QueueProgressBytesMax = 256
+	// QueueHistoryKeepMs: ms, per record in a queue with keep_history, if neither its job nor the policy has keep_finished.
+	// Beyond it: the record is deleted with its history.
+	QueueHistoryKeepMs = 86400000
 	// QueueKeepMsMax: ms, per keep_finished, keep_dead and the expires_after of a schedule. Beyond it: the request's error
 	// for a bad value.
 	QueueKeepMsMax = 31536000000
@@ -1338,6 +1341,7 @@ var All = []Bound{
 	{Name: "queue_unique_bytes_max", Default: QueueUniqueBytesMax, Unit: "bytes", Scope: "unique key of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
 	{Name: "queue_result_bytes_max", Default: QueueResultBytesMax, Unit: "bytes", Scope: "result of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "A record fits one reply. A larger result belongs in KV, in the commit that completes the job."},
 	{Name: "queue_progress_bytes_max", Default: QueueProgressBytesMax, Unit: "bytes", Scope: "progress of a reservation", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "Progress is in memory."},
+	{Name: "queue_history_keep_ms", Default: QueueHistoryKeepMs, Unit: "ms", Scope: "record in a queue with keep_history, if neither its job nor the policy has keep_finished", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "the record is deleted with its history (Q-205)", Because: "keep_history alone must keep something, and typed queues keep their results as long."},
 	{Name: "queue_keep_ms_max", Default: QueueKeepMsMax, Unit: "ms", Scope: "keep_finished, keep_dead and the expires_after of a schedule", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
 	{Name: "queue_stall_ms", Default: QueueStallMs, Least: 1, Unit: "ms", Scope: "wait of a ready or blocked job", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "INFO, the overview and the metrics name the cause (Q-85)", Because: "Only an operator knows how long a backlog is normal."},
 	{Name: "queue_overtaken_ms", Default: QueueOvertakenMs, Unit: "ms, 0 for queue_stall_ms", Scope: "how far a unique key falls behind its group", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "a replacement lets the key's waiting job run first (Q-68)", Because: "A key that changes faster than its group drains would never run."},

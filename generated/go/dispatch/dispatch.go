@@ -360,6 +360,10 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Queue != nil {
 			return t.queueFailures(s, call, value)
 		}
+	case wire.TypeQueueRerun:
+		if t.Queue != nil {
+			return t.queueRerun(s, call, value)
+		}
 	case wire.TypeStreamBegin:
 		if t.Stream != nil {
 			return t.streamBegin(s, call, value)

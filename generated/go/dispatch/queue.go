@@ -99,6 +99,8 @@ type QueueHandler interface {
 	LargestGroups(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueLargestGroupsRequestView)
 	// Failures: read the stored failures of a job.
 	Failures(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueFailuresRequestView)
+	// Rerun: send a finished job again, as a new job.
+	Rerun(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueRerunRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -565,6 +567,9 @@ func (t *Table) queueConfigure(s peer.Session, call peer.Call, value []byte) Out
 		}
 		if req.HasGroupMaxWaiting {
 			given = append(given, fmt.Sprint("GroupMaxWaiting=", req.GroupMaxWaiting))
+		}
+		if req.HasKeepHistory {
+			given = append(given, fmt.Sprint("KeepHistory=", req.KeepHistory))
 		}
 		peer.Audit(s, call, string(req.Route), "endings", string(req.Endings), "settings", strings.Join(given, " "))
 	}
@@ -1318,5 +1323,36 @@ func (t *Table) queueFailures(s peer.Session, call peer.Call, value []byte) Outc
 		return Done
 	}
 	t.Queue.Failures(s, call, target, req)
+	return Done
+}
+
+// queueRerun serves message 266.
+func (t *Table) queueRerun(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueRerunRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	if peer.Audits(s) {
+		var given []string
+		peer.Audit(s, call, string(req.Route), "id", fmt.Sprint(req.MessageID), "settings", strings.Join(given, " "))
+	}
+	t.Queue.Rerun(s, call, target, req)
 	return Done
 }

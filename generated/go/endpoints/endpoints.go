@@ -327,6 +327,14 @@ var All = []httpshape.Endpoint{
 		{Name: "step", Kind: "string", Path: "Step", Required: true},
 		{Name: "duplicate", Kind: "bool", Path: "Duplicate", Required: true},
 	}},
+	{Name: "queue.rerun", Type: 266, Key: "key", Request: []httpshape.Member{
+		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
+		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
+		{Name: "key", Kind: "string", Path: "Key?", Max: 128, Limit: "queue_key_bytes_max"},
+	}, Reply: []httpshape.Member{
+		{Name: "id", Kind: "long", Path: "MessageID", Required: true},
+		{Name: "duplicate", Kind: "bool", Path: "Duplicate", Required: true},
+	}},
 	{Name: "queue.complete", Type: 213, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "receipt", Kind: "receipt", Path: "Settlements*", Required: true},
@@ -442,10 +450,13 @@ var All = []httpshape.Endpoint{
 			}},
 		}},
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
+		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
+		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
 	}},
 	{Name: "queue.get_unique", Type: 225, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "unique", Kind: "string", Path: "Unique", Required: true, Max: 128, Limit: "queue_unique_bytes_max"},
+		{Name: "finished", Kind: "bool", Path: "Finished?"},
 	}, Reply: []httpshape.Member{
 		{Name: "id", Kind: "long", Path: "Record.ID", Required: true},
 		{Name: "state", Kind: "enum", Path: "Record.State", Required: true, Members: []httpshape.Member{
@@ -486,6 +497,8 @@ var All = []httpshape.Endpoint{
 			}},
 		}},
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
+		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
+		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
 	}},
 	{Name: "queue.wait", Type: 222, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -532,6 +545,8 @@ var All = []httpshape.Endpoint{
 			}},
 		}},
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
+		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
+		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
 	}},
 	{Name: "queue.follow", Streamed: true},
 	{Name: "queue.peek", Type: 214, ReadOnly: true, Request: []httpshape.Member{
@@ -583,6 +598,7 @@ var All = []httpshape.Endpoint{
 	{Name: "queue.read_body", Type: 216, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
+		{Name: "finished", Kind: "bool", Path: "Finished?"},
 		{Name: "inline", Kind: "bool", Inlines: true},
 	}, Reply: []httpshape.Member{
 		{Name: "body", Kind: "bytes", Path: "Body", Required: true, Large: true},
@@ -613,6 +629,7 @@ var All = []httpshape.Endpoint{
 		{Name: "endings", Kind: "string", Path: "Endings?", Max: 4096, Limit: "route_bytes_max"},
 		{Name: "group_burst", Kind: "integer", Path: "GroupBurst?", Max: 1000000, Limit: "queue_rate_max"},
 		{Name: "group_max_waiting", Kind: "integer", Path: "GroupMaxWaiting?", Max: 4294967295},
+		{Name: "keep_history", Kind: "bool", Path: "KeepHistory?"},
 	}},
 	{Name: "queue.info", Type: 219, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -716,6 +733,7 @@ var All = []httpshape.Endpoint{
 		{Name: "room_cause", Kind: "string", Path: "RoomCause?"},
 		{Name: "group_burst", Kind: "integer", Path: "GroupBurst?"},
 		{Name: "group_max_waiting", Kind: "integer", Path: "GroupMaxWaiting?"},
+		{Name: "keep_history", Kind: "bool", Path: "KeepHistory?", Required: true},
 	}},
 	{Name: "queue.purge", Type: 220, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -801,6 +819,7 @@ var All = []httpshape.Endpoint{
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 		{Name: "name", Kind: "string", Path: "Name?", Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "after", Kind: "string", Path: "After?", Max: 128, Limit: "queue_step_name_bytes_max"},
+		{Name: "finished", Kind: "bool", Path: "Finished?"},
 	}, Reply: []httpshape.Member{
 		{Name: "next", Kind: "string", Path: "Next?"},
 		{Name: "steps", Kind: "array", Path: "Steps", Required: true, Members: []httpshape.Member{
@@ -831,6 +850,8 @@ var All = []httpshape.Endpoint{
 				{Name: "any", Kind: "array", Path: "Any?", Members: []httpshape.Member{
 					{Kind: "string"},
 				}},
+				{Name: "created_at", Kind: "time", Path: "CreatedAt?"},
+				{Name: "done_at", Kind: "time", Path: "DoneAt?"},
 			}},
 		}},
 	}},
@@ -839,6 +860,7 @@ var All = []httpshape.Endpoint{
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "start", Kind: "integer", Path: "Start?", Max: 4294967295},
+		{Name: "finished", Kind: "bool", Path: "Finished?"},
 	}, Reply: []httpshape.Member{
 		{Name: "next", Kind: "integer", Path: "Next?"},
 		{Name: "jobs", Kind: "array", Path: "Jobs", Required: true, Members: []httpshape.Member{
@@ -1381,6 +1403,8 @@ var Statuses = []httpshape.Status{
 	{Code: 4013, Status: 409},
 	{Code: 4014, Status: 409},
 	{Code: 4015, Status: 409},
+	{Code: 4016, Status: 409},
+	{Code: 4017, Status: 409},
 	{Code: 5001, Status: 409},
 	{Code: 5002, Status: 400},
 	{Code: 5003, Status: 400},

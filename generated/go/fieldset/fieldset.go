@@ -132,6 +132,8 @@ func RestrictQueueJobRecord(m *wire.QueueJobRecord, wants func(wire.Capabilities
 	m.HasAwaitedStep = m.HasAwaitedStep && wants(wire.CapFlows)
 	m.HasWaits = m.HasWaits && wants(wire.CapJobStates)
 	m.HasSuperseded = m.HasSuperseded && wants(wire.CapJobStates)
+	m.HasHistoryKept = m.HasHistoryKept && wants(wire.CapJobHistory)
+	m.HasHistoryDropped = m.HasHistoryDropped && wants(wire.CapJobHistory)
 }
 
 // FromQueueEnqueueRequest copies the fields that m has.
@@ -404,6 +406,9 @@ type PolicySettings struct {
 	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
 	// children of a job.
 	GroupMaxWaiting uint32
+	// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
+	// can be inspected and run again. Without any keep_finished, the record stays for a day.
+	KeepHistory bool
 }
 
 // Check returns an error for the first field that is out of its range.
@@ -497,6 +502,9 @@ func (s *PolicySettings) FromQueueConfigureRequest(m *wire.QueueConfigureRequest
 	if m.HasGroupMaxWaiting {
 		s.GroupMaxWaiting = m.GroupMaxWaiting
 	}
+	if m.HasKeepHistory {
+		s.KeepHistory = m.KeepHistory
+	}
 }
 
 // ToQueueConfigureRequest copies the fields that are set.
@@ -569,6 +577,10 @@ func (s *PolicySettings) ToQueueConfigureRequest(m *wire.QueueConfigureRequest) 
 		m.GroupMaxWaiting = s.GroupMaxWaiting
 		m.HasGroupMaxWaiting = true
 	}
+	if s.KeepHistory {
+		m.KeepHistory = s.KeepHistory
+		m.HasKeepHistory = true
+	}
 }
 
 // FromQueueInfoReply copies the fields that m has.
@@ -601,6 +613,9 @@ func (s *PolicySettings) FromQueueInfoReply(m *wire.QueueInfoReply) {
 	}
 	if m.HasGroupMaxWaiting {
 		s.GroupMaxWaiting = m.GroupMaxWaiting
+	}
+	if m.HasKeepHistory {
+		s.KeepHistory = m.KeepHistory
 	}
 }
 
@@ -663,6 +678,10 @@ func (s *PolicySettings) ToQueueInfoReply(m *wire.QueueInfoReply) {
 		m.GroupMaxWaiting = s.GroupMaxWaiting
 		m.HasGroupMaxWaiting = true
 	}
+	if s.KeepHistory {
+		m.KeepHistory = s.KeepHistory
+		m.HasKeepHistory = true
+	}
 }
 
 // RestrictQueueInfoReply removes the trailing fields whose capability a session does not want.
@@ -689,6 +708,7 @@ func RestrictQueueInfoReply(m *wire.QueueInfoReply, wants func(wire.Capabilities
 	m.HasRoomCause = m.HasRoomCause && wants(wire.CapFlowScope)
 	m.HasGroupBurst = m.HasGroupBurst && wants(wire.CapJobStates)
 	m.HasGroupMaxWaiting = m.HasGroupMaxWaiting && wants(wire.CapJobStates)
+	m.HasKeepHistory = m.HasKeepHistory && wants(wire.CapJobHistory)
 }
 
 // FromQueueStoredPolicy copies the fields that m has.
@@ -699,6 +719,9 @@ func (s *PolicySettings) FromQueueStoredPolicy(m *wire.QueueStoredPolicy) {
 	if m.HasGroupMaxWaiting {
 		s.GroupMaxWaiting = m.GroupMaxWaiting
 	}
+	if m.HasKeepHistory {
+		s.KeepHistory = m.KeepHistory
+	}
 }
 
 // ToQueueStoredPolicy overwrites the fields that m shares with the set.
@@ -707,6 +730,8 @@ func (s *PolicySettings) ToQueueStoredPolicy(m *wire.QueueStoredPolicy) {
 	m.HasGroupBurst = s.GroupBurst != 0
 	m.GroupMaxWaiting = s.GroupMaxWaiting
 	m.HasGroupMaxWaiting = s.GroupMaxWaiting != 0
+	m.KeepHistory = s.KeepHistory
+	m.HasKeepHistory = s.KeepHistory
 }
 
 // EntryOfQueueEnqueueRequest returns the job that v sends. Its body still aliases the request.

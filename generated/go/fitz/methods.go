@@ -560,6 +560,10 @@ type QueueInfo struct {
 	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
 	// children of a job. The broker may leave it unset.
 	GroupMaxWaiting *uint32
+	// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
+	// can be inspected and run again. Without any keep_finished, the record stays for a day. The broker may leave it
+	// unset.
+	KeepHistory *bool
 }
 
 func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
@@ -646,6 +650,9 @@ func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
 	}
 	if r.HasGroupMaxWaiting {
 		v.GroupMaxWaiting = decodePresent(r.GroupMaxWaiting)
+	}
+	if r.HasKeepHistory {
+		v.KeepHistory = decodePresent(r.KeepHistory)
 	}
 	return v
 }
@@ -760,6 +767,12 @@ type QueueJobRecord struct {
 	// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
 	// fails with conn.unsupported if the broker lacks the capability job_states.
 	Superseded bool
+	// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting it
+	// fails with conn.unsupported if the broker lacks the capability job_history.
+	HistoryKept bool
+	// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
+	// The default is false. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+	HistoryDropped bool
 }
 
 func _decodeQueueJobRecord(r wire.QueueJobRecord) (v QueueJobRecord) {
@@ -800,6 +813,12 @@ func _decodeQueueJobRecord(r wire.QueueJobRecord) (v QueueJobRecord) {
 	}
 	if r.HasSuperseded {
 		v.Superseded = r.Superseded
+	}
+	if r.HasHistoryKept {
+		v.HistoryKept = r.HistoryKept
+	}
+	if r.HasHistoryDropped {
+		v.HistoryDropped = r.HistoryDropped
 	}
 	return v
 }
@@ -939,6 +958,13 @@ type QueueStep struct {
 	// (queue_any_steps_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
 	// capability flow_scope.
 	Any []string
+	// When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
+	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+	CreatedAt time.Time
+	// When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
+	// milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_history.
+	DoneAt time.Time
 }
 
 func _decodeQueueStep(r wire.QueueStep) (v QueueStep) {
@@ -965,6 +991,12 @@ func _decodeQueueStep(r wire.QueueStep) (v QueueStep) {
 	if r.HasAny {
 		v.Any = r.Any
 	}
+	if r.HasCreatedAt {
+		v.CreatedAt = decodeInstant(r.CreatedAt)
+	}
+	if r.HasDoneAt {
+		v.DoneAt = decodeInstant(r.DoneAt)
+	}
 	return v
 }
 
@@ -974,7 +1006,8 @@ type QueueStepJob struct {
 	Route string
 	// The ID of the job.
 	ID uint64
-	// What has become of it. It is never unknown: a job that was removed counts as cancelled.
+	// What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
+	// step's finished job and left no record.
 	State QueueJobState
 	// The result that it was completed with, or empty. The limit is 16384 bytes (queue_result_bytes_max).
 	Result []byte
@@ -1061,6 +1094,20 @@ func _decodeQueueJobFailure(r wire.QueueJobFailure) (v QueueJobFailure) {
 	v.Reason = r.Reason
 	v.Causes = r.Causes
 	v.Trace = r.Trace
+	return v
+}
+
+// QueueRerunReceipt is the result of queue.rerun.
+type QueueRerunReceipt struct {
+	// The ID of the new job, or of the one that it duplicates.
+	MessageID uint64
+	// Whether nothing was stored, because the key was already used or an unfinished job has the unique key.
+	Duplicate bool
+}
+
+func _decodeQueueRerunReceipt(r wire.QueueRerunReply) (v QueueRerunReceipt) {
+	v.MessageID = r.MessageID
+	v.Duplicate = r.Duplicate
 	return v
 }
 
@@ -1950,22 +1997,29 @@ func (c *QueueClient) Cancel(ctx context.Context, route string, messageID uint64
 
 // QueueReadBodyOptions are the options of ReadBody. Nil and the zero value mean the defaults.
 type QueueReadBodyOptions struct {
+	// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
+	// with conn.unsupported if the broker lacks the capability job_history.
+	Finished bool
 }
 
 // ReadBody returns the body of a message without reserving it. Use it for a large body that peeking left out. It
 // fails with conn.unsupported if the broker lacks the capability jobs.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// storage.corrupt, attachment.unsupported.
+// storage.corrupt, attachment.unsupported, queue.no_history.
 //
 // route: The queue.
 //
 // messageID: The ID of the message.
 func (c *QueueClient) ReadBody(ctx context.Context, route string, messageID uint64, o *QueueReadBodyOptions) (v []byte, err error) {
+	o = cmp.Or(o, &QueueReadBodyOptions{})
 	e := encoder{op: &sdk.QueueReadBodyOperation, route: route}
 	var request wire.QueueReadBodyRequest
 	request.Route = route
 	request.MessageID = messageID
+	if o.Finished {
+		request.Finished, request.HasFinished = o.Finished, true
+	}
 	var r wire.QueueReadBodyReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
@@ -2052,6 +2106,10 @@ type QueueConfigureOptions struct {
 	// children of a job. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
 	// capability job_states.
 	GroupMaxWaiting *uint32
+	// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
+	// can be inspected and run again. Without any keep_finished, the record stays for a day. The default is unset.
+	// Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+	KeepHistory *bool
 }
 
 // Configure changes the given settings of a queue's policy, keeps the others, and returns once that is durable.
@@ -2116,6 +2174,9 @@ func (c *QueueClient) Configure(ctx context.Context, route string, o *QueueConfi
 	}
 	if o.GroupMaxWaiting != nil {
 		request.GroupMaxWaiting, request.HasGroupMaxWaiting = *o.GroupMaxWaiting, true
+	}
+	if o.KeepHistory != nil {
+		request.KeepHistory, request.HasKeepHistory = *o.KeepHistory, true
 	}
 	return c.ask(ctx, &e, &request, &wire.QueueConfigureReply{})
 }
@@ -2249,6 +2310,10 @@ func (c *QueueClient) Wait(ctx context.Context, route string, messageID uint64, 
 
 // QueueGetUniqueOptions are the options of GetUnique. Nil and the zero value mean the defaults.
 type QueueGetUniqueOptions struct {
+	// Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
+	// keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_history.
+	Finished bool
 }
 
 // GetUnique returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
@@ -2261,10 +2326,14 @@ type QueueGetUniqueOptions struct {
 //
 // unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
 func (c *QueueClient) GetUnique(ctx context.Context, route string, unique string, o *QueueGetUniqueOptions) (v QueueJobRecord, err error) {
+	o = cmp.Or(o, &QueueGetUniqueOptions{})
 	e := encoder{op: &sdk.QueueGetUniqueOperation, route: route}
 	var request wire.QueueGetUniqueRequest
 	request.Route = route
 	request.Unique = unique
+	if o.Finished {
+		request.Finished, request.HasFinished = o.Finished, true
+	}
 	var r wire.QueueGetUniqueReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
@@ -2588,6 +2657,9 @@ type QueueStepsOptions struct {
 	// Only the step with this name, if the job has it. The limit is 128 bytes (queue_step_name_bytes_max). The default
 	// is empty.
 	Name string
+	// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
+	// with conn.unsupported if the broker lacks the capability job_history.
+	Finished bool
 }
 
 // Steps yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
@@ -2595,7 +2667,7 @@ type QueueStepsOptions struct {
 // it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability flows.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.backend_error, storage.corrupt.
+// queue.backend_error, storage.corrupt, queue.no_history.
 //
 // route: The job's queue.
 //
@@ -2608,6 +2680,9 @@ func (c *QueueClient) Steps(ctx context.Context, route string, messageID uint64,
 	request.MessageID = messageID
 	if o.Name != "" {
 		request.Name, request.HasName = o.Name, true
+	}
+	if o.Finished {
+		request.Finished, request.HasFinished = o.Finished, true
 	}
 	return paged(&e, func(cursor string, resumed bool) (listingPage[QueueStep, string], error) {
 		request := request // each loop over the result starts from the first page
@@ -2623,6 +2698,9 @@ func (c *QueueClient) Steps(ctx context.Context, route string, messageID uint64,
 
 // QueueStepJobsOptions are the options of StepJobs. Nil and the zero value mean the defaults.
 type QueueStepJobsOptions struct {
+	// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
+	// with conn.unsupported if the broker lacks the capability job_history.
+	Finished bool
 }
 
 // StepJobs yields the jobs of a step with their states and results, in the order of sending. It fails if the job
@@ -2631,7 +2709,7 @@ type QueueStepJobsOptions struct {
 // conn.unsupported if the broker lacks the capability flows.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.backend_error, storage.corrupt.
+// queue.backend_error, storage.corrupt, queue.no_history.
 //
 // route: The job's queue.
 //
@@ -2639,11 +2717,15 @@ type QueueStepJobsOptions struct {
 //
 // name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
 func (c *QueueClient) StepJobs(ctx context.Context, route string, messageID uint64, name string, o *QueueStepJobsOptions) iter.Seq2[QueueStepJob, error] {
+	o = cmp.Or(o, &QueueStepJobsOptions{})
 	e := encoder{op: &sdk.QueueStepJobsOperation, route: route}
 	var request wire.QueueStepJobsRequest
 	request.Route = route
 	request.MessageID = messageID
 	request.Name = name
+	if o.Finished {
+		request.Finished, request.HasFinished = o.Finished, true
+	}
 	return paged(&e, func(cursor uint32, resumed bool) (listingPage[QueueStepJob, uint32], error) {
 		request := request // each loop over the result starts from the first page
 		request.Start, request.HasStart = cursor, resumed
@@ -2791,6 +2873,41 @@ func (c *QueueClient) Failures(ctx context.Context, route string, messageID uint
 	}
 	v = sdk.Convert(r.Failures, func(one wire.QueueJobFailure) QueueJobFailure { return _decodeQueueJobFailure(one) })
 	return v, nil
+}
+
+// QueueRerunOptions are the options of Rerun. Nil and the zero value mean the defaults.
+type QueueRerunOptions struct {
+	// An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and
+	// that job's ID is returned. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+	Key string
+}
+
+// Rerun sends a completed or cancelled job again, and returns once that is durable. Its queue must have had
+// keep_history. The new job has its own ID, and the same body, headers, files, group, unique key, priority and
+// limit of attempts. Every step runs again. Without a key, calling again sends a second job. It fails with
+// conn.unsupported if the broker lacks the capability job_history.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+// queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
+// attachment.full.
+//
+// route: The queue.
+//
+// messageID: The ID of the finished job.
+func (c *QueueClient) Rerun(ctx context.Context, route string, messageID uint64, o *QueueRerunOptions) (v QueueRerunReceipt, err error) {
+	o = cmp.Or(o, &QueueRerunOptions{})
+	e := encoder{op: &sdk.QueueRerunOperation, route: route}
+	var request wire.QueueRerunRequest
+	request.Route = route
+	request.MessageID = messageID
+	if o.Key != "" {
+		request.Key, request.HasKey = o.Key, true
+	}
+	var r wire.QueueRerunReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	return _decodeQueueRerunReceipt(r), nil
 }
 
 // StreamDeleteOptions are the options of Delete. Nil and the zero value mean the defaults.

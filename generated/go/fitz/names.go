@@ -60,6 +60,8 @@ const (
 	CodeQueueMessageNotWaiting             Code = "queue.message_not_waiting"             // the message is reserved or a dead letter
 	CodeQueueMessageNotDead                Code = "queue.message_not_dead"                // the job is not a dead letter
 	CodeQueueRetryBlocked                  Code = "queue.retry_blocked"                   // an unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled
+	CodeQueueNoHistory                     Code = "queue.no_history"                      // the job has finished, and its record has no history
+	CodeQueueMessageNotFinished            Code = "queue.message_not_finished"            // the job is neither completed nor cancelled
 	CodeLeaseHeld                          Code = "lease.held"                            // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  Code = "lease.invalid_fence"                   // right owner, wrong fencing token
 	CodeLeaseExpired                       Code = "lease.expired"                         // RENEW after expiry
@@ -356,6 +358,7 @@ const (
 	OpQueueDropDead        = "queue.drop_dead"        // Remove one dead letter.
 	OpQueueLargestGroups   = "queue.largest_groups"   // List the groups that have the most waiting jobs.
 	OpQueueFailures        = "queue.failures"         // Read the stored failures of a job.
+	OpQueueRerun           = "queue.rerun"            // Send a finished job again, as a new job.
 	OpStreamDelete         = "stream.delete"          // Remove a resource with all its records.
 	OpStreamLocate         = "stream.locate"          // Find the position of the end, or of a time.
 	OpStreamCreateConsumer = "stream.create_consumer" // Store a consumer, which feeds a queue from the streams that match.
@@ -501,6 +504,8 @@ var (
 	ErrQueueMessageNotWaiting             error = sentinel(CodeQueueMessageNotWaiting)
 	ErrQueueMessageNotDead                error = sentinel(CodeQueueMessageNotDead)
 	ErrQueueRetryBlocked                  error = sentinel(CodeQueueRetryBlocked)
+	ErrQueueNoHistory                     error = sentinel(CodeQueueNoHistory)
+	ErrQueueMessageNotFinished            error = sentinel(CodeQueueMessageNotFinished)
 	ErrLeaseHeld                          error = sentinel(CodeLeaseHeld)
 	ErrLeaseInvalidFence                  error = sentinel(CodeLeaseInvalidFence)
 	ErrLeaseExpired                       error = sentinel(CodeLeaseExpired)

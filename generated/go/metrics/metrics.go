@@ -513,6 +513,9 @@ type Queue struct {
 	// FailuresDroppedTotal is fitz_queue_failures_dropped_total: failures of jobs that were deleted early or not stored,
 	// because of queue_failure_bytes_max or full storage.
 	FailuresDroppedTotal prometheus.Counter
+	// HistoriesDroppedTotal is fitz_queue_histories_dropped_total: jobs that left only a plain record despite keep_history,
+	// because storage was nearly full.
+	HistoriesDroppedTotal prometheus.Counter
 	// DeadLettersExpiredTotal is fitz_queue_dead_letters_expired_total: dead letters that were deleted because of their
 	// queue's keep_dead.
 	DeadLettersExpiredTotal prometheus.Counter
@@ -577,6 +580,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		Records:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_records", Help: "Stored records of finished jobs."}),
 		RecordsEvictedTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_records_evicted_total", Help: "Records that were deleted before their time because of queue_records_max."}),
 		FailuresDroppedTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_failures_dropped_total", Help: "Failures of jobs that were deleted early or not stored, because of queue_failure_bytes_max or full storage."}),
+		HistoriesDroppedTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_histories_dropped_total", Help: "Jobs that left only a plain record despite keep_history, because storage was nearly full."}),
 		DeadLettersExpiredTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_expired_total", Help: "Dead letters that were deleted because of their queue's keep_dead."}),
 		Keys:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_keys", Help: "Idempotency keys that are remembered."}),
 		Kept:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_kept", Help: "Stored reservations, which outlast their session and a restart."}),

@@ -201,7 +201,7 @@ func PlainOperations() []PlainOperation {
 		},
 		{
 			Operation: &QueueReadBodyOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt, attachment.unsupported.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt, attachment.unsupported, queue.no_history.",
 			Reply:     new(wire.QueueReadBodyReply),
 			Request:   &wire.QueueReadBodyRequest{},
 		},
@@ -321,13 +321,13 @@ func PlainOperations() []PlainOperation {
 		},
 		{
 			Operation: &QueueStepsOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history.",
 			Reply:     new(wire.QueueStepsReply),
 			Request:   &wire.QueueStepsRequest{},
 		},
 		{
 			Operation: &QueueStepJobsOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history.",
 			Reply:     new(wire.QueueStepJobsReply),
 			Request:   &wire.QueueStepJobsRequest{},
 		},
@@ -372,6 +372,12 @@ func PlainOperations() []PlainOperation {
 			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt.",
 			Reply:     new(wire.QueueFailuresReply),
 			Request:   &wire.QueueFailuresRequest{},
+		},
+		{
+			Operation: &QueueRerunOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found, attachment.full.",
+			Reply:     new(wire.QueueRerunReply),
+			Request:   &wire.QueueRerunRequest{},
 		},
 		{
 			Operation: &StreamBeginOperation,

@@ -386,6 +386,9 @@ var QueueReadBodyOperation = Operation{
 	Name:   "queue.read_body",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapJobs
+		if m.(*wire.QueueReadBodyRequest).HasFinished {
+			needs |= wire.CapJobHistory
+		}
 		return needs
 	},
 	ReadOnly: true,
@@ -393,7 +396,8 @@ var QueueReadBodyOperation = Operation{
 }
 
 // QueueReadBody: read the body of one message, in any state. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt, attachment.unsupported.
+// queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt, attachment.unsupported, queue.no_history.
+//
 func QueueReadBody(ctx context.Context, c Caller, request *wire.QueueReadBodyRequest) (reply wire.QueueReadBodyReply, err error) {
 	err = c.Exchange(ctx, &QueueReadBodyOperation, request.Route, request, &reply)
 	return reply, err
@@ -444,13 +448,17 @@ var QueueConfigureOperation = Operation{
 		if m.(*wire.QueueConfigureRequest).HasGroupMaxWaiting {
 			needs |= wire.CapJobStates
 		}
+		if m.(*wire.QueueConfigureRequest).HasKeepHistory {
+			needs |= wire.CapJobHistory
+		}
 		return needs
 	},
 	Type: wire.TypeQueueConfigure,
 }
 
 // QueueConfigure: change the settings of a queue's policy that are given. The broker may reject it with
-// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error. (Q-60, Q-61, Q-62, Q-105, Q-106, Q-120,
+//
 func QueueConfigure(ctx context.Context, c Caller, request *wire.QueueConfigureRequest) (reply wire.QueueConfigureReply, err error) {
 	err = c.Exchange(ctx, &QueueConfigureOperation, request.Route, request, &reply)
 	return reply, err
@@ -576,6 +584,9 @@ var QueueGetUniqueOperation = Operation{
 	Name:   "queue.get_unique",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapJobSteering
+		if m.(*wire.QueueGetUniqueRequest).HasFinished {
+			needs |= wire.CapJobHistory
+		}
 		return needs
 	},
 	ReadOnly: true,
@@ -583,7 +594,7 @@ var QueueGetUniqueOperation = Operation{
 }
 
 // QueueGetUnique: read the record of the job with a unique key. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, storage.corrupt.
+// queue.unauthorized, queue.full, storage.corrupt.
 func QueueGetUnique(ctx context.Context, c Caller, request *wire.QueueGetUniqueRequest) (reply wire.QueueGetUniqueReply, err error) {
 	err = c.Exchange(ctx, &QueueGetUniqueOperation, request.Route, request, &reply)
 	return reply, err
@@ -811,6 +822,9 @@ var QueueStepsOperation = Operation{
 	Name:   "queue.steps",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapFlows
+		if m.(*wire.QueueStepsRequest).HasFinished {
+			needs |= wire.CapJobHistory
+		}
 		return needs
 	},
 	ReadOnly: true,
@@ -818,7 +832,8 @@ var QueueStepsOperation = Operation{
 }
 
 // QueueSteps: read one page of a job's steps. The broker may reject it with queue.bad_request, queue.unauthorized,
-// queue.full, queue.message_not_found, queue.backend_error, storage.corrupt.
+// queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history. (Q-130, Q-134, Q-165,
+//
 func QueueSteps(ctx context.Context, c Caller, request *wire.QueueStepsRequest) (reply wire.QueueStepsReply, err error) {
 	err = c.Exchange(ctx, &QueueStepsOperation, request.Route, request, &reply)
 	return reply, err
@@ -831,6 +846,9 @@ var QueueStepJobsOperation = Operation{
 	Name:   "queue.step_jobs",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapFlows
+		if m.(*wire.QueueStepJobsRequest).HasFinished {
+			needs |= wire.CapJobHistory
+		}
 		return needs
 	},
 	ReadOnly: true,
@@ -838,7 +856,8 @@ var QueueStepJobsOperation = Operation{
 }
 
 // QueueStepJobs: read one page of the jobs of a step. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt.
+// queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history.
+//
 func QueueStepJobs(ctx context.Context, c Caller, request *wire.QueueStepJobsRequest) (reply wire.QueueStepJobsReply, err error) {
 	err = c.Exchange(ctx, &QueueStepJobsOperation, request.Route, request, &reply)
 	return reply, err
@@ -979,6 +998,26 @@ var QueueFailuresOperation = Operation{
 // queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt.
 func QueueFailures(ctx context.Context, c Caller, request *wire.QueueFailuresRequest) (reply wire.QueueFailuresReply, err error) {
 	err = c.Exchange(ctx, &QueueFailuresOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueRerunOperation is what is known of QueueRerun.
+var QueueRerunOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.rerun",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobHistory
+		return needs
+	},
+	Type: wire.TypeQueueRerun,
+}
+
+// QueueRerun: send a finished job again, as a new job. The broker may reject it with queue.bad_request,
+// queue.unauthorized, queue.full, queue.message_not_found, queue.no_history, queue.message_not_finished,
+// queue.backend_error, storage.corrupt, attachment.not_found, attachment.full.
+func QueueRerun(ctx context.Context, c Caller, request *wire.QueueRerunRequest) (reply wire.QueueRerunReply, err error) {
+	err = c.Exchange(ctx, &QueueRerunOperation, request.Route, request, &reply)
 	return reply, err
 }
 

@@ -63,6 +63,8 @@ const (
 	CodeQueueMessageNotWaiting             = "queue.message_not_waiting"             // the message is reserved or a dead letter
 	CodeQueueMessageNotDead                = "queue.message_not_dead"                // the job is not a dead letter
 	CodeQueueRetryBlocked                  = "queue.retry_blocked"                   // an unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled
+	CodeQueueNoHistory                     = "queue.no_history"                      // the job has finished, and its record has no history
+	CodeQueueMessageNotFinished            = "queue.message_not_finished"            // the job is neither completed nor cancelled
 	CodeLeaseHeld                          = "lease.held"                            // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  = "lease.invalid_fence"                   // right owner, wrong fencing token
 	CodeLeaseExpired                       = "lease.expired"                         // RENEW after expiry
@@ -359,6 +361,7 @@ const (
 	OpQueueDropDead        = "queue.drop_dead"        // Remove one dead letter.
 	OpQueueLargestGroups   = "queue.largest_groups"   // List the groups that have the most waiting jobs.
 	OpQueueFailures        = "queue.failures"         // Read the stored failures of a job.
+	OpQueueRerun           = "queue.rerun"            // Send a finished job again, as a new job.
 	OpStreamDelete         = "stream.delete"          // Remove a resource with all its records.
 	OpStreamLocate         = "stream.locate"          // Find the position of the end, or of a time.
 	OpStreamCreateConsumer = "stream.create_consumer" // Store a consumer, which feeds a queue from the streams that match.
@@ -550,6 +553,8 @@ var CodeClasses = map[string]string{
 	CodeQueueMessageNotWaiting:             ClassQueueError,
 	CodeQueueMessageNotDead:                ClassQueueError,
 	CodeQueueRetryBlocked:                  ClassQueueError,
+	CodeQueueNoHistory:                     ClassQueueError,
+	CodeQueueMessageNotFinished:            ClassQueueError,
 	CodeLeaseHeld:                          ClassLeaseHeld,
 	CodeLeaseInvalidFence:                  ClassLeaseFenced,
 	CodeLeaseExpired:                       ClassLeaseExpired,
@@ -697,7 +702,7 @@ const (
 )
 
 // Understood are the capabilities of the generated clients, and of the later fields that generated code reads.
-const Understood wire.Capabilities = wire.CapConsumerWatch | wire.CapFlowScope | wire.CapFlows | wire.CapJobControl | wire.CapJobEndings | wire.CapJobStarts | wire.CapJobStates | wire.CapJobSteering | wire.CapStreamControl | wire.CapTransfer
+const Understood wire.Capabilities = wire.CapConsumerWatch | wire.CapFlowScope | wire.CapFlows | wire.CapJobControl | wire.CapJobEndings | wire.CapJobHistory | wire.CapJobStarts | wire.CapJobStates | wire.CapJobSteering | wire.CapStreamControl | wire.CapTransfer
 
 // envTLS has the variables that make an address without a scheme mean TLS, separated by spaces.
 const envTLS = "FITZ_CA_FILE FITZ_SERVER_NAME FITZ_CLIENT_CERT"

@@ -51,9 +51,9 @@ const (
 	AdminPathKVKeys              = "/v1/kv/keys"               // the keys of a keyspace with their values, versions and expiry
 	AdminPathQueueMessages       = "/v1/queues/messages"       // the messages of a queue with their bodies, headers and last errors. Nothing is reserved. One listing runs at a time; others wait for it
 	AdminPathQueueGroups         = "/v1/queues/groups"         // the groups of a queue that have a blocked message, each with its first message
-	AdminPathQueueJob            = "/v1/queues/job"            // the state, progress and result of one job
+	AdminPathQueueJob            = "/v1/queues/job"            // the state, progress and result of one job. A finished job with a history also has its body and headers
 	AdminPathQueueFailures       = "/v1/queues/failures"       // the first failure of a job and its latest four, each with its worker, causes and stack trace
-	AdminPathQueueFinished       = "/v1/queues/finished"       // the records of a queue's completed and cancelled jobs. A job leaves one only if it or its queue has keep_finished
+	AdminPathQueueFinished       = "/v1/queues/finished"       // the records of a queue's completed and cancelled jobs. A job leaves one only if it or its queue has keep_finished, or its queue has keep_history
 	AdminPathQueueConfigure      = "/v1/queues/configure"      // changes the given settings of a queue's policy, and keeps the others. It needs at least one, and 0 resets it. The queue need not exist
 	AdminPathQueueCancel         = "/v1/queues/cancel"         // removes messages that are ready, delayed or blocked. Reserved messages and dead letters stay, and are not counted
 	AdminPathQueueRunNow         = "/v1/queues/run"            // ends the delay of jobs. Jobs that are not delayed stay as they are, and are not counted
@@ -61,8 +61,9 @@ const (
 	AdminPathQueueFreeSlots      = "/v1/queues/free"           // lets reservations expire now whose job is cancelled or whose session has ended, even if their handlers may still run. It removes no job
 	AdminPathQueuePause          = "/v1/queues/pause"          // pauses a queue or one of its groups, and replaces an operator's earlier pause
 	AdminPathQueueResume         = "/v1/queues/resume"         // ends the pause of a queue or a group, also one that a worker has asked for. Resuming a queue leaves its groups paused
-	AdminPathQueueFlow           = "/v1/queues/flow"           // the flow that a job belongs to: the jobs that are linked to it by steps. It examines up to 50,000 jobs, steps and links, failures first, and lists up to 200 jobs. A flow that changes meanwhile is not shown at one moment
+	AdminPathQueueFlow           = "/v1/queues/flow"           // the flow that a job belongs to: the jobs that are linked to it by steps. It examines up to 50,000 jobs, steps and links, failures first, and lists up to 200 jobs. A flow that changes meanwhile is not shown at one moment. A finished job has its steps if its queue has keep_history
 	AdminPathQueueFlowRetry      = "/v1/queues/flow/retry"     // retries the dead letters that break a job's flow, in all its queues. The jobs that died of them then wait again. It leaves failures below a step that allows them or has timed out. If the flow is partial, repeat it until the count is 0
+	AdminPathQueueRerun          = "/v1/queues/rerun"          // sends a completed or cancelled job again, as a new job. Its queue must have had keep_history. Every step runs again
 	AdminPathQueueSignal         = "/v1/queues/signal"         // gives a step of a job its value, and wakes the job if it waits for that step
 	AdminPathQueueSend           = "/v1/queues/send"           // sends one job to a queue, with the limits that apply to a client's send
 	AdminPathQueueStoppedGroups  = "/v1/queues/groups/stopped" // the groups of a queue that are paused or held by a dead letter
@@ -148,7 +149,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/job":            {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "id", "recent"}},
 	"/v1/queues/failures":       {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "id"}},
 	"/v1/queues/finished":       {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
-	"/v1/queues/configure":      {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "policy_change", Parameters: []string{"family", "route", "paused", "concurrency", "rate", "rate_period_ms", "burst", "group_concurrency", "max_attempts", "first_backoff_ms", "longest_backoff_ms", "keep_finished_ms", "keep_dead_ms", "group_rate", "group_rate_period_ms", "hold_on_dead", "endings", "group_burst", "group_max_waiting"}},
+	"/v1/queues/configure":      {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "policy_change", Parameters: []string{"family", "route", "paused", "concurrency", "rate", "rate_period_ms", "burst", "group_concurrency", "max_attempts", "first_backoff_ms", "longest_backoff_ms", "keep_finished_ms", "keep_dead_ms", "group_rate", "group_rate_period_ms", "hold_on_dead", "endings", "group_burst", "group_max_waiting", "keep_history"}},
 	"/v1/queues/cancel":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "deletion", Parameters: []string{"family", "route", "ids", "free_slots"}},
 	"/v1/queues/run":            {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "ids"}},
 	"/v1/queues/dead/add":       {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "ids"}},
@@ -157,6 +158,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/resume":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "policy_change", Parameters: []string{"family", "route", "group"}},
 	"/v1/queues/flow":           {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "id", "step", "values"}},
 	"/v1/queues/flow/retry":     {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id"}},
+	"/v1/queues/rerun":          {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id", "key"}},
 	"/v1/queues/signal":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id", "step", "replace"}},
 	"/v1/queues/send":           {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route"}},
 	"/v1/queues/groups/stopped": {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "limit"}},

@@ -81,7 +81,8 @@ const (
 	// CapJobStates: why a job waits, retrying and dropping a dead letter, superseded dead letters, and a group's burst and
 	// limit of waiting jobs.
 	CapJobStates Capabilities = 1 << 41
-	// CapJobHistory: the failures of a job, with their causes and stack traces.
+	// CapJobHistory: the failures of a job, with their causes and stack traces, the times of steps, the history of finished
+	// jobs, and running one again.
 	CapJobHistory Capabilities = 1 << 42
 )
 
@@ -343,6 +344,7 @@ var Permissions = []Permission{
 	{TypeQueueDropDeadLetter, "queue.drop_dead", "queue", AccessWrite, false},
 	{TypeQueueLargestGroups, "queue.largest_groups", "queue", AccessRead, false},
 	{TypeQueueFailures, "queue.failures", "queue", AccessConsume, false},
+	{TypeQueueRerun, "queue.rerun", "queue", AccessWrite, false},
 	{TypeStreamBegin, "stream.begin", "stream", AccessWrite, false},
 	{TypeStreamRead, "stream.read", "stream", AccessRead, false},
 	{TypeStreamLast, "stream.last", "stream", AccessRead, false},
@@ -534,6 +536,8 @@ var Actions = []Action{
 		{"queue", AccessRead, "the route", false, false, "", ""}}},
 	{TypeQueueFailures, []string{"queue.failures"}, []Need{
 		{"queue", AccessConsume, "the route", false, false, "", ""}}},
+	{TypeQueueRerun, []string{"queue.rerun"}, []Need{
+		{"queue", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeStreamBegin, []string{"stream.begin"}, []Need{
 		{"stream", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeStreamAppend, []string{"stream.append"}, []Need{}},
@@ -642,6 +646,7 @@ var Audits = map[MessageType]Audit{
 	TypeQueueUnpause:         {"policy_change", "queue.resume", false},
 	TypeQueueRetryDeadLetter: {"change", "queue.retry_dead", false},
 	TypeQueueDropDeadLetter:  {"deletion", "queue.drop_dead", false},
+	TypeQueueRerun:           {"change", "queue.rerun", false},
 	TypeStreamDelete:         {"deletion", "stream.delete", false},
 	TypeStreamCreateConsumer: {"definition", "stream.create_consumer", false},
 	TypeStreamUpdateConsumer: {"policy_change", "stream.update_consumer", false},

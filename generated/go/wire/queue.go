@@ -1632,12 +1632,20 @@ type QueueJobRecord struct {
 	// Whether it is a dead letter, and a newer job with its unique key has completed; on the wire only with HasSuperseded.
 	Superseded    bool
 	HasSuperseded bool
+	// Whether it has finished, and keep_history has kept its body, failures and steps; on the wire only with
+	// HasHistoryKept.
+	HistoryKept    bool
+	HasHistoryKept bool
+	// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body; on
+	// the wire only with HasHistoryDropped.
+	HistoryDropped    bool
+	HasHistoryDropped bool
 }
 
 // Sizes of a QueueJobRecord on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueJobRecordMinSize = 46
-	QueueJobRecordMaxSize = 28080
+	QueueJobRecordMaxSize = 28084
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -1686,69 +1694,85 @@ func (m *QueueJobRecord) write(w *codec.Writer) {
 	w.String(&fieldQueueJobRecord_Progress, m.Progress, bounds.QueueProgressBytesMax)
 	w.Bytes(&fieldQueueJobRecord_Result, m.Result, bounds.QueueResultBytesMax)
 	w.Bool(m.ResultDropped)
-	if m.HasParent || m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded {
+	if m.HasParent || m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped {
 		w.Bool(m.HasParent)
 	}
 	if m.HasParent {
 		m.Parent.write(w)
 	}
-	if m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded {
+	if m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped {
 		w.Bool(m.HasDepth)
 	}
 	if m.HasDepth {
 		w.U32(m.Depth)
 	}
-	if m.HasAwaitedStep || m.HasWaits || m.HasSuperseded {
+	if m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped {
 		w.Bool(m.HasAwaitedStep)
 	}
 	if m.HasAwaitedStep {
 		w.String(&fieldQueueJobRecord_AwaitedStep, m.AwaitedStep, bounds.QueueStepNameBytesMax)
 	}
-	if m.HasWaits || m.HasSuperseded {
+	if m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped {
 		w.Bool(m.HasWaits)
 	}
 	if m.HasWaits {
 		writeQueueJobWaitList(w, &fieldQueueJobRecord_Waits, codec.ListShape{Most: bounds.QueueWaitCausesMax, MostBytes: bounds.QueueWaitsBytesMax}, m.Waits)
 	}
-	if m.HasSuperseded {
+	if m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped {
 		w.Bool(m.HasSuperseded)
 	}
 	if m.HasSuperseded {
 		w.Bool(m.Superseded)
 	}
+	if m.HasHistoryKept || m.HasHistoryDropped {
+		w.Bool(m.HasHistoryKept)
+	}
+	if m.HasHistoryKept {
+		w.Bool(m.HistoryKept)
+	}
+	if m.HasHistoryDropped {
+		w.Bool(m.HasHistoryDropped)
+	}
+	if m.HasHistoryDropped {
+		w.Bool(m.HistoryDropped)
+	}
 }
 
 // QueueJobRecordView is a QueueJobRecord whose text, bytes and lists alias the value that it was read from.
 type QueueJobRecordView struct {
-	ID             uint64
-	State          QueueJobState
-	Attempts       uint32
-	MaxAttempts    uint32
-	Priority       int32
-	Group          []byte
-	Unique         []byte
-	SentAt         uint64
-	HasSentAt      bool
-	ReadyAt        uint64
-	HasReadyAt     bool
-	ExpiresAt      uint64
-	HasExpiresAt   bool
-	FinishedAt     uint64
-	HasFinishedAt  bool
-	LastError      []byte
-	Progress       []byte
-	Result         []byte
-	ResultDropped  bool
-	Parent         QueueParentView
-	HasParent      bool
-	Depth          uint32
-	HasDepth       bool
-	AwaitedStep    []byte
-	HasAwaitedStep bool
-	Waits          QueueJobWaitList
-	HasWaits       bool
-	Superseded     bool
-	HasSuperseded  bool
+	ID                uint64
+	State             QueueJobState
+	Attempts          uint32
+	MaxAttempts       uint32
+	Priority          int32
+	Group             []byte
+	Unique            []byte
+	SentAt            uint64
+	HasSentAt         bool
+	ReadyAt           uint64
+	HasReadyAt        bool
+	ExpiresAt         uint64
+	HasExpiresAt      bool
+	FinishedAt        uint64
+	HasFinishedAt     bool
+	LastError         []byte
+	Progress          []byte
+	Result            []byte
+	ResultDropped     bool
+	Parent            QueueParentView
+	HasParent         bool
+	Depth             uint32
+	HasDepth          bool
+	AwaitedStep       []byte
+	HasAwaitedStep    bool
+	Waits             QueueJobWaitList
+	HasWaits          bool
+	Superseded        bool
+	HasSuperseded     bool
+	HistoryKept       bool
+	HasHistoryKept    bool
+	HistoryDropped    bool
+	HasHistoryDropped bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1763,35 +1787,39 @@ func (v *QueueJobRecordView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueJobRecordView) Owned() QueueJobRecord {
 	return QueueJobRecord{
-		ID:             v.ID,
-		State:          v.State,
-		Attempts:       v.Attempts,
-		MaxAttempts:    v.MaxAttempts,
-		Priority:       v.Priority,
-		Group:          string(v.Group),
-		Unique:         string(v.Unique),
-		SentAt:         v.SentAt,
-		HasSentAt:      v.HasSentAt,
-		ReadyAt:        v.ReadyAt,
-		HasReadyAt:     v.HasReadyAt,
-		ExpiresAt:      v.ExpiresAt,
-		HasExpiresAt:   v.HasExpiresAt,
-		FinishedAt:     v.FinishedAt,
-		HasFinishedAt:  v.HasFinishedAt,
-		LastError:      string(v.LastError),
-		Progress:       string(v.Progress),
-		Result:         append([]byte(nil), v.Result...),
-		ResultDropped:  v.ResultDropped,
-		Parent:         v.Parent.Owned(),
-		HasParent:      v.HasParent,
-		Depth:          v.Depth,
-		HasDepth:       v.HasDepth,
-		AwaitedStep:    string(v.AwaitedStep),
-		HasAwaitedStep: v.HasAwaitedStep,
-		Waits:          v.Waits.Owned(),
-		HasWaits:       v.HasWaits,
-		Superseded:     v.Superseded,
-		HasSuperseded:  v.HasSuperseded,
+		ID:                v.ID,
+		State:             v.State,
+		Attempts:          v.Attempts,
+		MaxAttempts:       v.MaxAttempts,
+		Priority:          v.Priority,
+		Group:             string(v.Group),
+		Unique:            string(v.Unique),
+		SentAt:            v.SentAt,
+		HasSentAt:         v.HasSentAt,
+		ReadyAt:           v.ReadyAt,
+		HasReadyAt:        v.HasReadyAt,
+		ExpiresAt:         v.ExpiresAt,
+		HasExpiresAt:      v.HasExpiresAt,
+		FinishedAt:        v.FinishedAt,
+		HasFinishedAt:     v.HasFinishedAt,
+		LastError:         string(v.LastError),
+		Progress:          string(v.Progress),
+		Result:            append([]byte(nil), v.Result...),
+		ResultDropped:     v.ResultDropped,
+		Parent:            v.Parent.Owned(),
+		HasParent:         v.HasParent,
+		Depth:             v.Depth,
+		HasDepth:          v.HasDepth,
+		AwaitedStep:       string(v.AwaitedStep),
+		HasAwaitedStep:    v.HasAwaitedStep,
+		Waits:             v.Waits.Owned(),
+		HasWaits:          v.HasWaits,
+		Superseded:        v.Superseded,
+		HasSuperseded:     v.HasSuperseded,
+		HistoryKept:       v.HistoryKept,
+		HasHistoryKept:    v.HasHistoryKept,
+		HistoryDropped:    v.HistoryDropped,
+		HasHistoryDropped: v.HasHistoryDropped,
 	}
 }
 
@@ -1849,6 +1877,18 @@ func (v *QueueJobRecordView) read(r *codec.Reader) {
 	}
 	if v.HasSuperseded {
 		v.Superseded = r.Bool(&fieldQueueJobRecord_Superseded)
+	}
+	if r.More() {
+		v.HasHistoryKept = r.Bool(&fieldQueueJobRecord_HistoryKept)
+	}
+	if v.HasHistoryKept {
+		v.HistoryKept = r.Bool(&fieldQueueJobRecord_HistoryKept)
+	}
+	if r.More() {
+		v.HasHistoryDropped = r.Bool(&fieldQueueJobRecord_HistoryDropped)
+	}
+	if v.HasHistoryDropped {
+		v.HistoryDropped = r.Bool(&fieldQueueJobRecord_HistoryDropped)
 	}
 }
 
@@ -2381,6 +2421,14 @@ type QueueStep struct {
 	// at most queue_any_bytes_max bytes, on the wire only with HasAny and only in the carrier of a list.
 	Any    []string
 	HasAny bool
+	// When it was first stored. For a checkpoint, that is when its function returned; on the wire only with HasCreatedAt
+	// and only in the carrier of a list.
+	CreatedAt    uint64
+	HasCreatedAt bool
+	// When a value, a failure or its deadline ended it, if that came after its creation; on the wire only with HasDoneAt
+	// and only in the carrier of a list.
+	DoneAt    uint64
+	HasDoneAt bool
 }
 
 // Sizes of a QueueStep on the wire, in bytes. The largest is derived from the bounds.
@@ -2446,6 +2494,10 @@ type QueueStepView struct {
 	HasFailure   bool
 	Any          StringList
 	HasAny       bool
+	CreatedAt    uint64
+	HasCreatedAt bool
+	DoneAt       uint64
+	HasDoneAt    bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2478,6 +2530,10 @@ func (v *QueueStepView) Owned() QueueStep {
 		HasFailure:   v.HasFailure,
 		Any:          v.Any.Owned(),
 		HasAny:       v.HasAny,
+		CreatedAt:    v.CreatedAt,
+		HasCreatedAt: v.HasCreatedAt,
+		DoneAt:       v.DoneAt,
+		HasDoneAt:    v.HasDoneAt,
 	}
 }
 
@@ -2595,7 +2651,8 @@ type QueueStepJob struct {
 	Route string
 	// The ID of the job.
 	ID uint64
-	// What has become of it. It is never unknown: a job that was removed counts as cancelled.
+	// What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the step's
+	// finished job and left no record.
 	State QueueJobState
 	// The result that it was completed with, or empty; at most queue_result_bytes_max bytes.
 	Result []byte
@@ -3811,6 +3868,92 @@ func (v *QueueStepFlowScopeView) read(r *codec.Reader) {
 	}
 	if v.HasAny = r.Bool(&fieldQueueStepFlowScope_Any); v.HasAny {
 		v.Any.read(r, &fieldQueueStepFlowScope_Any, codec.ListShape{Most: bounds.QueueAnyStepsMax, MostBytes: bounds.QueueAnyBytesMax, MostElement: bounds.QueueAnyBytesMax})
+	}
+}
+
+// QueueStepJobHistory is a part of other values. The fields of one step that need job_history.
+type QueueStepJobHistory struct {
+	// The item, from 0.
+	Index uint32
+	// When it was first stored. For a checkpoint, that is when its function returned; on the wire only with HasCreatedAt.
+	CreatedAt    uint64
+	HasCreatedAt bool
+	// When a value, a failure or its deadline ended it, if that came after its creation; on the wire only with HasDoneAt.
+	DoneAt    uint64
+	HasDoneAt bool
+}
+
+// Sizes of a QueueStepJobHistory on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStepJobHistoryMinSize = 6
+	QueueStepJobHistoryMaxSize = 22
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStepJobHistory) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueStepJobHistory)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStepJobHistory) DecodeValue(value []byte) error {
+	var v QueueStepJobHistoryView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueStepJobHistory) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasCreatedAt)
+	if m.HasCreatedAt {
+		w.U64(m.CreatedAt)
+	}
+	w.Bool(m.HasDoneAt)
+	if m.HasDoneAt {
+		w.U64(m.DoneAt)
+	}
+}
+
+// QueueStepJobHistoryView is a QueueStepJobHistory whose text, bytes and lists alias the value that it was read from.
+type QueueStepJobHistoryView struct {
+	Index        uint32
+	CreatedAt    uint64
+	HasCreatedAt bool
+	DoneAt       uint64
+	HasDoneAt    bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStepJobHistoryView) DecodeValue(value []byte) error {
+	*v = QueueStepJobHistoryView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueStepJobHistory)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStepJobHistoryView) Owned() QueueStepJobHistory {
+	return QueueStepJobHistory{
+		Index:        v.Index,
+		CreatedAt:    v.CreatedAt,
+		HasCreatedAt: v.HasCreatedAt,
+		DoneAt:       v.DoneAt,
+		HasDoneAt:    v.HasDoneAt,
+	}
+}
+
+func (v *QueueStepJobHistoryView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueStepJobHistory_Index)
+	if v.HasCreatedAt = r.Bool(&fieldQueueStepJobHistory_CreatedAt); v.HasCreatedAt {
+		v.CreatedAt = r.U64(&fieldQueueStepJobHistory_CreatedAt)
+	}
+	if v.HasDoneAt = r.Bool(&fieldQueueStepJobHistory_DoneAt); v.HasDoneAt {
+		v.DoneAt = r.U64(&fieldQueueStepJobHistory_DoneAt)
 	}
 }
 
@@ -6672,18 +6815,21 @@ func (*QueueRemoveReplyView) read(r *codec.Reader) {
 
 // QueueReadBodyRequest asks for queue.read_body (message 216). Read the body of one message, in any state.
 //
-// Rules: Q-51.
+// Rules.
 type QueueReadBodyRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
 	// The ID of the message.
 	MessageID uint64
+	// Also find a completed or cancelled job, if its queue has keep_history; on the wire only with HasFinished.
+	Finished    bool
+	HasFinished bool
 }
 
 // Sizes of a QueueReadBodyRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueReadBodyRequestMinSize = 12
-	QueueReadBodyRequestMaxSize = 4108
+	QueueReadBodyRequestMaxSize = 4110
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -6706,12 +6852,20 @@ func (m *QueueReadBodyRequest) DecodeValue(value []byte) error {
 func (m *QueueReadBodyRequest) write(w *codec.Writer) {
 	w.Route(&fieldQueueReadBodyRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
+	if m.HasFinished {
+		w.Bool(m.HasFinished)
+	}
+	if m.HasFinished {
+		w.Bool(m.Finished)
+	}
 }
 
 // QueueReadBodyRequestView is a QueueReadBodyRequest whose text, bytes and lists alias the value that it was read from.
 type QueueReadBodyRequestView struct {
-	Route     []byte
-	MessageID uint64
+	Route       []byte
+	MessageID   uint64
+	Finished    bool
+	HasFinished bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -6726,19 +6880,27 @@ func (v *QueueReadBodyRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueReadBodyRequestView) Owned() QueueReadBodyRequest {
 	return QueueReadBodyRequest{
-		Route:     string(v.Route),
-		MessageID: v.MessageID,
+		Route:       string(v.Route),
+		MessageID:   v.MessageID,
+		Finished:    v.Finished,
+		HasFinished: v.HasFinished,
 	}
 }
 
 func (v *QueueReadBodyRequestView) read(r *codec.Reader) {
 	v.Route = r.Route(&fieldQueueReadBodyRequest_Route, bounds.RouteBytesMax)
 	v.MessageID = r.U64(&fieldQueueReadBodyRequest_MessageID)
+	if r.More() {
+		v.HasFinished = r.Bool(&fieldQueueReadBodyRequest_Finished)
+	}
+	if v.HasFinished {
+		v.Finished = r.Bool(&fieldQueueReadBodyRequest_Finished)
+	}
 }
 
 // QueueReadBodyReply is the success of queue.read_body (message 216).
 //
-// Rules: Q-51.
+// Rules.
 type QueueReadBodyReply struct {
 	// The message; at most reply_value_max bytes.
 	Body []byte
@@ -6948,7 +7110,7 @@ func (v *QueueKeyLimitsReplyView) read(r *codec.Reader) {
 
 // QueueConfigureRequest asks for queue.configure (message 218). Change the settings of a queue's policy that are given.
 //
-// Rules.
+// Rules.
 type QueueConfigureRequest struct {
 	// The queue. It need not exist; at most route_bytes_max bytes.
 	Route string
@@ -7017,12 +7179,17 @@ type QueueConfigureRequest struct {
 	// of a job; on the wire only with HasGroupMaxWaiting.
 	GroupMaxWaiting    uint32
 	HasGroupMaxWaiting bool
+	// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it can
+	// be inspected and run again. Without any keep_finished, the record stays for a day; on the wire only with
+	// HasKeepHistory.
+	KeepHistory    bool
+	HasKeepHistory bool
 }
 
 // Sizes of a QueueConfigureRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueConfigureRequestMinSize = 15
-	QueueConfigureRequestMaxSize = 8299
+	QueueConfigureRequestMaxSize = 8301
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -7095,44 +7262,50 @@ func (m *QueueConfigureRequest) write(w *codec.Writer) {
 		w.U64(m.KeepDead)
 		w.Range(&fieldQueueConfigureRequest_KeepDead, m.KeepDead, 0, bounds.QueueKeepMsMax)
 	}
-	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasGroupRate)
 	}
 	if m.HasGroupRate {
 		w.U32(m.GroupRate)
 		w.Range(&fieldQueueConfigureRequest_GroupRate, uint64(m.GroupRate), 0, bounds.QueueRateMax)
 	}
-	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasGroupRatePeriod)
 	}
 	if m.HasGroupRatePeriod {
 		w.U64(m.GroupRatePeriod)
 		w.Range(&fieldQueueConfigureRequest_GroupRatePeriod, m.GroupRatePeriod, 0, bounds.QueueRatePeriodMsMax)
 	}
-	if m.HasHoldOnDead || m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasHoldOnDead || m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasHoldOnDead)
 	}
 	if m.HasHoldOnDead {
 		w.Bool(m.HoldOnDead)
 	}
-	if m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasEndings)
 	}
 	if m.HasEndings {
 		w.String(&fieldQueueConfigureRequest_Endings, m.Endings, bounds.RouteBytesMax)
 	}
-	if m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasGroupBurst)
 	}
 	if m.HasGroupBurst {
 		w.U32(m.GroupBurst)
 		w.Range(&fieldQueueConfigureRequest_GroupBurst, uint64(m.GroupBurst), 0, bounds.QueueRateMax)
 	}
-	if m.HasGroupMaxWaiting {
+	if m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasGroupMaxWaiting)
 	}
 	if m.HasGroupMaxWaiting {
 		w.U32(m.GroupMaxWaiting)
+	}
+	if m.HasKeepHistory {
+		w.Bool(m.HasKeepHistory)
+	}
+	if m.HasKeepHistory {
+		w.Bool(m.KeepHistory)
 	}
 }
 
@@ -7174,6 +7347,8 @@ type QueueConfigureRequestView struct {
 	HasGroupBurst       bool
 	GroupMaxWaiting     uint32
 	HasGroupMaxWaiting  bool
+	KeepHistory         bool
+	HasKeepHistory      bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -7223,6 +7398,8 @@ func (v *QueueConfigureRequestView) Owned() QueueConfigureRequest {
 		HasGroupBurst:       v.HasGroupBurst,
 		GroupMaxWaiting:     v.GroupMaxWaiting,
 		HasGroupMaxWaiting:  v.HasGroupMaxWaiting,
+		KeepHistory:         v.KeepHistory,
+		HasKeepHistory:      v.HasKeepHistory,
 	}
 }
 
@@ -7307,11 +7484,17 @@ func (v *QueueConfigureRequestView) read(r *codec.Reader) {
 	if v.HasGroupMaxWaiting {
 		v.GroupMaxWaiting = r.U32(&fieldQueueConfigureRequest_GroupMaxWaiting)
 	}
+	if r.More() {
+		v.HasKeepHistory = r.Bool(&fieldQueueConfigureRequest_KeepHistory)
+	}
+	if v.HasKeepHistory {
+		v.KeepHistory = r.Bool(&fieldQueueConfigureRequest_KeepHistory)
+	}
 }
 
 // QueueConfigureReply is the success of queue.configure (message 218).
 //
-// Rules.
+// Rules.
 type QueueConfigureReply struct{}
 
 // Sizes of a QueueConfigureReply on the wire, in bytes. The largest is derived from the bounds.
@@ -7527,12 +7710,17 @@ type QueueInfoReply struct {
 	// of a job; on the wire only with HasGroupMaxWaiting.
 	GroupMaxWaiting    uint32
 	HasGroupMaxWaiting bool
+	// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it can
+	// be inspected and run again. Without any keep_finished, the record stays for a day; on the wire only with
+	// HasKeepHistory.
+	KeepHistory    bool
+	HasKeepHistory bool
 }
 
 // Sizes of a QueueInfoReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueInfoReplyMinSize = 122
-	QueueInfoReplyMaxSize = 18784
+	QueueInfoReplyMaxSize = 18786
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -7576,138 +7764,144 @@ func (m *QueueInfoReply) write(w *codec.Writer) {
 	if m.HasHeldFor {
 		w.U64(m.HeldFor)
 	}
-	if m.HasOldest || m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasOldest || m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasOldest)
 	}
 	if m.HasOldest {
 		w.U64(m.Oldest)
 	}
-	if m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasReadyStall)
 	}
 	if m.HasReadyStall {
 		m.ReadyStall.write(w)
 	}
-	if m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasBlockedStall)
 	}
 	if m.HasBlockedStall {
 		m.BlockedStall.write(w)
 	}
-	if m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasHeldSlots)
 	}
 	if m.HasHeldSlots {
 		w.U64(m.HeldSlots)
 	}
-	if m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasHeldSlot)
 	}
 	if m.HasHeldSlot {
 		m.HeldSlot.write(w)
 	}
-	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasGroupRate)
 	}
 	if m.HasGroupRate {
 		w.U32(m.GroupRate)
 	}
-	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasGroupRatePeriod)
 	}
 	if m.HasGroupRatePeriod {
 		w.U64(m.GroupRatePeriod)
 	}
-	if m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasHoldOnDead)
 	}
 	if m.HasHoldOnDead {
 		w.Bool(m.HoldOnDead)
 	}
-	if m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasEndings)
 	}
 	if m.HasEndings {
 		w.String(&fieldQueueInfoReply_Endings, m.Endings, bounds.RouteBytesMax)
 	}
-	if m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasPausedUntil)
 	}
 	if m.HasPausedUntil {
 		w.U64(m.PausedUntil)
 	}
-	if m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasPausedGroups)
 	}
 	if m.HasPausedGroups {
 		w.U64(m.PausedGroups)
 	}
-	if m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasDeadHeldGroups)
 	}
 	if m.HasDeadHeldGroups {
 		w.U64(m.DeadHeldGroups)
 	}
-	if m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasRateLimitedGroups)
 	}
 	if m.HasRateLimitedGroups {
 		w.U64(m.RateLimitedGroups)
 	}
-	if m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasPendingEndings)
 	}
 	if m.HasPendingEndings {
 		w.U64(m.PendingEndings)
 	}
-	if m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasEndingGaps)
 	}
 	if m.HasEndingGaps {
 		w.U64(m.EndingGaps)
 	}
-	if m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasEndingGapAt)
 	}
 	if m.HasEndingGapAt {
 		w.U64(m.EndingGapAt)
 	}
-	if m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasEndingGapCause)
 	}
 	if m.HasEndingGapCause {
 		w.String(&fieldQueueInfoReply_EndingGapCause, m.EndingGapCause, bounds.QueueReasonBytesMax)
 	}
-	if m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasSuspended)
 	}
 	if m.HasSuspended {
 		w.U64(m.Suspended)
 	}
-	if m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasWaitingForRoom)
 	}
 	if m.HasWaitingForRoom {
 		w.U64(m.WaitingForRoom)
 	}
-	if m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasRoomCause)
 	}
 	if m.HasRoomCause {
 		w.String(&fieldQueueInfoReply_RoomCause, m.RoomCause, bounds.QueueReasonBytesMax)
 	}
-	if m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasGroupBurst)
 	}
 	if m.HasGroupBurst {
 		w.U32(m.GroupBurst)
 		w.Range(&fieldQueueInfoReply_GroupBurst, uint64(m.GroupBurst), 0, bounds.QueueRateMax)
 	}
-	if m.HasGroupMaxWaiting {
+	if m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasGroupMaxWaiting)
 	}
 	if m.HasGroupMaxWaiting {
 		w.U32(m.GroupMaxWaiting)
+	}
+	if m.HasKeepHistory {
+		w.Bool(m.HasKeepHistory)
+	}
+	if m.HasKeepHistory {
+		w.Bool(m.KeepHistory)
 	}
 }
 
@@ -7772,6 +7966,8 @@ type QueueInfoReplyView struct {
 	HasGroupBurst        bool
 	GroupMaxWaiting      uint32
 	HasGroupMaxWaiting   bool
+	KeepHistory          bool
+	HasKeepHistory       bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -7845,6 +8041,8 @@ func (v *QueueInfoReplyView) Owned() QueueInfoReply {
 		HasGroupBurst:        v.HasGroupBurst,
 		GroupMaxWaiting:      v.GroupMaxWaiting,
 		HasGroupMaxWaiting:   v.HasGroupMaxWaiting,
+		KeepHistory:          v.KeepHistory,
+		HasKeepHistory:       v.HasKeepHistory,
 	}
 }
 
@@ -8001,6 +8199,12 @@ func (v *QueueInfoReplyView) read(r *codec.Reader) {
 	}
 	if v.HasGroupMaxWaiting {
 		v.GroupMaxWaiting = r.U32(&fieldQueueInfoReply_GroupMaxWaiting)
+	}
+	if r.More() {
+		v.HasKeepHistory = r.Bool(&fieldQueueInfoReply_KeepHistory)
+	}
+	if v.HasKeepHistory {
+		v.KeepHistory = r.Bool(&fieldQueueInfoReply_KeepHistory)
 	}
 }
 
@@ -8237,7 +8441,7 @@ type QueueGetReply struct {
 // Sizes of a QueueGetReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueGetReplyMinSize = 47
-	QueueGetReplyMaxSize = 28081
+	QueueGetReplyMaxSize = 28085
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -8394,7 +8598,7 @@ type QueueWaitReply struct {
 // Sizes of a QueueWaitReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueWaitReplyMinSize = 47
-	QueueWaitReplyMaxSize = 28081
+	QueueWaitReplyMaxSize = 28085
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -8578,18 +8782,22 @@ func (*QueueProgressReplyView) read(r *codec.Reader) {
 
 // QueueGetUniqueRequest asks for queue.get_unique (message 225). Read the record of the job with a unique key.
 //
-// Rules: Q-100.
+// Rules.
 type QueueGetUniqueRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
 	// The unique key; at most queue_unique_bytes_max bytes.
 	Unique string
+	// Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
+	// keep_history has kept; on the wire only with HasFinished.
+	Finished    bool
+	HasFinished bool
 }
 
 // Sizes of a QueueGetUniqueRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueGetUniqueRequestMinSize = 8
-	QueueGetUniqueRequestMaxSize = 4232
+	QueueGetUniqueRequestMaxSize = 4234
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -8612,13 +8820,21 @@ func (m *QueueGetUniqueRequest) DecodeValue(value []byte) error {
 func (m *QueueGetUniqueRequest) write(w *codec.Writer) {
 	w.Route(&fieldQueueGetUniqueRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.String(&fieldQueueGetUniqueRequest_Unique, m.Unique, bounds.QueueUniqueBytesMax)
+	if m.HasFinished {
+		w.Bool(m.HasFinished)
+	}
+	if m.HasFinished {
+		w.Bool(m.Finished)
+	}
 }
 
 // QueueGetUniqueRequestView is a QueueGetUniqueRequest whose text, bytes and lists alias the value that it was read
 // from.
 type QueueGetUniqueRequestView struct {
-	Route  []byte
-	Unique []byte
+	Route       []byte
+	Unique      []byte
+	Finished    bool
+	HasFinished bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -8633,19 +8849,27 @@ func (v *QueueGetUniqueRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueGetUniqueRequestView) Owned() QueueGetUniqueRequest {
 	return QueueGetUniqueRequest{
-		Route:  string(v.Route),
-		Unique: string(v.Unique),
+		Route:       string(v.Route),
+		Unique:      string(v.Unique),
+		Finished:    v.Finished,
+		HasFinished: v.HasFinished,
 	}
 }
 
 func (v *QueueGetUniqueRequestView) read(r *codec.Reader) {
 	v.Route = r.Route(&fieldQueueGetUniqueRequest_Route, bounds.RouteBytesMax)
 	v.Unique = r.String(&fieldQueueGetUniqueRequest_Unique, bounds.QueueUniqueBytesMax)
+	if r.More() {
+		v.HasFinished = r.Bool(&fieldQueueGetUniqueRequest_Finished)
+	}
+	if v.HasFinished {
+		v.Finished = r.Bool(&fieldQueueGetUniqueRequest_Finished)
+	}
 }
 
 // QueueGetUniqueReply is the success of queue.get_unique (message 225).
 //
-// Rules: Q-100.
+// Rules.
 type QueueGetUniqueReply struct {
 	// The job.
 	Record QueueJobRecord
@@ -8654,7 +8878,7 @@ type QueueGetUniqueReply struct {
 // Sizes of a QueueGetUniqueReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueGetUniqueReplyMinSize = 47
-	QueueGetUniqueReplyMaxSize = 28081
+	QueueGetUniqueReplyMaxSize = 28085
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10369,7 +10593,7 @@ func (v *QueueAwaitStepReplyView) read(r *codec.Reader) {
 
 // QueueStepsRequest asks for queue.steps (message 237). Read one page of a job's steps.
 //
-// Rules.
+// Rules.
 type QueueStepsRequest struct {
 	// The job's queue; at most route_bytes_max bytes.
 	Route string
@@ -10382,12 +10606,15 @@ type QueueStepsRequest struct {
 	// Start after the step with this name; at most queue_step_name_bytes_max bytes, on the wire only with HasAfter.
 	After    string
 	HasAfter bool
+	// Also find a completed or cancelled job, if its queue has keep_history; on the wire only with HasFinished.
+	Finished    bool
+	HasFinished bool
 }
 
 // Sizes of a QueueStepsRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStepsRequestMinSize = 14
-	QueueStepsRequestMaxSize = 4374
+	QueueStepsRequestMaxSize = 4376
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10418,16 +10645,24 @@ func (m *QueueStepsRequest) write(w *codec.Writer) {
 	if m.HasAfter {
 		w.String(&fieldQueueStepsRequest_After, m.After, bounds.QueueStepNameBytesMax)
 	}
+	if m.HasFinished {
+		w.Bool(m.HasFinished)
+	}
+	if m.HasFinished {
+		w.Bool(m.Finished)
+	}
 }
 
 // QueueStepsRequestView is a QueueStepsRequest whose text, bytes and lists alias the value that it was read from.
 type QueueStepsRequestView struct {
-	Route     []byte
-	MessageID uint64
-	Name      []byte
-	HasName   bool
-	After     []byte
-	HasAfter  bool
+	Route       []byte
+	MessageID   uint64
+	Name        []byte
+	HasName     bool
+	After       []byte
+	HasAfter    bool
+	Finished    bool
+	HasFinished bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10442,12 +10677,14 @@ func (v *QueueStepsRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueStepsRequestView) Owned() QueueStepsRequest {
 	return QueueStepsRequest{
-		Route:     string(v.Route),
-		MessageID: v.MessageID,
-		Name:      string(v.Name),
-		HasName:   v.HasName,
-		After:     string(v.After),
-		HasAfter:  v.HasAfter,
+		Route:       string(v.Route),
+		MessageID:   v.MessageID,
+		Name:        string(v.Name),
+		HasName:     v.HasName,
+		After:       string(v.After),
+		HasAfter:    v.HasAfter,
+		Finished:    v.Finished,
+		HasFinished: v.HasFinished,
 	}
 }
 
@@ -10460,11 +10697,17 @@ func (v *QueueStepsRequestView) read(r *codec.Reader) {
 	if v.HasAfter = r.Bool(&fieldQueueStepsRequest_After); v.HasAfter {
 		v.After = r.String(&fieldQueueStepsRequest_After, bounds.QueueStepNameBytesMax)
 	}
+	if r.More() {
+		v.HasFinished = r.Bool(&fieldQueueStepsRequest_Finished)
+	}
+	if v.HasFinished {
+		v.Finished = r.Bool(&fieldQueueStepsRequest_Finished)
+	}
 }
 
 // QueueStepsReply is the success of queue.steps (message 237).
 //
-// Rules.
+// Rules.
 type QueueStepsReply struct {
 	// Where the next page starts, if there is one; at most queue_step_name_bytes_max bytes, on the wire only with HasNext.
 	Next    string
@@ -10499,16 +10742,23 @@ func (m *QueueStepsReply) DecodeValue(value []byte) error {
 func (m *QueueStepsReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	carrierStepsFlowScope := countQueueStepFlowScope(m.Steps)
+	carrierStepsJobHistory := countQueueStepJobHistory(m.Steps)
 	w.Bool(m.HasNext)
 	if m.HasNext {
 		w.String(&fieldQueueStepsReply_Next, m.Next, bounds.QueueStepNameBytesMax)
 	}
 	writeQueueStepList(w, &fieldQueueStepsReply_Steps, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Steps)
-	if carrierStepsFlowScope != 0 {
+	if carrierStepsFlowScope != 0 || carrierStepsJobHistory != 0 {
 		w.Bool(carrierStepsFlowScope != 0)
 	}
 	if carrierStepsFlowScope != 0 {
 		writeQueueStepFlowScopeList(w, &fieldQueueStepsReply_StepsFlowScope, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Steps, carrierStepsFlowScope)
+	}
+	if carrierStepsJobHistory != 0 {
+		w.Bool(carrierStepsJobHistory != 0)
+	}
+	if carrierStepsJobHistory != 0 {
+		writeQueueStepJobHistoryList(w, &fieldQueueStepsReply_StepsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Steps, carrierStepsJobHistory)
 	}
 }
 
@@ -10550,11 +10800,18 @@ func (v *QueueStepsReplyView) read(r *codec.Reader) {
 		v.Steps.laterFlowScope = carrier.list
 		r.Carrier(&fieldQueueStepsReply_StepsFlowScope, start, v.Steps.fitsFlowScope())
 	}
+	if r.More() && r.Bool(&fieldQueueStepsReply_StepsJobHistory) {
+		start := r.Offset()
+		var carrier QueueStepJobHistoryList
+		carrier.read(r, &fieldQueueStepsReply_StepsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+		v.Steps.laterJobHistory = carrier.list
+		r.Carrier(&fieldQueueStepsReply_StepsJobHistory, start, v.Steps.fitsJobHistory())
+	}
 }
 
 // QueueStepJobsRequest asks for queue.step_jobs (message 238). Read one page of the jobs of a step.
 //
-// Rules.
+// Rules.
 type QueueStepJobsRequest struct {
 	// The job's queue; at most route_bytes_max bytes.
 	Route string
@@ -10565,12 +10822,15 @@ type QueueStepJobsRequest struct {
 	// The index of the first job, from 0; on the wire only with HasStart.
 	Start    uint32
 	HasStart bool
+	// Also find a completed or cancelled job, if its queue has keep_history; on the wire only with HasFinished.
+	Finished    bool
+	HasFinished bool
 }
 
 // Sizes of a QueueStepJobsRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStepJobsRequestMinSize = 17
-	QueueStepJobsRequestMaxSize = 4245
+	QueueStepJobsRequestMaxSize = 4247
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10598,15 +10858,23 @@ func (m *QueueStepJobsRequest) write(w *codec.Writer) {
 	if m.HasStart {
 		w.U32(m.Start)
 	}
+	if m.HasFinished {
+		w.Bool(m.HasFinished)
+	}
+	if m.HasFinished {
+		w.Bool(m.Finished)
+	}
 }
 
 // QueueStepJobsRequestView is a QueueStepJobsRequest whose text, bytes and lists alias the value that it was read from.
 type QueueStepJobsRequestView struct {
-	Route     []byte
-	MessageID uint64
-	Name      []byte
-	Start     uint32
-	HasStart  bool
+	Route       []byte
+	MessageID   uint64
+	Name        []byte
+	Start       uint32
+	HasStart    bool
+	Finished    bool
+	HasFinished bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10621,11 +10889,13 @@ func (v *QueueStepJobsRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueStepJobsRequestView) Owned() QueueStepJobsRequest {
 	return QueueStepJobsRequest{
-		Route:     string(v.Route),
-		MessageID: v.MessageID,
-		Name:      string(v.Name),
-		Start:     v.Start,
-		HasStart:  v.HasStart,
+		Route:       string(v.Route),
+		MessageID:   v.MessageID,
+		Name:        string(v.Name),
+		Start:       v.Start,
+		HasStart:    v.HasStart,
+		Finished:    v.Finished,
+		HasFinished: v.HasFinished,
 	}
 }
 
@@ -10636,11 +10906,17 @@ func (v *QueueStepJobsRequestView) read(r *codec.Reader) {
 	if v.HasStart = r.Bool(&fieldQueueStepJobsRequest_Start); v.HasStart {
 		v.Start = r.U32(&fieldQueueStepJobsRequest_Start)
 	}
+	if r.More() {
+		v.HasFinished = r.Bool(&fieldQueueStepJobsRequest_Finished)
+	}
+	if v.HasFinished {
+		v.Finished = r.Bool(&fieldQueueStepJobsRequest_Finished)
+	}
 }
 
 // QueueStepJobsReply is the success of queue.step_jobs (message 238).
 //
-// Rules.
+// Rules.
 type QueueStepJobsReply struct {
 	// Where the next page starts, if there is one; on the wire only with HasNext.
 	Next    uint32
@@ -11658,6 +11934,155 @@ func (v *QueueFailuresReplyView) read(r *codec.Reader) {
 	v.Failures.read(r, &fieldQueueFailuresReply_Failures, codec.ListShape{Most: bounds.QueueFailuresMax, MostBytes: bounds.ReplyValueMax})
 }
 
+// QueueRerunRequest asks for queue.rerun (message 266). Send a finished job again, as a new job.
+//
+// Rules: Q-211.
+type QueueRerunRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The ID of the finished job.
+	MessageID uint64
+	// An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and that
+	// job's ID is returned; at most queue_key_bytes_max bytes, on the wire only with HasKey.
+	Key    string
+	HasKey bool
+}
+
+// Sizes of a QueueRerunRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueRerunRequestMinSize = 13
+	QueueRerunRequestMaxSize = 4241
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueRerunRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueRerunRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueRerunRequest) DecodeValue(value []byte) error {
+	var v QueueRerunRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueRerunRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueRerunRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+	w.Bool(m.HasKey)
+	if m.HasKey {
+		w.String(&fieldQueueRerunRequest_Key, m.Key, bounds.QueueKeyBytesMax)
+	}
+}
+
+// QueueRerunRequestView is a QueueRerunRequest whose text, bytes and lists alias the value that it was read from.
+type QueueRerunRequestView struct {
+	Route     []byte
+	MessageID uint64
+	Key       []byte
+	HasKey    bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueRerunRequestView) DecodeValue(value []byte) error {
+	*v = QueueRerunRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueRerunRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueRerunRequestView) Owned() QueueRerunRequest {
+	return QueueRerunRequest{
+		Route:     string(v.Route),
+		MessageID: v.MessageID,
+		Key:       string(v.Key),
+		HasKey:    v.HasKey,
+	}
+}
+
+func (v *QueueRerunRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueRerunRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueRerunRequest_MessageID)
+	if v.HasKey = r.Bool(&fieldQueueRerunRequest_Key); v.HasKey {
+		v.Key = r.String(&fieldQueueRerunRequest_Key, bounds.QueueKeyBytesMax)
+	}
+}
+
+// QueueRerunReply is the success of queue.rerun (message 266).
+//
+// Rules: Q-211.
+type QueueRerunReply struct {
+	// The ID of the new job, or of the one that it duplicates.
+	MessageID uint64
+	// Whether nothing was stored, because the key was already used or an unfinished job has the unique key.
+	Duplicate bool
+}
+
+// Sizes of a QueueRerunReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueRerunReplyMinSize = 10
+	QueueRerunReplyMaxSize = 10
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueRerunReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueRerunReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueRerunReply) DecodeValue(value []byte) error {
+	var v QueueRerunReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueRerunReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.MessageID)
+	w.Bool(m.Duplicate)
+}
+
+// QueueRerunReplyView is a QueueRerunReply whose text, bytes and lists alias the value that it was read from.
+type QueueRerunReplyView struct {
+	MessageID uint64
+	Duplicate bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueRerunReplyView) DecodeValue(value []byte) error {
+	*v = QueueRerunReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueRerunReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueRerunReplyView) Owned() QueueRerunReply {
+	return QueueRerunReply{
+		MessageID: v.MessageID,
+		Duplicate: v.Duplicate,
+	}
+}
+
+func (v *QueueRerunReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueRerunReply, uint64(r.U8(&statusQueueRerunReply)), statusSuccess)
+	v.MessageID = r.U64(&fieldQueueRerunReply_MessageID)
+	v.Duplicate = r.Bool(&fieldQueueRerunReply_Duplicate)
+}
+
 // QueueNotify is the value of queue.notify (message 209). A message has become ready.
 //
 // Sent by the broker.
@@ -12169,12 +12594,20 @@ func (m *QueueStoredJob) StringBytes() int {
 }
 
 // QueueStoredRecord is a part of other values. The fields of a finished job's record from data format 14 on.
-type QueueStoredRecord struct{}
+type QueueStoredRecord struct {
+	// Whether it owns its job's body, failures and steps, which its row then describes; on the wire only with
+	// HasHistoryKept.
+	HistoryKept    bool
+	HasHistoryKept bool
+	// Whether it was to own them, and does not; on the wire only with HasHistoryDropped.
+	HistoryDropped    bool
+	HasHistoryDropped bool
+}
 
 // Sizes of a QueueStoredRecord on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStoredRecordMinSize = 0
-	QueueStoredRecordMaxSize = 0
+	QueueStoredRecordMaxSize = 4
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -12194,10 +12627,28 @@ func (m *QueueStoredRecord) DecodeValue(value []byte) error {
 	return nil
 }
 
-func (*QueueStoredRecord) write(w *codec.Writer) {}
+func (m *QueueStoredRecord) write(w *codec.Writer) {
+	if m.HasHistoryKept || m.HasHistoryDropped {
+		w.Bool(m.HasHistoryKept)
+	}
+	if m.HasHistoryKept {
+		w.Bool(m.HistoryKept)
+	}
+	if m.HasHistoryDropped {
+		w.Bool(m.HasHistoryDropped)
+	}
+	if m.HasHistoryDropped {
+		w.Bool(m.HistoryDropped)
+	}
+}
 
 // QueueStoredRecordView is a QueueStoredRecord whose text, bytes and lists alias the value that it was read from.
-type QueueStoredRecordView struct{}
+type QueueStoredRecordView struct {
+	HistoryKept       bool
+	HasHistoryKept    bool
+	HistoryDropped    bool
+	HasHistoryDropped bool
+}
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
 // complete.
@@ -12210,13 +12661,37 @@ func (v *QueueStoredRecordView) DecodeValue(value []byte) error {
 
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueStoredRecordView) Owned() QueueStoredRecord {
-	return QueueStoredRecord{}
+	return QueueStoredRecord{
+		HistoryKept:       v.HistoryKept,
+		HasHistoryKept:    v.HasHistoryKept,
+		HistoryDropped:    v.HistoryDropped,
+		HasHistoryDropped: v.HasHistoryDropped,
+	}
 }
 
-func (*QueueStoredRecordView) read(_ *codec.Reader) {}
+func (v *QueueStoredRecordView) read(r *codec.Reader) {
+	if r.More() {
+		v.HasHistoryKept = r.Bool(&fieldQueueStoredRecord_HistoryKept)
+	}
+	if v.HasHistoryKept {
+		v.HistoryKept = r.Bool(&fieldQueueStoredRecord_HistoryKept)
+	}
+	if r.More() {
+		v.HasHistoryDropped = r.Bool(&fieldQueueStoredRecord_HistoryDropped)
+	}
+	if v.HasHistoryDropped {
+		v.HistoryDropped = r.Bool(&fieldQueueStoredRecord_HistoryDropped)
+	}
+}
 
 // Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
 func (m *QueueStoredRecord) Needs() (needs Capabilities) {
+	if m.HasHistoryKept {
+		needs |= CapJobHistory
+	}
+	if m.HasHistoryDropped {
+		needs |= CapJobHistory
+	}
 	return needs
 }
 
@@ -12235,12 +12710,17 @@ type QueueStoredPolicy struct {
 	// of a job; on the wire only with HasGroupMaxWaiting.
 	GroupMaxWaiting    uint32
 	HasGroupMaxWaiting bool
+	// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it can
+	// be inspected and run again. Without any keep_finished, the record stays for a day; on the wire only with
+	// HasKeepHistory.
+	KeepHistory    bool
+	HasKeepHistory bool
 }
 
 // Sizes of a QueueStoredPolicy on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStoredPolicyMinSize = 0
-	QueueStoredPolicyMaxSize = 10
+	QueueStoredPolicyMaxSize = 12
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -12261,18 +12741,24 @@ func (m *QueueStoredPolicy) DecodeValue(value []byte) error {
 }
 
 func (m *QueueStoredPolicy) write(w *codec.Writer) {
-	if m.HasGroupBurst || m.HasGroupMaxWaiting {
+	if m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasGroupBurst)
 	}
 	if m.HasGroupBurst {
 		w.U32(m.GroupBurst)
 		w.Range(&fieldQueueStoredPolicy_GroupBurst, uint64(m.GroupBurst), 0, bounds.QueueRateMax)
 	}
-	if m.HasGroupMaxWaiting {
+	if m.HasGroupMaxWaiting || m.HasKeepHistory {
 		w.Bool(m.HasGroupMaxWaiting)
 	}
 	if m.HasGroupMaxWaiting {
 		w.U32(m.GroupMaxWaiting)
+	}
+	if m.HasKeepHistory {
+		w.Bool(m.HasKeepHistory)
+	}
+	if m.HasKeepHistory {
+		w.Bool(m.KeepHistory)
 	}
 }
 
@@ -12282,6 +12768,8 @@ type QueueStoredPolicyView struct {
 	HasGroupBurst      bool
 	GroupMaxWaiting    uint32
 	HasGroupMaxWaiting bool
+	KeepHistory        bool
+	HasKeepHistory     bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -12300,6 +12788,8 @@ func (v *QueueStoredPolicyView) Owned() QueueStoredPolicy {
 		HasGroupBurst:      v.HasGroupBurst,
 		GroupMaxWaiting:    v.GroupMaxWaiting,
 		HasGroupMaxWaiting: v.HasGroupMaxWaiting,
+		KeepHistory:        v.KeepHistory,
+		HasKeepHistory:     v.HasKeepHistory,
 	}
 }
 
@@ -12317,6 +12807,12 @@ func (v *QueueStoredPolicyView) read(r *codec.Reader) {
 	if v.HasGroupMaxWaiting {
 		v.GroupMaxWaiting = r.U32(&fieldQueueStoredPolicy_GroupMaxWaiting)
 	}
+	if r.More() {
+		v.HasKeepHistory = r.Bool(&fieldQueueStoredPolicy_KeepHistory)
+	}
+	if v.HasKeepHistory {
+		v.KeepHistory = r.Bool(&fieldQueueStoredPolicy_KeepHistory)
+	}
 }
 
 // Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
@@ -12326,6 +12822,9 @@ func (m *QueueStoredPolicy) Needs() (needs Capabilities) {
 	}
 	if m.HasGroupMaxWaiting {
 		needs |= CapJobStates
+	}
+	if m.HasKeepHistory {
+		needs |= CapJobHistory
 	}
 	return needs
 }
@@ -13735,8 +14234,9 @@ func writeQueueLargeGroupList(w *codec.Writer, f *codec.Field, shape codec.ListS
 
 // QueueStepList is a list inside a received value. It was checked when it was read.
 type QueueStepList struct {
-	list           codec.List
-	laterFlowScope codec.List
+	list            codec.List
+	laterFlowScope  codec.List
+	laterJobHistory codec.List
 }
 
 // Len returns the number of elements.
@@ -13749,11 +14249,15 @@ func (l QueueStepList) All() iter.Seq[QueueStepView] {
 	return func(yield func(QueueStepView) bool) {
 		r, walk := l.list.Walk()
 		laterFlowScope := l.laterFlowScope.Elements()
+		laterJobHistory := l.laterJobHistory.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueStepView
 			item.read(&r)
 			if laterFlowScope.AtIndex(index) {
 				item.mergeFlowScope(&laterFlowScope)
+			}
+			if laterJobHistory.AtIndex(index) {
+				item.mergeJobHistory(&laterJobHistory)
 			}
 			if !yield(item) {
 				return
@@ -13837,6 +14341,60 @@ func (l *QueueStepList) fitsFlowScope() bool {
 		}
 	}
 	return !laterFlowScope.More()
+}
+
+// countQueueStepJobHistory returns the number of items that have any of the carrier's fields.
+func countQueueStepJobHistory(items []QueueStep) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasCreatedAt || from.HasDoneAt
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueStepJobHistoryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueStep, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := QueueStepJobHistory{Index: uint32(i)}
+		from := &items[i]
+		element.CreatedAt, element.HasCreatedAt = from.CreatedAt, from.HasCreatedAt
+		element.DoneAt, element.HasDoneAt = from.DoneAt, from.HasDoneAt
+		if element.HasCreatedAt || element.HasDoneAt {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeJobHistory reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueStepView) mergeJobHistory(r *codec.Reader) bool {
+	var item QueueStepJobHistoryView
+	item.read(r)
+	v.CreatedAt, v.HasCreatedAt = item.CreatedAt, item.HasCreatedAt
+	v.DoneAt, v.HasDoneAt = item.DoneAt, item.HasDoneAt
+	return true
+}
+
+// fitsJobHistory reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueStepList) fitsJobHistory() bool {
+	r, walk := l.list.Walk()
+	laterJobHistory := l.laterJobHistory.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueStepView
+		item.read(&r)
+		if laterJobHistory.AtIndex(index) && !item.mergeJobHistory(&laterJobHistory) {
+			return false
+		}
+	}
+	return !laterJobHistory.More()
 }
 
 func writeQueueStepList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueStep) {
@@ -14443,6 +15001,51 @@ func (l *QueueStepFlowScopeList) read(r *codec.Reader, f *codec.Field, shape cod
 	walk := r.List(f, QueueStepFlowScopeMinSize, shape)
 	for walk.Next(r) {
 		var item QueueStepFlowScopeView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+// QueueStepJobHistoryList is a list inside a received value. It was checked when it was read.
+type QueueStepJobHistoryList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueStepJobHistoryList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueStepJobHistoryList) All() iter.Seq[QueueStepJobHistoryView] {
+	return func(yield func(QueueStepJobHistoryView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueStepJobHistoryView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueStepJobHistoryList) Owned() []QueueStepJobHistory {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueStepJobHistory, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueStepJobHistoryList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueStepJobHistoryMinSize, shape)
+	for walk.Next(r) {
+		var item QueueStepJobHistoryView
 		item.read(r)
 	}
 	l.list = walk.End(r)

@@ -118,27 +118,29 @@ var (
 
 // Fields of QueueJobRecord as errors name them.
 var (
-	valueQueueJobRecord               = codec.Field{Name: "queue.job_record"}
-	fieldQueueJobRecord_ID            = codec.Field{Name: "queue.job_record.id"}
-	fieldQueueJobRecord_State         = codec.Field{Name: "queue.job_record.state"}
-	fieldQueueJobRecord_Attempts      = codec.Field{Name: "queue.job_record.attempts"}
-	fieldQueueJobRecord_MaxAttempts   = codec.Field{Name: "queue.job_record.max_attempts"}
-	fieldQueueJobRecord_Priority      = codec.Field{Name: "queue.job_record.priority"}
-	fieldQueueJobRecord_Group         = codec.Field{Name: "queue.job_record.group", Bound: "queue_group_bytes_max"}
-	fieldQueueJobRecord_Unique        = codec.Field{Name: "queue.job_record.unique", Bound: "queue_unique_bytes_max"}
-	fieldQueueJobRecord_SentAt        = codec.Field{Name: "queue.job_record.sent_at"}
-	fieldQueueJobRecord_ReadyAt       = codec.Field{Name: "queue.job_record.ready_at"}
-	fieldQueueJobRecord_ExpiresAt     = codec.Field{Name: "queue.job_record.expires_at"}
-	fieldQueueJobRecord_FinishedAt    = codec.Field{Name: "queue.job_record.finished_at"}
-	fieldQueueJobRecord_LastError     = codec.Field{Name: "queue.job_record.last_error", Bound: "queue_reason_bytes_max"}
-	fieldQueueJobRecord_Progress      = codec.Field{Name: "queue.job_record.progress", Bound: "queue_progress_bytes_max"}
-	fieldQueueJobRecord_Result        = codec.Field{Name: "queue.job_record.result", Bound: "queue_result_bytes_max"}
-	fieldQueueJobRecord_ResultDropped = codec.Field{Name: "queue.job_record.result_dropped"}
-	fieldQueueJobRecord_Parent        = codec.Field{Name: "queue.job_record.parent"}
-	fieldQueueJobRecord_Depth         = codec.Field{Name: "queue.job_record.depth"}
-	fieldQueueJobRecord_AwaitedStep   = codec.Field{Name: "queue.job_record.awaited_step", Bound: "queue_step_name_bytes_max"}
-	fieldQueueJobRecord_Waits         = codec.Field{Name: "queue.job_record.waits", Bound: "queue_wait_causes_max", BytesBound: "queue_waits_bytes_max"}
-	fieldQueueJobRecord_Superseded    = codec.Field{Name: "queue.job_record.superseded"}
+	valueQueueJobRecord                = codec.Field{Name: "queue.job_record"}
+	fieldQueueJobRecord_ID             = codec.Field{Name: "queue.job_record.id"}
+	fieldQueueJobRecord_State          = codec.Field{Name: "queue.job_record.state"}
+	fieldQueueJobRecord_Attempts       = codec.Field{Name: "queue.job_record.attempts"}
+	fieldQueueJobRecord_MaxAttempts    = codec.Field{Name: "queue.job_record.max_attempts"}
+	fieldQueueJobRecord_Priority       = codec.Field{Name: "queue.job_record.priority"}
+	fieldQueueJobRecord_Group          = codec.Field{Name: "queue.job_record.group", Bound: "queue_group_bytes_max"}
+	fieldQueueJobRecord_Unique         = codec.Field{Name: "queue.job_record.unique", Bound: "queue_unique_bytes_max"}
+	fieldQueueJobRecord_SentAt         = codec.Field{Name: "queue.job_record.sent_at"}
+	fieldQueueJobRecord_ReadyAt        = codec.Field{Name: "queue.job_record.ready_at"}
+	fieldQueueJobRecord_ExpiresAt      = codec.Field{Name: "queue.job_record.expires_at"}
+	fieldQueueJobRecord_FinishedAt     = codec.Field{Name: "queue.job_record.finished_at"}
+	fieldQueueJobRecord_LastError      = codec.Field{Name: "queue.job_record.last_error", Bound: "queue_reason_bytes_max"}
+	fieldQueueJobRecord_Progress       = codec.Field{Name: "queue.job_record.progress", Bound: "queue_progress_bytes_max"}
+	fieldQueueJobRecord_Result         = codec.Field{Name: "queue.job_record.result", Bound: "queue_result_bytes_max"}
+	fieldQueueJobRecord_ResultDropped  = codec.Field{Name: "queue.job_record.result_dropped"}
+	fieldQueueJobRecord_Parent         = codec.Field{Name: "queue.job_record.parent"}
+	fieldQueueJobRecord_Depth          = codec.Field{Name: "queue.job_record.depth"}
+	fieldQueueJobRecord_AwaitedStep    = codec.Field{Name: "queue.job_record.awaited_step", Bound: "queue_step_name_bytes_max"}
+	fieldQueueJobRecord_Waits          = codec.Field{Name: "queue.job_record.waits", Bound: "queue_wait_causes_max", BytesBound: "queue_waits_bytes_max"}
+	fieldQueueJobRecord_Superseded     = codec.Field{Name: "queue.job_record.superseded"}
+	fieldQueueJobRecord_HistoryKept    = codec.Field{Name: "queue.job_record.history_kept"}
+	fieldQueueJobRecord_HistoryDropped = codec.Field{Name: "queue.job_record.history_dropped"}
 )
 
 // Fields of QueueJobWait as errors name them.
@@ -330,6 +332,14 @@ var (
 	fieldQueueStepFlowScope_Closed  = codec.Field{Name: "queue.step_flow_scope.closed"}
 	fieldQueueStepFlowScope_Failure = codec.Field{Name: "queue.step_flow_scope.failure"}
 	fieldQueueStepFlowScope_Any     = codec.Field{Name: "queue.step_flow_scope.any", Bound: "queue_any_steps_max", BytesBound: "queue_any_bytes_max"}
+)
+
+// Fields of QueueStepJobHistory as errors name them.
+var (
+	valueQueueStepJobHistory           = codec.Field{Name: "queue.step_job_history"}
+	fieldQueueStepJobHistory_Index     = codec.Field{Name: "queue.step_job_history.index"}
+	fieldQueueStepJobHistory_CreatedAt = codec.Field{Name: "queue.step_job_history.created_at"}
+	fieldQueueStepJobHistory_DoneAt    = codec.Field{Name: "queue.step_job_history.done_at"}
 )
 
 const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68, Q-135"
@@ -625,16 +635,17 @@ var (
 	statusQueueRemoveReply = codec.Field{Name: "queue.remove.reply.status", Clause: rulesQueueRemoveReply}
 )
 
-const rulesQueueReadBodyRequest = "Q-51"
+const rulesQueueReadBodyRequest = "Q-51, Q-208"
 
 // Fields of QueueReadBodyRequest as errors name them.
 var (
 	valueQueueReadBodyRequest           = codec.Field{Name: "queue.read_body", Clause: rulesQueueReadBodyRequest}
 	fieldQueueReadBodyRequest_Route     = codec.Field{Name: "queue.read_body.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueReadBodyRequest}
 	fieldQueueReadBodyRequest_MessageID = codec.Field{Name: "queue.read_body.message_id", Clause: rulesQueueReadBodyRequest}
+	fieldQueueReadBodyRequest_Finished  = codec.Field{Name: "queue.read_body.finished", Clause: rulesQueueReadBodyRequest}
 )
 
-const rulesQueueReadBodyReply = "Q-51"
+const rulesQueueReadBodyReply = "Q-51, Q-208"
 
 // Fields of QueueReadBodyReply as errors name them.
 var (
@@ -662,7 +673,7 @@ var (
 	fieldQueueKeyLimitsReply_LongestLifetime = codec.Field{Name: "queue.key_limits.reply.longest_lifetime", Clause: rulesQueueKeyLimitsReply}
 )
 
-const rulesQueueConfigureRequest = "Q-60, Q-61, Q-62, Q-105, Q-106, Q-120"
+const rulesQueueConfigureRequest = "Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205"
 
 // Fields of QueueConfigureRequest as errors name them.
 var (
@@ -685,9 +696,10 @@ var (
 	fieldQueueConfigureRequest_Endings          = codec.Field{Name: "queue.configure.endings", Bound: "route_bytes_max", Clause: rulesQueueConfigureRequest}
 	fieldQueueConfigureRequest_GroupBurst       = codec.Field{Name: "queue.configure.group_burst", Bound: "queue_rate_max", Clause: rulesQueueConfigureRequest}
 	fieldQueueConfigureRequest_GroupMaxWaiting  = codec.Field{Name: "queue.configure.group_max_waiting", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_KeepHistory      = codec.Field{Name: "queue.configure.keep_history", Clause: rulesQueueConfigureRequest}
 )
 
-const rulesQueueConfigureReply = "Q-60, Q-61, Q-62, Q-105, Q-106, Q-120"
+const rulesQueueConfigureReply = "Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205"
 
 // Fields of QueueConfigureReply as errors name them.
 var (
@@ -743,6 +755,7 @@ var (
 	fieldQueueInfoReply_RoomCause         = codec.Field{Name: "queue.info.reply.room_cause", Bound: "queue_reason_bytes_max", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_GroupBurst        = codec.Field{Name: "queue.info.reply.group_burst", Bound: "queue_rate_max", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_GroupMaxWaiting   = codec.Field{Name: "queue.info.reply.group_max_waiting", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_KeepHistory       = codec.Field{Name: "queue.info.reply.keep_history", Clause: rulesQueueInfoReply}
 )
 
 const rulesQueuePurgeRequest = "Q-63, Q-86"
@@ -821,16 +834,17 @@ var (
 	statusQueueProgressReply = codec.Field{Name: "queue.progress.reply.status", Clause: rulesQueueProgressReply}
 )
 
-const rulesQueueGetUniqueRequest = "Q-100"
+const rulesQueueGetUniqueRequest = "Q-100, Q-209"
 
 // Fields of QueueGetUniqueRequest as errors name them.
 var (
-	valueQueueGetUniqueRequest        = codec.Field{Name: "queue.get_unique", Clause: rulesQueueGetUniqueRequest}
-	fieldQueueGetUniqueRequest_Route  = codec.Field{Name: "queue.get_unique.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueGetUniqueRequest}
-	fieldQueueGetUniqueRequest_Unique = codec.Field{Name: "queue.get_unique.unique", Bound: "queue_unique_bytes_max", Clause: rulesQueueGetUniqueRequest}
+	valueQueueGetUniqueRequest          = codec.Field{Name: "queue.get_unique", Clause: rulesQueueGetUniqueRequest}
+	fieldQueueGetUniqueRequest_Route    = codec.Field{Name: "queue.get_unique.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueGetUniqueRequest}
+	fieldQueueGetUniqueRequest_Unique   = codec.Field{Name: "queue.get_unique.unique", Bound: "queue_unique_bytes_max", Clause: rulesQueueGetUniqueRequest}
+	fieldQueueGetUniqueRequest_Finished = codec.Field{Name: "queue.get_unique.finished", Clause: rulesQueueGetUniqueRequest}
 )
 
-const rulesQueueGetUniqueReply = "Q-100"
+const rulesQueueGetUniqueReply = "Q-100, Q-209"
 
 // Fields of QueueGetUniqueReply as errors name them.
 var (
@@ -1053,7 +1067,7 @@ var (
 	fieldQueueAwaitStepReply_Value = codec.Field{Name: "queue.await_step.reply.value", Bound: "queue_result_bytes_max", Clause: rulesQueueAwaitStepReply}
 )
 
-const rulesQueueStepsRequest = "Q-130, Q-134, Q-165"
+const rulesQueueStepsRequest = "Q-130, Q-134, Q-165, Q-208, Q-210"
 
 // Fields of QueueStepsRequest as errors name them.
 var (
@@ -1062,20 +1076,22 @@ var (
 	fieldQueueStepsRequest_MessageID = codec.Field{Name: "queue.steps.message_id", Clause: rulesQueueStepsRequest}
 	fieldQueueStepsRequest_Name      = codec.Field{Name: "queue.steps.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsRequest}
 	fieldQueueStepsRequest_After     = codec.Field{Name: "queue.steps.after", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_Finished  = codec.Field{Name: "queue.steps.finished", Clause: rulesQueueStepsRequest}
 )
 
-const rulesQueueStepsReply = "Q-130, Q-134, Q-165"
+const rulesQueueStepsReply = "Q-130, Q-134, Q-165, Q-208, Q-210"
 
 // Fields of QueueStepsReply as errors name them.
 var (
-	valueQueueStepsReply                = codec.Field{Name: "queue.steps.reply", Clause: rulesQueueStepsReply}
-	statusQueueStepsReply               = codec.Field{Name: "queue.steps.reply.status", Clause: rulesQueueStepsReply}
-	fieldQueueStepsReply_Next           = codec.Field{Name: "queue.steps.reply.next", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsReply}
-	fieldQueueStepsReply_Steps          = codec.Field{Name: "queue.steps.reply.steps", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
-	fieldQueueStepsReply_StepsFlowScope = codec.Field{Name: "queue.steps.reply.steps_flow_scope", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
+	valueQueueStepsReply                 = codec.Field{Name: "queue.steps.reply", Clause: rulesQueueStepsReply}
+	statusQueueStepsReply                = codec.Field{Name: "queue.steps.reply.status", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_Next            = codec.Field{Name: "queue.steps.reply.next", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_Steps           = codec.Field{Name: "queue.steps.reply.steps", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_StepsFlowScope  = codec.Field{Name: "queue.steps.reply.steps_flow_scope", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_StepsJobHistory = codec.Field{Name: "queue.steps.reply.steps_job_history", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
 )
 
-const rulesQueueStepJobsRequest = "Q-134, Q-138"
+const rulesQueueStepJobsRequest = "Q-134, Q-138, Q-208"
 
 // Fields of QueueStepJobsRequest as errors name them.
 var (
@@ -1084,9 +1100,10 @@ var (
 	fieldQueueStepJobsRequest_MessageID = codec.Field{Name: "queue.step_jobs.message_id", Clause: rulesQueueStepJobsRequest}
 	fieldQueueStepJobsRequest_Name      = codec.Field{Name: "queue.step_jobs.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepJobsRequest}
 	fieldQueueStepJobsRequest_Start     = codec.Field{Name: "queue.step_jobs.start", Clause: rulesQueueStepJobsRequest}
+	fieldQueueStepJobsRequest_Finished  = codec.Field{Name: "queue.step_jobs.finished", Clause: rulesQueueStepJobsRequest}
 )
 
-const rulesQueueStepJobsReply = "Q-134, Q-138"
+const rulesQueueStepJobsReply = "Q-134, Q-138, Q-208"
 
 // Fields of QueueStepJobsReply as errors name them.
 var (
@@ -1226,6 +1243,26 @@ var (
 	fieldQueueFailuresReply_Failures = codec.Field{Name: "queue.failures.reply.failures", Bound: "queue_failures_max", BytesBound: "reply_value_max", Clause: rulesQueueFailuresReply}
 )
 
+const rulesQueueRerunRequest = "Q-211"
+
+// Fields of QueueRerunRequest as errors name them.
+var (
+	valueQueueRerunRequest           = codec.Field{Name: "queue.rerun", Clause: rulesQueueRerunRequest}
+	fieldQueueRerunRequest_Route     = codec.Field{Name: "queue.rerun.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRerunRequest}
+	fieldQueueRerunRequest_MessageID = codec.Field{Name: "queue.rerun.message_id", Clause: rulesQueueRerunRequest}
+	fieldQueueRerunRequest_Key       = codec.Field{Name: "queue.rerun.key", Bound: "queue_key_bytes_max", Clause: rulesQueueRerunRequest}
+)
+
+const rulesQueueRerunReply = "Q-211"
+
+// Fields of QueueRerunReply as errors name them.
+var (
+	valueQueueRerunReply           = codec.Field{Name: "queue.rerun.reply", Clause: rulesQueueRerunReply}
+	statusQueueRerunReply          = codec.Field{Name: "queue.rerun.reply.status", Clause: rulesQueueRerunReply}
+	fieldQueueRerunReply_MessageID = codec.Field{Name: "queue.rerun.reply.message_id", Clause: rulesQueueRerunReply}
+	fieldQueueRerunReply_Duplicate = codec.Field{Name: "queue.rerun.reply.duplicate", Clause: rulesQueueRerunReply}
+)
+
 const rulesQueueNotify = "Q-19"
 
 // Fields of QueueNotify as errors name them.
@@ -1266,7 +1303,9 @@ var (
 
 // Fields of QueueStoredRecord as errors name them.
 var (
-	valueQueueStoredRecord = codec.Field{Name: "queue.stored_record"}
+	valueQueueStoredRecord                = codec.Field{Name: "queue.stored_record"}
+	fieldQueueStoredRecord_HistoryKept    = codec.Field{Name: "queue.stored_record.history_kept"}
+	fieldQueueStoredRecord_HistoryDropped = codec.Field{Name: "queue.stored_record.history_dropped"}
 )
 
 // Fields of QueueStoredPolicy as errors name them.
@@ -1274,4 +1313,5 @@ var (
 	valueQueueStoredPolicy                 = codec.Field{Name: "queue.stored_policy"}
 	fieldQueueStoredPolicy_GroupBurst      = codec.Field{Name: "queue.stored_policy.group_burst", Bound: "queue_rate_max"}
 	fieldQueueStoredPolicy_GroupMaxWaiting = codec.Field{Name: "queue.stored_policy.group_max_waiting"}
+	fieldQueueStoredPolicy_KeepHistory     = codec.Field{Name: "queue.stored_policy.keep_history"}
 )

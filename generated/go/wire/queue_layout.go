@@ -643,6 +643,20 @@ var layoutQueueJobRecord = codec.Layout{
 			Doc:      "Whether it is a dead letter, and a newer job with its unique key has completed.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "history_kept",
+			Field:    &fieldQueueJobRecord_HistoryKept,
+			Type:     codec.TypeBool,
+			Doc:      "Whether it has finished, and keep_history has kept its body, failures and steps.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "history_dropped",
+			Field:    &fieldQueueJobRecord_HistoryDropped,
+			Type:     codec.TypeBool,
+			Doc:      "Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -1001,7 +1015,7 @@ var layoutQueueStepJob = codec.Layout{
 			Name:   "state",
 			Field:  &fieldQueueStepJob_State,
 			Type:   codec.TypeU8,
-			Doc:    "What has become of it. It is never unknown: a job that was removed counts as cancelled.",
+			Doc:    "What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the step's finished job and left no record.",
 			Closed: true,
 			Names:  []codec.Name{{Number: uint64(QueueJobStateUnknown), Name: "unknown"}, {Number: uint64(QueueJobStateReady), Name: "ready"}, {Number: uint64(QueueJobStateDelayed), Name: "delayed"}, {Number: uint64(QueueJobStateBlocked), Name: "blocked"}, {Number: uint64(QueueJobStateRunning), Name: "running"}, {Number: uint64(QueueJobStateDead), Name: "dead"}, {Number: uint64(QueueJobStateCompleted), Name: "completed"}, {Number: uint64(QueueJobStateCancelled), Name: "cancelled"}},
 		},
@@ -1428,6 +1442,34 @@ var layoutQueueStepFlowScope = codec.Layout{
 			Doc:      "The steps of which it waits for one, until it has the winner's name as its value.",
 			List:     codec.ListShape{Most: bounds.QueueAnyStepsMax, MostBytes: bounds.QueueAnyBytesMax, MostElement: bounds.QueueAnyBytesMax},
 			Elem:     &codec.LayoutField{Name: "any", Field: &fieldQueueStepFlowScope_Any, Type: codec.TypeString, Doc: "The steps of which it waits for one, until it has the winner's name as its value.", MaxBytes: bounds.QueueAnyBytesMax},
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueStepJobHistory = codec.Layout{
+	Name:  "queue.step_job_history",
+	Doc:   "The fields of one step that need job_history.",
+	Value: &valueQueueStepJobHistory,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueStepJobHistory_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "created_at",
+			Field:    &fieldQueueStepJobHistory_CreatedAt,
+			Type:     codec.TypeU64,
+			Doc:      "When it was first stored. For a checkpoint, that is when its function returned.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "done_at",
+			Field:    &fieldQueueStepJobHistory_DoneAt,
+			Type:     codec.TypeU64,
+			Doc:      "When a value, a failure or its deadline ended it, if that came after its creation.",
 			Presence: codec.Flagged,
 		},
 	},
@@ -2583,6 +2625,13 @@ var layoutQueueReadBodyRequest = codec.Layout{
 			Type:  codec.TypeU64,
 			Doc:   "The ID of the message.",
 		},
+		{
+			Name:     "finished",
+			Field:    &fieldQueueReadBodyRequest_Finished,
+			Type:     codec.TypeBool,
+			Doc:      "Also find a completed or cancelled job, if its queue has keep_history.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -2819,6 +2868,13 @@ var layoutQueueConfigureRequest = codec.Layout{
 			Field:    &fieldQueueConfigureRequest_GroupMaxWaiting,
 			Type:     codec.TypeU32,
 			Doc:      "The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children of a job.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "keep_history",
+			Field:    &fieldQueueConfigureRequest_KeepHistory,
+			Type:     codec.TypeBool,
+			Doc:      "Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it can be inspected and run again. Without any keep_finished, the record stays for a day.",
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -3111,6 +3167,13 @@ var layoutQueueInfoReply = codec.Layout{
 			Doc:      "The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children of a job.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "keep_history",
+			Field:    &fieldQueueInfoReply_KeepHistory,
+			Type:     codec.TypeBool,
+			Doc:      "Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it can be inspected and run again. Without any keep_finished, the record stays for a day.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -3339,6 +3402,13 @@ var layoutQueueGetUniqueRequest = codec.Layout{
 			Type:     codec.TypeString,
 			Doc:      "The unique key.",
 			MaxBytes: bounds.QueueUniqueBytesMax,
+		},
+		{
+			Name:     "finished",
+			Field:    &fieldQueueGetUniqueRequest_Finished,
+			Type:     codec.TypeBool,
+			Doc:      "Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that keep_history has kept.",
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -4016,6 +4086,13 @@ var layoutQueueStepsRequest = codec.Layout{
 			MaxBytes: bounds.QueueStepNameBytesMax,
 			Presence: codec.Flagged,
 		},
+		{
+			Name:     "finished",
+			Field:    &fieldQueueStepsRequest_Finished,
+			Type:     codec.TypeBool,
+			Doc:      "Also find a completed or cancelled job, if its queue has keep_history.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -4058,6 +4135,17 @@ var layoutQueueStepsReply = codec.Layout{
 			Carrier:  true,
 			Extends:  2,
 		},
+		{
+			Name:     "steps_job_history",
+			Field:    &fieldQueueStepsReply_StepsJobHistory,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of steps, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:     &codec.LayoutField{Name: "steps_job_history", Field: &fieldQueueStepsReply_StepsJobHistory, Type: codec.TypePart, Doc: "The later fields of steps, for each item that has any, by rising index.", Part: &layoutQueueStepJobHistory},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  2,
+		},
 	},
 }
 
@@ -4093,6 +4181,13 @@ var layoutQueueStepJobsRequest = codec.Layout{
 			Type:     codec.TypeU32,
 			Doc:      "The index of the first job, from 0.",
 			Presence: codec.Flagged,
+		},
+		{
+			Name:     "finished",
+			Field:    &fieldQueueStepJobsRequest_Finished,
+			Type:     codec.TypeBool,
+			Doc:      "Also find a completed or cancelled job, if its queue has keep_history.",
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -4462,6 +4557,63 @@ var layoutQueueFailuresReply = codec.Layout{
 			Doc:   "The failures.",
 			List:  codec.ListShape{Most: bounds.QueueFailuresMax, MostBytes: bounds.ReplyValueMax},
 			Elem:  &codec.LayoutField{Name: "failures", Field: &fieldQueueFailuresReply_Failures, Type: codec.TypePart, Doc: "The failures.", Part: &layoutQueueJobFailure},
+		},
+	},
+}
+
+var layoutQueueRerunRequest = codec.Layout{
+	Name:  "queue.rerun",
+	Doc:   "Send a finished job again, as a new job.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueRerunRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueRerunRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueRerunRequest_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the finished job.",
+		},
+		{
+			Name:     "key",
+			Field:    &fieldQueueRerunRequest_Key,
+			Type:     codec.TypeString,
+			Doc:      "An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and that job's ID is returned.",
+			MaxBytes: bounds.QueueKeyBytesMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueRerunReply = codec.Layout{
+	Name:  "queue.rerun.reply",
+	Doc:   "Send a finished job again, as a new job.",
+	Value: &valueQueueRerunReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueRerunReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueRerunReply_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the new job, or of the one that it duplicates.",
+		},
+		{
+			Name:  "duplicate",
+			Field: &fieldQueueRerunReply_Duplicate,
+			Type:  codec.TypeBool,
+			Doc:   "Whether nothing was stored, because the key was already used or an unfinished job has the unique key.",
 		},
 	},
 }

@@ -91,6 +91,7 @@ const (
 	TypeQueueDropDeadLetter  MessageType = 263
 	TypeQueueLargestGroups   MessageType = 264
 	TypeQueueFailures        MessageType = 265
+	TypeQueueRerun           MessageType = 266
 	TypeRPCSubscribeWorker   MessageType = 300
 	TypeRPCUnsubscribeWorker MessageType = 301
 	TypeRPCCall              MessageType = 302
@@ -364,128 +365,130 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[78], true
 	case TypeQueueFailures:
 		return messageTable[79], true
-	case TypeRPCSubscribeWorker:
+	case TypeQueueRerun:
 		return messageTable[80], true
-	case TypeRPCUnsubscribeWorker:
+	case TypeRPCSubscribeWorker:
 		return messageTable[81], true
-	case TypeRPCCall:
+	case TypeRPCUnsubscribeWorker:
 		return messageTable[82], true
-	case TypeRPCResponse:
+	case TypeRPCCall:
 		return messageTable[83], true
-	case TypeRPCCancel:
+	case TypeRPCResponse:
 		return messageTable[84], true
-	case TypeRPCLifecycle:
+	case TypeRPCCancel:
 		return messageTable[85], true
-	case TypeLeaseAcquire:
+	case TypeRPCLifecycle:
 		return messageTable[86], true
-	case TypeLeaseRenew:
+	case TypeLeaseAcquire:
 		return messageTable[87], true
-	case TypeLeaseRelease:
+	case TypeLeaseRenew:
 		return messageTable[88], true
-	case TypeLeaseQuery:
+	case TypeLeaseRelease:
 		return messageTable[89], true
-	case TypeLeaseSubscribe:
+	case TypeLeaseQuery:
 		return messageTable[90], true
-	case TypeLeaseUnsubscribe:
+	case TypeLeaseSubscribe:
 		return messageTable[91], true
-	case TypeLeaseNotify:
+	case TypeLeaseUnsubscribe:
 		return messageTable[92], true
-	case TypeLeaseList:
+	case TypeLeaseNotify:
 		return messageTable[93], true
-	case TypeLeaseChanged:
+	case TypeLeaseList:
 		return messageTable[94], true
-	case TypeNoticePublish:
+	case TypeLeaseChanged:
 		return messageTable[95], true
-	case TypeNoticeSubscribe:
+	case TypeNoticePublish:
 		return messageTable[96], true
-	case TypeNoticeUnsubscribe:
+	case TypeNoticeSubscribe:
 		return messageTable[97], true
-	case TypeNoticeUnsubscribeAll:
+	case TypeNoticeUnsubscribe:
 		return messageTable[98], true
-	case TypeNoticeNotify:
+	case TypeNoticeUnsubscribeAll:
 		return messageTable[99], true
-	case TypeNoticeLost:
+	case TypeNoticeNotify:
 		return messageTable[100], true
-	case TypeStreamBegin:
+	case TypeNoticeLost:
 		return messageTable[101], true
-	case TypeStreamAppend:
+	case TypeStreamBegin:
 		return messageTable[102], true
-	case TypeStreamCommit:
+	case TypeStreamAppend:
 		return messageTable[103], true
-	case TypeStreamRollback:
+	case TypeStreamCommit:
 		return messageTable[104], true
-	case TypeStreamRead:
+	case TypeStreamRollback:
 		return messageTable[105], true
-	case TypeStreamLast:
+	case TypeStreamRead:
 		return messageTable[106], true
-	case TypeStreamGetMetadata:
+	case TypeStreamLast:
 		return messageTable[107], true
-	case TypeStreamSubscribe:
+	case TypeStreamGetMetadata:
 		return messageTable[108], true
-	case TypeStreamUnsubscribe:
+	case TypeStreamSubscribe:
 		return messageTable[109], true
-	case TypeStreamNotify:
+	case TypeStreamUnsubscribe:
 		return messageTable[110], true
-	case TypeStreamAppendBatch:
+	case TypeStreamNotify:
 		return messageTable[111], true
-	case TypeStreamFetch:
+	case TypeStreamAppendBatch:
 		return messageTable[112], true
-	case TypeStreamDelete:
+	case TypeStreamFetch:
 		return messageTable[113], true
-	case TypeStreamBeginWait:
+	case TypeStreamDelete:
 		return messageTable[114], true
-	case TypeStreamLocate:
+	case TypeStreamBeginWait:
 		return messageTable[115], true
-	case TypeStreamCreateConsumer:
+	case TypeStreamLocate:
 		return messageTable[116], true
-	case TypeStreamUpdateConsumer:
+	case TypeStreamCreateConsumer:
 		return messageTable[117], true
-	case TypeStreamSeekConsumer:
+	case TypeStreamUpdateConsumer:
 		return messageTable[118], true
-	case TypeStreamDeleteConsumer:
+	case TypeStreamSeekConsumer:
 		return messageTable[119], true
-	case TypeStreamConsumerInfo:
+	case TypeStreamDeleteConsumer:
 		return messageTable[120], true
-	case TypeStreamSetRetention:
+	case TypeStreamConsumerInfo:
 		return messageTable[121], true
-	case TypeStreamWatchConsumer:
+	case TypeStreamSetRetention:
 		return messageTable[122], true
-	case TypeScheduleCreate:
+	case TypeStreamWatchConsumer:
 		return messageTable[123], true
-	case TypeScheduleCancel:
+	case TypeScheduleCreate:
 		return messageTable[124], true
-	case TypeScheduleList:
+	case TypeScheduleCancel:
 		return messageTable[125], true
-	case TypeScheduleSubscribe:
+	case TypeScheduleList:
 		return messageTable[126], true
-	case TypeScheduleUnsubscribe:
+	case TypeScheduleSubscribe:
 		return messageTable[127], true
-	case TypeScheduleNotify:
+	case TypeScheduleUnsubscribe:
 		return messageTable[128], true
-	case TypeScheduleCreateBatch:
+	case TypeScheduleNotify:
 		return messageTable[129], true
-	case TypeScheduleListV2:
+	case TypeScheduleCreateBatch:
 		return messageTable[130], true
-	case TypeScheduleDefine:
+	case TypeScheduleListV2:
 		return messageTable[131], true
-	case TypeScheduleDescribe:
+	case TypeScheduleDefine:
 		return messageTable[132], true
-	case TypeScheduleDue:
+	case TypeScheduleDescribe:
 		return messageTable[133], true
-	case TypeCommitApply:
+	case TypeScheduleDue:
 		return messageTable[134], true
-	case TypeCommitSync:
+	case TypeCommitApply:
 		return messageTable[135], true
-	case TypeAttachmentCreate:
+	case TypeCommitSync:
 		return messageTable[136], true
-	case TypeAttachmentWrite:
+	case TypeAttachmentCreate:
 		return messageTable[137], true
-	case TypeAttachmentRead:
+	case TypeAttachmentWrite:
 		return messageTable[138], true
-	case TypeAttachmentDrop:
+	case TypeAttachmentRead:
 		return messageTable[139], true
-	case TypeAttachmentTicket:
+	case TypeAttachmentDrop:
 		return messageTable[140], true
+	case TypeAttachmentTicket:
+		return messageTable[141], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -634,6 +637,7 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeQueueDropDeadLetter, Name: "queue.drop_dead_letter", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobStates, Form: "coded"},
 	{Type: TypeQueueLargestGroups, Name: "queue.largest_groups", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobStates, Form: "coded"},
 	{Type: TypeQueueFailures, Name: "queue.failures", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobHistory, Form: "coded"},
+	{Type: TypeQueueRerun, Name: "queue.rerun", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobHistory, Form: "coded"},
 	{Type: TypeRPCSubscribeWorker, Name: "rpc.subscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCUnsubscribeWorker, Name: "rpc.unsubscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCCall, Name: "rpc.call", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "terminal"},

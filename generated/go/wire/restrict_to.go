@@ -13,10 +13,10 @@ func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds
 	if t == TypeQueuePeek && !wanted.Has(CapJobStates|CapJobSteering) {
 		return restrictQueuePeekReply(wanted, value)
 	}
-	if t == TypeQueueInfo && !wanted.Has(CapJobStates) {
+	if t == TypeQueueInfo && !wanted.Has(CapJobHistory|CapJobStates) {
 		return restrictQueueInfoReply(wanted, value)
 	}
-	if t == TypeQueueSteps && !wanted.Has(CapFlowScope) {
+	if t == TypeQueueSteps && !wanted.Has(CapFlowScope|CapJobHistory) {
 		return restrictQueueStepsReply(wanted, value)
 	}
 	if t == TypeStreamFetch && !wanted.Has(CapStreamControl) {
@@ -80,7 +80,7 @@ func restrictQueuePeekReply(wanted Capabilities, value []byte) []byte {
 
 func restrictQueueInfoReply(wanted Capabilities, value []byte) []byte {
 	var v QueueInfoReplyView
-	if v.DecodeValue(value) != nil || !v.HasGroupBurst && !v.HasGroupMaxWaiting {
+	if v.DecodeValue(value) != nil || !v.HasGroupBurst && !v.HasGroupMaxWaiting && !v.HasKeepHistory {
 		return value
 	}
 	m := v.Owned()
@@ -90,13 +90,16 @@ func restrictQueueInfoReply(wanted Capabilities, value []byte) []byte {
 	if !wanted.Has(CapJobStates) {
 		m.HasGroupMaxWaiting = false
 	}
+	if !wanted.Has(CapJobHistory) {
+		m.HasKeepHistory = false
+	}
 	restricted, _ := m.AppendValue(nil) // it was just decoded
 	return restricted
 }
 
 func restrictQueueStepsReply(wanted Capabilities, value []byte) []byte {
 	var v QueueStepsReplyView
-	if v.DecodeValue(value) != nil || !v.Steps.laterFlowScope.Present() {
+	if v.DecodeValue(value) != nil || !v.Steps.laterFlowScope.Present() && !v.Steps.laterJobHistory.Present() {
 		return value
 	}
 	m := v.Owned()
@@ -105,6 +108,12 @@ func restrictQueueStepsReply(wanted Capabilities, value []byte) []byte {
 			m.Steps[i].HasClosed = false
 			m.Steps[i].HasFailure = false
 			m.Steps[i].HasAny = false
+		}
+	}
+	if !wanted.Has(CapJobHistory) {
+		for i := range m.Steps {
+			m.Steps[i].HasCreatedAt = false
+			m.Steps[i].HasDoneAt = false
 		}
 	}
 	restricted, _ := m.AppendValue(nil) // it was just decoded

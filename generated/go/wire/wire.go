@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0xc73a2dc0af2ecf71
+	SpecFingerprint uint64 = 0x94929113d6a0c67b
 	HelloVersion           = 1
 )
 

@@ -110,12 +110,34 @@ func (j *Job) Save(batch *store.Batch, s State, d *rows.Details) {
 // Erase adds the removal of the job to a batch. With keepReason, its record takes over its reason.
 func (j *Job) Erase(batch *store.Batch, keepReason bool) {
 	j.erased = true
+	row := j.lastRow()
+	row.Erase(batch, j.losesReason(keepReason))
+}
+
+// Bequeath is Erase for a job whose record takes over its body, files and failures. It returns those.
+func (j *Job) Bequeath(batch *store.Batch, keepReason bool) rows.Owned {
+	j.erased = true
+	row := j.lastRow()
+	batch.Delete(row.Key())
+	if j.losesReason(keepReason) {
+		batch.Delete(rows.ReasonKey(row.Family, j.ID))
+	}
+	return row.Owned()
+}
+
+// losesReason reports whether the job's removal deletes a reason. That of a settling job is not in its details yet.
+func (j *Job) losesReason(keepReason bool) bool {
+	return !keepReason && (j.ReasonBytes > 0 || j.state == Settling)
+}
+
+// lastRow returns a row that announces all that the store may have of the job.
+func (j *Job) lastRow() rows.Job {
 	row := j.Row(Ready, j.Details)
 	if j.state == Settling { // its latest failure may be stored, and is not in its details yet
 		row.Details = new(*j.Details)
 		row.Failures = j.Failures.Next()
 	}
-	row.Erase(batch, !keepReason && (j.ReasonBytes > 0 || j.state == Settling)) // whose reason is not in its details yet
+	return row
 }
 
 // MayHaveFailures reports whether a failure of the job was stored, or may be on its way to the store.

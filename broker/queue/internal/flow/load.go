@@ -70,7 +70,7 @@ func (x *Index) put(row *rows.Step) *Step {
 			s.seen = append(s.seen, j.Seen)
 		}
 	}
-	s.CreatedMs, s.DeadlineMs, s.timeoutMs = row.CreatedMs, row.DeadlineMs, row.TimeoutMs
+	s.CreatedMs, s.doneMs, s.DeadlineMs, s.timeoutMs = row.CreatedMs, row.DoneMs, row.DeadlineMs, row.TimeoutMs
 	s.HasValue, s.ValueBytes = row.HasValue, uint32(len(row.Value))
 	s.Children, s.AllowFailure, s.Closed, s.TimedOut = row.Children, row.AllowFailure, row.Closed, row.TimedOut
 	s.Failed, s.signal, s.placed, s.links = row.Failed, row.Signal, row.Placed, nil

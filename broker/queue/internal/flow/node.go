@@ -21,6 +21,7 @@ type Node struct {
 	namedBy     []*Step
 	stepCount   uint32 // with the packed ones
 	resultBytes uint32
+	spent       bool               // see Spent
 	hasOutcome  bool               // that row is submitted
 	end         wire.QueueJobState // as its steps have counted it
 	wait        waitKind           // as its queue has counted it

@@ -97,6 +97,7 @@ func (s *Step) pack(e packedStep) packedStep {
 	e = append(append(e, byte(len(s.Name)), 0), s.Name...)
 	for _, number := range [...]uint64{
 		uint64(s.ordinal), flags, uint64(s.ValueBytes), uint64(s.CreatedMs), uint64(s.DeadlineMs), uint64(s.timeoutMs),
+		uint64(s.doneMs),
 	} {
 		e = binary.AppendUvarint(e, number)
 	}
@@ -126,6 +127,7 @@ func (e packedStep) unpack(owner *Node) *Step {
 		*set = flags>>bit&1 == 1
 	}
 	s.ValueBytes, s.CreatedMs, s.DeadlineMs, s.timeoutMs = uint32(next()), int64(next()), int64(next()), int64(next())
+	s.doneMs = int64(next())
 	return s
 }
 

@@ -17,6 +17,7 @@ type Step struct {
 	Owner                 *Node
 	Name                  string
 	CreatedMs, DeadlineMs int64
+	doneMs                int64
 	Digest                uint64 // of the request that has sent its children; it is not stored, so 0 is unknown
 	ValueBytes            uint32 // of its value or its failure
 
@@ -126,7 +127,9 @@ func (s *Step) Culprit() (culprit *Node) {
 func (s *Step) Describe(now clock.Instant) wire.QueueStep {
 	state, timedOut := s.State(now)
 	closed := s.HasValue || s.Closed || s.jobsEnded() && s.failed == 0
+	doneAt := rows.DoneAt(s.doneMs, s.DeadlineMs, timedOut)
 	return wire.QueueStep{
+		CreatedAt: uint64(s.CreatedMs), HasCreatedAt: true, DoneAt: doneAt, HasDoneAt: doneAt != 0,
 		Name: s.Name, State: state, TimedOut: timedOut, Awaited: s.Awaited(), AllowFailure: s.AllowFailure,
 		Jobs: uint32(len(s.jobs)), Completed: uint32(s.completed), Failed: uint32(s.failed),
 		Deadline: uint64(s.DeadlineMs), HasDeadline: s.DeadlineMs != 0, HasValue: s.HasValue,
@@ -150,7 +153,7 @@ func (s *Step) row() rows.Step {
 	row := rows.Step{
 		StepRef: s.Ref(), Ordinal: s.ordinal, CreatedMs: s.CreatedMs, DeadlineMs: s.DeadlineMs, TimeoutMs: s.timeoutMs,
 		Children: s.Children, AllowFailure: s.AllowFailure, Jobs: make([]rows.StepJob, len(s.jobs)),
-		Signal: s.signal, Placed: s.placed, Links: *s.Links(),
+		DoneMs: s.doneMs, Signal: s.signal, Placed: s.placed, Links: *s.Links(),
 	}
 	for i, n := range s.jobs {
 		row.Jobs[i] = rows.StepJob{Path: n.Path(), ID: n.ID}

@@ -101,6 +101,11 @@ func (x *Index) write(batch *store.Batch, row *rows.Step) *Step {
 	if row.HasValue || row.Closed || row.Children {
 		row.Links.Any = nil
 	}
+	if (row.HasValue || row.Failed) && x.jobs.StoresMarks() {
+		if s := x.nodes[row.ID].Step(row.Name); s != nil && !s.HasValue && !s.Failed { // a correction keeps the time
+			row.DoneMs = x.clock().Wall().UnixMilli()
+		}
+	}
 	row.Save(batch, x.family)
 	s := x.put(row)
 	s.writes++

@@ -81,7 +81,7 @@ func (s *Sweeper) rewrite(slice []amendment) (batch store.Batch) {
 		if !ok || r.State != wire.QueueJobStateCancelled || r.SentAt != a.SentMs {
 			continue
 		}
-		r.Expiry(f.Number, a.Path, len(value)).Erase(&batch) // a mirror counts a record when it is set
+		r.Expiry(f.Number, a.Path, len(value)).EraseRecord(&batch) // a mirror counts a record when it is set
 		a.applyTo(r)
 		r.Save(&batch, f.Number, a.Path)
 		completed[a.ID] = !a.Rejected

@@ -6,6 +6,9 @@
 // follower's mirror keeps too, and the ids of the next records to evict. One sweep at a time reads a
 // slice of the records that must go and deletes them, so the counts stay exact.
 //
+// With keep_history, a record owns its job's body, failures and steps. Only a sweep copies steps to a record or
+// deletes them, so none can arrive after its record has gone.
+//
 // [Endings] has the latest endings in memory, also of jobs without a record.
 //
 // The family lock protects the Index and the [Sweeper]. A [Reader] needs no lock, and a sweep reads
@@ -100,11 +103,20 @@ func (x Reader) reachedMs() uint64 {
 
 // Get returns the record of a finished job. Its state is unknown if there is none.
 func (x Reader) Get(path string, id uint64) (wire.QueueJobRecord, error) {
-	r, _, err := x.read(path, id)
-	if r != nil && r.ExpiryMs > x.reachedMs() {
+	r, err := x.Find(path, id)
+	if r != nil {
 		return x.WithLastError(r)
 	}
 	return wire.QueueJobRecord{ID: id}, err
+}
+
+// Find returns the row of a record that has not expired, or nil.
+func (x Reader) Find(path string, id uint64) (*rows.Record, error) {
+	r, _, err := x.read(path, id)
+	if r == nil || r.ExpiryMs <= x.reachedMs() {
+		return nil, err
+	}
+	return r, nil
 }
 
 // read returns a stored record and the size of its row, or nil.

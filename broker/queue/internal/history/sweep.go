@@ -31,6 +31,7 @@ type Sweeper struct {
 	running  bool
 	purges   []*purge
 	late     amendments
+	copies   stepCopies
 	warnedAt clock.Instant // of evictions; 0 for never
 }
 
@@ -74,12 +75,15 @@ func (s *Sweeper) Schedule() {
 	now := Reader{s.family}.reachedMs()
 	switch {
 	case s.running:
-	case len(s.late.queued) > 0, len(s.purges) > 0, s.index.count > s.family.Limits.QueueRecordsMax:
+	case s.awaited(), s.index.count > s.family.Limits.QueueRecordsMax:
 		s.sweepAfter(0)
 	case s.index.count > 0:
 		s.sweepAfter(domain.Ms(int64(min(max(s.index.earliestMs, now)-now, uint64(sweepHorizon.Milliseconds())))))
 	}
 }
+
+// awaited reports whether a request or a job waits for a sweep.
+func (s *Sweeper) awaited() bool { return len(s.late.queued)+len(s.purges)+len(s.copies.queued) > 0 }
 
 func (s *Sweeper) sweepAfter(wait time.Duration) {
 	var at clock.Instant
@@ -92,11 +96,16 @@ func (s *Sweeper) sweepAfter(wait time.Duration) {
 // Expire starts a sweep.
 func (s *Sweeper) Expire() {
 	from, until := s.index.earliestMs, Reader{s.family}.reachedMs()
-	switch excess := s.index.count - s.family.Limits.QueueRecordsMax; {
-	case len(s.late.queued) == 0 && len(s.purges) == 0 && excess <= 0 && from > until:
+	excess := s.index.count - s.family.Limits.QueueRecordsMax
+	onlyCopies := len(s.late.queued) == 0 && len(s.purges) == 0 && excess <= 0 && from > until
+	s.copies.hasTurn = onlyCopies || !s.copies.hasTurn // a busy queue always has some, and must not starve the rest
+	switch {
+	case onlyCopies && len(s.copies.queued) == 0:
 		s.Schedule()
 	case s.family.Store.Refusal(store.Removing) != "":
 		s.sweepAfter(sweepRetry)
+	case len(s.copies.queued) > 0 && s.copies.hasTurn:
+		s.copySlice()
 	case len(s.late.queued) > 0:
 		s.amendSlice()
 	case len(s.purges) > 0:
@@ -137,7 +146,7 @@ func (s *Sweeper) sweepExpired(from, until uint64) {
 
 // proceed follows a sweep. One that could not read is not repeated at once.
 func (s *Sweeper) proceed(succeeded bool) {
-	if succeeded || len(s.purges) > 0 || len(s.late.queued) > 0 {
+	if succeeded || s.awaited() {
 		s.Schedule()
 	} else {
 		s.sweepAfter(sweepHorizon)
@@ -170,6 +179,9 @@ func (s *Sweeper) erase(due []rows.Expiry, within time.Duration, done func()) {
 	var batch store.Batch
 	for _, e := range due {
 		e.Erase(&batch)
+		if e.Steps() > 0 {
+			s.eraseSteps(&batch, e)
+		}
 	}
 	s.family.Submit(batch, within, func() {
 		for _, e := range due {

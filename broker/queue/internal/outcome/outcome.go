@@ -82,13 +82,17 @@ func AttemptLimit(d *rows.Details, p *rows.Policy, l *bounds.Limits) uint32 {
 }
 
 // KeepFinishedMs returns for how long a job's record stays: its own time, else its policy's, else the
-// default that it was sent with.
+// default that it was sent with, else that of keep_history.
 func KeepFinishedMs(d *rows.Details, p *rows.Policy) int64 {
 	x := d.Extras()
 	if x.HasKeep && !x.KeepIsDefault {
 		return x.KeepMs
 	}
-	return cmp.Or(int64(p.KeepFinished), x.KeepMs)
+	keepMs := cmp.Or(int64(p.KeepFinished), x.KeepMs)
+	if keepMs == 0 && p.KeepHistory {
+		return bounds.QueueHistoryKeepMs
+	}
+	return keepMs
 }
 
 // OnLastAttempt reports whether another used attempt makes a job a dead letter.

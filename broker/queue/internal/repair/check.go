@@ -24,8 +24,8 @@ type familyID struct {
 
 // Check returns a summary of the store, or an error for its first corrupt row. It takes the loaded jobs of each family,
 // and needs a broker that does not serve. It checks that every job has an id of its own in its family, its body with valid headers,
-// and the reason and files that its row announces. No body is without its job, and no
-// reason without its job or record. Records and their expiry entries match. See also checkFlows.
+// and the reason and files that its row announces. No body or
+// reason is without its job or record. Records and their expiry entries match. See also checkFlows.
 func Check(s *store.Store, ids *index.IDs, families map[uint32]*backlog.Backlog) (string, error) {
 	jobs, failed := map[familyID]*backlog.Job{}, map[familyID]*backlog.Job{}
 	for _, number := range slices.Sorted(maps.Keys(families)) {
@@ -98,15 +98,18 @@ func checkFailures(s *store.Store, jobs map[familyID]*backlog.Job) error {
 }
 
 // checkRecords checks that no record has the id of a job, and that each has its expiry entry.
-// It adds those with a reason to failed.
+// It adds those with a history to jobs, and those with a reason to failed.
 func checkRecords(s *store.Store, ids *index.IDs, jobs, failed map[familyID]*backlog.Job) error {
-	expected := map[rows.Expiry]bool{}
+	expected, kept := map[rows.Expiry]bool{}, histories{map[string]bool{}, map[string]uint32{}}
 	err := s.Each(store.QueueRecords, func(k store.Key, value []byte) bool {
 		r, ok := rows.DecodeRecord(k, value)
 		if !ok || jobs[familyID{k.Family, r.ID}] != nil || !ids.Issued(r.ID) {
 			return false
 		}
 		expected[r.Expiry(k.Family, k.Name, len(value))] = true
+		if r.HistoryKept {
+			jobs[familyID{k.Family, r.ID}] = kept.add(k, r)
+		}
 		if r.ReasonBytes > 0 {
 			failed[familyID{k.Family, r.ID}] = &backlog.Job{Details: &rows.Details{ReasonBytes: r.ReasonBytes}}
 		}
@@ -127,7 +130,7 @@ func checkRecords(s *store.Store, ids *index.IDs, jobs, failed map[familyID]*bac
 	for e := range expected {
 		return store.Damage(e.Key())
 	}
-	return nil
+	return kept.check(s)
 }
 
 // checkFlows checks that no job has an outcome, that steps name their jobs' queues, and that a job has

@@ -20,14 +20,20 @@ const lostAndFound = "lost/and/found"
 
 // Salvage repairs the queues of a salvaged copy (ST-16).
 func Salvage(r *store.Repair) {
-	s := salvage{Repair: r, kept: map[familyID]keptJob{}, completed: map[familyID]bool{}}
+	s := salvage{
+		Repair: r, kept: map[familyID]keptJob{}, completed: map[familyID]bool{}, bequeathed: map[familyID]bool{},
+		keptSteps: map[string]bool{},
+	}
+	s.noteHistories()
 	r.Each(store.QueueOutcomes, s.outcome)
 	r.Each(store.QueueMessages, s.job)
 	r.Each(store.QueueBodies, s.body)
 	s.flows()
 	salvageOutboxes(r)
 	r.Each(store.QueueRecordExpiries, func(k store.Key, _ []byte) { r.Delete(store.QueueRecordExpiries, k) })
+	r.Each(store.QueueRecordKeys, func(k store.Key, _ []byte) { r.Delete(store.QueueRecordKeys, k) })
 	r.Each(store.QueueRecords, s.record)
+	s.dropOrphans()
 	r.Each(store.QueuePolicies, func(k store.Key, value []byte) {
 		if _, ok := rows.DecodePolicy(k, value); !ok {
 			r.Discard(store.QueuePolicies, k)
@@ -70,15 +76,17 @@ func Salvage(r *store.Repair) {
 
 type salvage struct {
 	*store.Repair
-	kept      map[familyID]keptJob
-	completed map[familyID]bool // the jobs with an outcome
-	highestID uint64
+	kept       map[familyID]keptJob
+	completed  map[familyID]bool // the jobs with an outcome
+	bequeathed map[familyID]bool // the jobs whose record has taken over their body
+	keptSteps  map[string]bool   // the keys of the kept steps and outlines that stay
+	highestID  uint64
 }
 
 // keptJob is a job or record that stays. The zero value is none.
 type keptJob struct {
-	present, hasReason, lostQueue, stub bool
-	failures                            rows.FailureCount
+	present, hasBody, hasReason, lostQueue, stub bool
+	failures                                     rows.FailureCount
 }
 
 // job keeps a job if it has its body and its files.
@@ -95,6 +103,10 @@ func (s *salvage) job(k store.Key, value []byte) {
 		return
 	}
 	var batch store.Batch
+	if s.completed[familyID{k.Family, j.ID}] && s.bequeathed[familyID{k.Family, j.ID}] {
+		s.Delete(store.QueueMessages, k)
+		return
+	}
 	if s.completed[familyID{k.Family, j.ID}] {
 		j.Erase(&batch, false) // its record may have the reason
 		s.Change(batch...)
@@ -114,7 +126,7 @@ func (s *salvage) job(k store.Key, value []byte) {
 		batch.Delete(rows.ReasonKey(k.Family, j.ID))
 		s.Change(batch...)
 	}
-	s.kept[familyID{k.Family, j.ID}] = keptJob{present: true, hasReason: j.ReasonBytes > 0, failures: j.Failures}
+	s.kept[familyID{k.Family, j.ID}] = keptJob{present: true, hasBody: true, hasReason: j.ReasonBytes > 0, failures: j.Failures}
 }
 
 // body makes a dead letter of a body without a job. Its headers cannot be told from it, and stay at its end.
@@ -125,6 +137,7 @@ func (s *salvage) body(k store.Key, value []byte) {
 	case s.kept[familyID{k.Family, id}].present && k.Name == "":
 	case id == 0 || k.Name != "":
 		s.Discard(store.QueueBodies, k)
+	case s.bequeathed[familyID{k.Family, id}]: // its record decides
 	case s.completed[familyID{k.Family, id}], s.kept[familyID{k.Family, id}].stub: // its deletion was lost
 		s.Delete(store.QueueBodies, k)
 	case len(value) > bounds.QueueBodyMax-len(r.Text()):
@@ -148,7 +161,7 @@ func (s *salvage) body(k store.Key, value []byte) {
 	}
 }
 
-// record keeps a record unless its job is back, and rebuilds its expiry entry.
+// record keeps a record unless its job is back, and rebuilds its expiry entry and the row of its unique key.
 func (s *salvage) record(k store.Key, value []byte) {
 	r, ok := rows.DecodeRecord(k, value)
 	if !ok || s.kept[familyID{k.Family, r.ID}].present {
@@ -159,9 +172,15 @@ func (s *salvage) record(k store.Key, value []byte) {
 		r.ReasonBytes = 0
 	}
 	var batch store.Batch
+	if r.HistoryKept {
+		s.history(&batch, k, r)
+	}
 	r.Save(&batch, k.Family, k.Name)
 	s.Change(batch...)
-	s.kept[familyID{k.Family, r.ID}], s.highestID = keptJob{present: true, hasReason: r.ReasonBytes > 0}, max(s.highestID, r.ID)
+	s.kept[familyID{k.Family, r.ID}] = keptJob{
+		present: true, hasBody: r.HistoryKept, hasReason: r.ReasonBytes > 0, failures: r.History.Failures,
+	}
+	s.highestID = max(s.highestID, r.ID)
 }
 
 // lostReason reports whether the reason that a job or a record announces is gone, and notes that.

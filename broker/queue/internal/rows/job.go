@@ -77,14 +77,15 @@ func (j *Job) Save(batch *store.Batch) {
 // Erase adds the deletion of the job's rows to a batch, and with reason also that of its reason.
 func (j *Job) Erase(batch *store.Batch, reason bool) {
 	batch.Delete(j.Key())
-	batch.DeleteSized(BodyKey(j.Family, j.ID), int(j.Size)+int(j.HeaderBytes))
-	if j.Payload() != domain.Inline {
-		batch.Delete(store.ReferenceKey(BodyKey(j.Family, j.ID)))
-	}
+	j.Owned().Erase(batch, j.Family, j.ID)
 	if reason {
 		batch.Delete(ReasonKey(j.Family, j.ID))
 	}
-	EraseFailures(batch, j.Family, j.ID, j.Failures)
+}
+
+// Owned describes the job's body, files and failures.
+func (j *Job) Owned() Owned {
+	return Owned{Size: j.Size, HeaderBytes: j.HeaderBytes, LargeBody: j.LargeBody, Attached: j.Attached, Failures: j.Failures}
 }
 
 // DecodeJob undoes Save. It does not validate the path.

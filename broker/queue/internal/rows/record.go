@@ -20,7 +20,8 @@ type Record struct {
 	Stored      wire.QueueStoredRecord // the fields that the spec declares for the row; see SetStored
 	Cause       Cause
 	ReasonBytes uint16
-	ExpiryMs    uint64 // Unix time at which it is deleted; 0 if it is not stored
+	ExpiryMs    uint64  // Unix time at which it is deleted; 0 if it is not stored
+	History     History // if HistoryKept; see SetHistory
 }
 
 // StoredRecord returns the options from format 14 on that a job's record keeps.
@@ -39,18 +40,26 @@ func (r *Record) SetStored(stored wire.QueueStoredRecord) {
 	r.Stored = stored
 	options.FromQueueStoredRecord(&stored)
 	options.ToQueueJobRecord(&r.QueueJobRecord)
+	r.HistoryKept, r.HasHistoryKept = stored.HistoryKept, stored.HistoryKept
+	r.HistoryDropped, r.HasHistoryDropped = stored.HistoryDropped, stored.HistoryDropped
 }
 
-// Save adds a record and its Expiry to a batch.
+// Save adds a record and its Expiry to a batch, and with a history the row of its unique key.
 func (r *Record) Save(batch *store.Batch, family uint32, path string) {
 	row := store.AppendNumbers(nil, r.ExpiryMs, flag(r.State == wire.QueueJobStateCancelled), uint64(r.Attempts),
 		uint64(r.MaxAttempts), storedPriority(int8(r.Priority)), r.SentAt, r.FinishedAt, uint64(r.Cause),
 		uint64(r.ReasonBytes), flag(r.ResultDropped))
-	row = append(appendNames(row, r.Group, r.Unique), r.Result...)
-	row = domain.JoinFields(r.Stored, row)
+	row = appendNames(row, r.Group, r.Unique)
+	if r.HistoryKept {
+		row = r.History.append(row)
+	}
+	row = domain.JoinFields(r.Stored, append(row, r.Result...))
 	batch.Set(store.QueueRecords.At(family, path, r.ID), row)
 	e := r.Expiry(family, path, len(row))
-	batch.Set(e.Key(), append(store.AppendNumbers(nil, e.size, e.reasonBytes), path...))
+	batch.Set(e.Key(), e.value())
+	if e.unique != "" {
+		batch.Set(RecordKey(family, path, e.unique, r.ID), nil)
+	}
 }
 
 // DecodeRecord reads a row of store.QueueRecords.
@@ -66,8 +75,14 @@ func DecodeRecord(k store.Key, value []byte) (*Record, bool) {
 	if ok {
 		r.Group, r.Unique, rest, ok = cutNames(rest)
 	}
+	if ok && stored.HistoryKept {
+		var h History
+		rest, ok = h.cut(rest)
+		r.SetHistory(h)
+	}
 	r.ID, _ = k.Number()
 	if !ok || !ValidPath(k.Name) || r.ID == 0 || r.ExpiryMs == 0 || max(cancelled, dropped) > 1 ||
+		stored.HistoryKept && stored.HistoryDropped ||
 		max(attempts, maxAttempts) > math.MaxUint32 || priority > 2*priorityOffset || cause >= uint64(len(causeTexts)) ||
 		reasonBytes > bounds.QueueReasonBytesMax || len(rest) > bounds.QueueResultBytesMax {
 		return nil, false
@@ -86,11 +101,34 @@ type Expiry struct {
 	Path              string
 	AtMs, ID          uint64
 	size, reasonBytes uint64
+
+	// These are for a record with a history. They follow the path in the row, after a zero byte.
+	hasHistory bool
+	owned      Owned
+	unique     string
 }
 
 // Expiry returns that of a record whose row has size bytes.
 func (r *Record) Expiry(family uint32, path string, size int) Expiry {
-	return Expiry{family, path, r.ExpiryMs, r.ID, uint64(size), uint64(r.ReasonBytes)}
+	e := Expiry{Family: family, Path: path, AtMs: r.ExpiryMs, ID: r.ID, size: uint64(size), reasonBytes: uint64(r.ReasonBytes)}
+	if r.HistoryKept {
+		e.hasHistory, e.owned, e.unique = true, r.History.Owned, r.Unique
+	}
+	return e
+}
+
+// HasHistory reports whether the record has a history.
+func (e Expiry) HasHistory() bool { return e.hasHistory }
+
+// Steps returns how many steps the record keeps.
+func (e Expiry) Steps() uint32 { return e.owned.Steps }
+
+func (e Expiry) value() []byte {
+	value := append(store.AppendNumbers(nil, e.size, e.reasonBytes), e.Path...)
+	if e.hasHistory {
+		value = append(e.owned.append(append(value, 0)), e.unique...)
+	}
+	return value
 }
 
 // Key returns the row's key, which sorts by time.
@@ -98,8 +136,20 @@ func (e Expiry) Key() []byte {
 	return binary.BigEndian.AppendUint64(store.QueueRecordExpiries.At(e.Family, "", e.AtMs), e.ID)
 }
 
-// Erase adds the deletion of the row and its record to a batch.
+// Erase adds the deletion of the row, its record and the record's history to a batch. The keys of kept steps must be
+// read, so those are left to the caller.
 func (e Expiry) Erase(batch *store.Batch) {
+	e.EraseRecord(batch)
+	if e.hasHistory {
+		e.owned.Erase(batch, e.Family, e.ID)
+	}
+	if e.unique != "" {
+		batch.Delete(RecordKey(e.Family, e.Path, e.unique, e.ID))
+	}
+}
+
+// EraseRecord is Erase for a record that is saved again, and keeps its history.
+func (e Expiry) EraseRecord(batch *store.Batch) {
 	batch.Delete(e.Key())
 	batch.DeleteSized(store.QueueRecords.At(e.Family, e.Path, e.ID), int(e.size))
 	if e.reasonBytes > 0 {
@@ -113,8 +163,13 @@ func DecodeExpiry(k store.Key, value []byte) (e Expiry, ok bool) {
 	if !ok || k.Name != "" || len(k.Suffix) != 16 {
 		return e, false
 	}
+	path, rest, hasHistory := bytes.Cut(path, []byte{0})
+	if hasHistory {
+		rest, ok = e.owned.cut(rest)
+		e.hasHistory, e.unique = true, string(rest)
+	}
 	suffix := []byte(k.Suffix)
 	e.Family, e.Path = k.Family, string(path)
 	e.AtMs, e.ID = binary.BigEndian.Uint64(suffix), binary.BigEndian.Uint64(suffix[8:])
-	return e, true
+	return e, ok
 }

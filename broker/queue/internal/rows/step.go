@@ -41,14 +41,15 @@ func ValidStepName(name string) bool {
 
 // Step is a row of store.QueueSteps. It has a value, a failure or jobs, or none while it awaits a signal.
 //
-// The row has five numbers: flags, ordinal, time of creation, deadline and timeout. Its StepLinks follow, if
-// a flag says so, and then the value, the failure or the jobs. Jobs are stored as the list of their
+// The row has five numbers: flags, ordinal, time of creation, deadline and timeout. If flags say so, DoneMs and
+// its StepLinks follow, and then the value, the failure or the jobs. Jobs are stored as the list of their
 // distinct paths, and then three numbers for each: the index of its path, the distance from the previous id,
 // and Seen.
 type Step struct {
 	StepRef
 	Ordinal      uint32 // how many steps its job had before it
 	CreatedMs    int64  // Unix time
+	DoneMs       int64  // Unix time at which it got its value or failure, if it existed before; from format 14 on
 	DeadlineMs   int64  // Unix time at which it times out, or 0
 	TimeoutMs    int64  // the length of that wait
 	HasValue     bool
@@ -110,6 +111,14 @@ func (s *Step) Failure() (failure wire.QueueStepFailure, ok bool) {
 	return failure, err == nil
 }
 
+// DoneAt returns the Unix time at which a step was ended, or 0 if it is not known to be later than its creation.
+func DoneAt(doneMs, deadlineMs int64, timedOut bool) uint64 {
+	if doneMs == 0 && timedOut {
+		return uint64(deadlineMs)
+	}
+	return uint64(doneMs)
+}
+
 // StepJob is one of a step's jobs.
 type StepJob struct {
 	Path string
@@ -118,21 +127,25 @@ type StepJob struct {
 }
 
 // flags returns the fields in the order of their bits.
-func (s *Step) flags(hasLinks *bool) [9]*bool {
+func (s *Step) flags(hasLinks, hasDone *bool) [10]*bool {
 	return [...]*bool{
 		&s.HasValue, &s.Children, &s.AllowFailure, &s.Closed, &s.TimedOut, &s.Failed, &s.Signal, hasLinks, &s.Placed,
+		hasDone,
 	}
 }
 
 // Save adds the row to a batch. It copies the value.
 func (s *Step) Save(batch *store.Batch, family uint32) {
 	var flags uint64
-	hasLinks := !s.Links.Empty()
-	for bit, set := range s.flags(&hasLinks) {
+	hasLinks, hasDone := !s.Links.Empty(), s.DoneMs != 0
+	for bit, set := range s.flags(&hasLinks, &hasDone) {
 		flags |= flag(*set) << bit
 	}
 	row := store.AppendNumbers(make([]byte, 0, 24+len(s.Value)),
 		flags, uint64(s.Ordinal), uint64(s.CreatedMs), uint64(s.DeadlineMs), uint64(s.TimeoutMs))
+	if hasDone {
+		row = store.AppendNumbers(row, uint64(s.DoneMs))
+	}
 	if hasLinks {
 		row = s.Links.append(row)
 	}
@@ -144,14 +157,20 @@ func (s *Step) Save(batch *store.Batch, family uint32) {
 
 // DecodeStep undoes Save. The step's value aliases the row.
 func DecodeStep(k store.Key, value []byte) (s Step, ok bool) {
-	var flags, ordinal, created, deadline, timeout uint64
-	var hasLinks bool
+	var flags, ordinal, created, done, deadline, timeout uint64
+	var hasLinks, hasDone bool
 	rest, ok := store.ReadNumbers(value, &flags, &ordinal, &created, &deadline, &timeout)
-	if !ok || flags>>len(s.flags(nil)) > 0 || ordinal > math.MaxUint32 || max(deadline, timeout) > math.MaxInt64 {
+	if !ok || flags>>len(s.flags(nil, nil)) > 0 || ordinal > math.MaxUint32 || max(deadline, timeout) > math.MaxInt64 {
 		return Step{}, false
 	}
-	for bit, set := range s.flags(&hasLinks) {
+	for bit, set := range s.flags(&hasLinks, &hasDone) {
 		*set = flags>>bit&1 == 1
+	}
+	if hasDone {
+		if rest, ok = store.ReadNumbers(rest, &done); !ok || done == 0 {
+			return Step{}, false
+		}
+		s.DoneMs = int64(done)
 	}
 	if hasLinks {
 		if rest, ok = s.Links.cut(rest); !ok {

@@ -24,17 +24,32 @@ func (f *Family) LookUp(r pattern.Route, id uint64, removed bool) (whole wire.Qu
 	return f.Stored.WithLastError(found)
 }
 
+// LookUpMember is LookUp for a job of a finished job's step, which has seen it end in some state. A dead letter that is
+// gone counts as cancelled.
+func (f *Family) LookUpMember(r pattern.Route, id uint64, seen wire.QueueJobState) (wire.QueueJobRecord, error) {
+	var isStub bool
+	f.Do(func() {
+		j := f.Jobs.Find(r, id)
+		isStub = j != nil && j.State() == backlog.Stub
+	})
+	whole, err := f.LookUp(r, id, isStub)
+	if whole.State == wire.QueueJobStateUnknown {
+		whole.State = seen
+		if seen == wire.QueueJobStateDead {
+			whole.State = wire.QueueJobStateCancelled
+		}
+	}
+	return whole, err
+}
+
 // RecordOf returns a job as GET reports it, with its place in a flow and why it waits.
 func (f *Family) RecordOf(j *backlog.Job) *rows.Record {
 	j = j.Shown()
 	r := j.Record()
 	r.Waits, r.Superseded = f.WaitsOf(j), j.Superseded()
 	r.HasWaits, r.HasSuperseded = len(r.Waits) > 0, r.Superseded
-	r.Depth, r.HasDepth = uint32(j.Depth()), j.Depth() > 0
+	r.SetParent(j.Extras().Parent, j.Extras().Depth)
 	r.AwaitedStep, r.HasAwaitedStep = j.Awaits(), j.Awaits() != ""
-	if p, isChild := j.Extras().Parent.Step(); isChild {
-		r.Parent, r.HasParent = wire.QueueParent{Route: rows.RouteText(p.Path), ID: p.ID, Step: p.Name}, true
-	}
 	if s := f.Flows.Node(j.ID).Step(j.Awaits()); s != nil && j.State() == backlog.Suspended {
 		r.ReadyAt, r.HasReadyAt = uint64(s.DeadlineMs), s.DeadlineMs != 0
 	}

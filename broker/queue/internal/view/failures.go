@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/failures"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
@@ -16,11 +17,18 @@ func (v Admin[F]) QueueFailures(_ context.Context, p *admindispatch.QueueFailure
 	if err := v.families.Available(store.Reading); err != nil {
 		return result, err
 	}
-	f, failed := v.families.Mailbox(p.Family).Family.State(), false
+	f, failed, left := v.families.Mailbox(p.Family).Family.State(), false, false
 	f.Do(func() {
 		j := f.Jobs.Find(p.Route, p.ID)
-		failed = j != nil && j.MayHaveFailures()
+		failed, left = j != nil && j.MayHaveFailures(), j == nil || j.State() == backlog.Stub
 	})
+	if left {
+		r, err := f.Stored.Find(p.Route.Path(), p.ID)
+		if err != nil {
+			return result, err
+		}
+		failed = r != nil && r.History.Failures > 0
+	}
 	if !failed {
 		return result, nil
 	}

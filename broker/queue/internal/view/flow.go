@@ -34,6 +34,9 @@ func (v *View[F]) surveyFlow(ctx context.Context, number uint32, from flowmap.Li
 func (v Admin[F]) QueueFlow(ctx context.Context, p *admindispatch.QueueFlow) (adminapi.Flow, error) {
 	number, r, id, step := p.Family, p.Route, p.ID, p.Step
 	chosen := flowmap.Link{Ref: flowmap.Ref{Path: r.Path(), ID: id}, Step: step}
+	if job, err := v.job(number, r, id); err == nil && job.HistoryKept {
+		return v.keptFlow(ctx, p, chosen)
+	}
 	survey, source, err := v.surveyFlow(ctx, number, chosen)
 	if err != nil {
 		return adminapi.Flow{}, err
@@ -54,12 +57,16 @@ func (v Admin[F]) QueueFlow(ctx context.Context, p *admindispatch.QueueFlow) (ad
 		}
 	}
 	row, err := source.readValue(chosen)
+	addChosenValue(&picture, &row)
+	return picture, err
+}
+
+func addChosenValue(picture *adminapi.Flow, row *rows.Step) {
 	if row.Failed {
-		picture.Failure = failureText(&row)
+		picture.Failure = failureText(row)
 	} else {
 		picture.Value = base64.StdEncoding.EncodeToString(row.Value)
 	}
-	return picture, err
 }
 
 // loneJob describes a job that is in no flow, or whose flow has ended.
@@ -127,7 +134,7 @@ func (x flowSource) Job(ref flowmap.Ref) (job adminapi.FlowJob, namedBy []flowma
 		}
 	}
 	for _, s := range n.Steps() {
-		step := adminStep(s, s.Describe(x.family.Clock.Now()))
+		step := adminStep(s.Describe(x.family.Clock.Now()), s.Children)
 		job.Steps = append(job.Steps, step)
 		// Once its step is repaired, a job that is still dead needs a retry of its own.
 		if step.Name == job.AwaitedStep && step.State == adminapi.FlowStepStateBroken {
@@ -140,14 +147,17 @@ func (x flowSource) Job(ref flowmap.Ref) (job adminapi.FlowJob, namedBy []flowma
 	return job, namedBy
 }
 
-func adminStep(s *flow.Step, now wire.QueueStep) adminapi.FlowStep {
+func adminStep(s wire.QueueStep, children bool) adminapi.FlowStep {
 	step := adminapi.FlowStep{
-		Name: s.Name, HasValue: s.HasValue, Children: s.Children, AllowFailure: s.AllowFailure,
-		State: now.State.String(), TimedOut: now.TimedOut && !s.Failed, HasFailure: s.Failed, Any: now.Any,
-		JobCount: now.Jobs, Completed: now.Completed, Failed: now.Failed, CreatedAt: domain.FormatMs(s.CreatedMs),
+		Name: s.Name, HasValue: s.HasValue, Children: children, AllowFailure: s.AllowFailure,
+		State: s.State.String(), TimedOut: s.TimedOut && !s.HasFailure, HasFailure: s.HasFailure, Any: s.Any,
+		JobCount: s.Jobs, Completed: s.Completed, Failed: s.Failed, CreatedAt: domain.FormatMs(int64(s.CreatedAt)),
 	}
-	if now.HasDeadline {
-		step.Deadline = domain.FormatMs(int64(now.Deadline))
+	if s.HasDeadline {
+		step.Deadline = domain.FormatMs(int64(s.Deadline))
+	}
+	if s.HasDoneAt {
+		step.DoneAt = domain.FormatMs(int64(s.DoneAt))
 	}
 	return step
 }

@@ -18,10 +18,15 @@ import (
 // QueueJob returns the record of a job. With Recent, it also knows the latest endings of jobs without a record, as
 // WAIT does.
 func (v Admin[F]) QueueJob(_ context.Context, p *admindispatch.QueueJob) (adminapi.QueueJob, error) {
+	lookUp := v.job
 	if p.Recent {
-		return v.recentJob(p.Family, p.Route, p.ID)
+		lookUp = v.recentJob
 	}
-	return v.job(p.Family, p.Route, p.ID)
+	job, err := lookUp(p.Family, p.Route, p.ID)
+	if err == nil && job.HistoryKept {
+		err = addKeptBody(&job, v.families.Mailbox(p.Family).Family.State(), p.Route.Path(), p.ID)
+	}
+	return job, err
 }
 
 // job returns the record of a job, after any removal or burial of it is durable.
@@ -84,7 +89,7 @@ func adminJob(r wire.QueueJobRecord, maxBytes int) adminapi.QueueJob {
 		Unique: r.Unique, LastError: r.LastError, Progress: r.Progress,
 		Result:     base64.StdEncoding.EncodeToString(r.Result[:min(len(r.Result), maxBytes)]),
 		ResultSize: uint64(len(r.Result)), ResultDropped: r.ResultDropped, MaxAttempts: r.MaxAttempts,
-		Waits: adminWaits(r.Waits), Superseded: r.Superseded,
+		Waits: adminWaits(r.Waits), Superseded: r.Superseded, HistoryKept: r.HistoryKept, HistoryDropped: r.HistoryDropped,
 	}
 	if r.Priority != 0 {
 		job.Priority = strconv.Itoa(int(r.Priority))

@@ -47,6 +47,7 @@ fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result
         "queue.drop_dead" => Box::pin(method_queue_drop_dead(client, v)),
         "queue.largest_groups" => Box::pin(method_queue_largest_groups(client, v)),
         "queue.failures" => Box::pin(method_queue_failures(client, v)),
+        "queue.rerun" => Box::pin(method_queue_rerun(client, v)),
         "stream.delete" => Box::pin(method_stream_delete(client, v)),
         "stream.locate" => Box::pin(method_stream_locate(client, v)),
         "stream.create_consumer" => Box::pin(method_stream_create_consumer(client, v)),
@@ -167,6 +168,7 @@ async fn method_queue_cancel(client: &crate::Client, v: &NamedValue) -> Result<N
 
 async fn method_queue_read_body(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueReadBodyOptions::default();
+    let out = match v.get("finished") { Some(x) => out.finished(x.parse::<bool>()?), None => out };
     let r = client.queue().read_body(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await?;
     Ok(NamedValue::text(String::from_utf8_lossy(&r)))
 }
@@ -195,6 +197,7 @@ async fn method_queue_configure(client: &crate::Client, v: &NamedValue) -> Resul
     let out = match v.get("endings") { Some(x) => out.endings(x.parse::<String>()?), None => out };
     let out = match v.get("group_burst") { Some(x) => out.group_burst(x.parse::<u32>()?), None => out };
     let out = match v.get("group_max_waiting") { Some(x) => out.group_max_waiting(x.parse::<u32>()?), None => out };
+    let out = match v.get("keep_history") { Some(x) => out.keep_history(x.parse::<bool>()?), None => out };
     client.queue().configure(v.field("route")?.parse::<String>()?, out).await.map(|()| NamedValue::Null)
 }
 
@@ -226,6 +229,7 @@ async fn method_queue_wait(client: &crate::Client, v: &NamedValue) -> Result<Nam
 
 async fn method_queue_get_unique(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueGetUniqueOptions::default();
+    let out = match v.get("finished") { Some(x) => out.finished(x.parse::<bool>()?), None => out };
     let r = client.queue().get_unique(v.field("route")?.parse::<String>()?, v.field("unique")?.parse::<String>()?, out).await?;
     Ok(show_queue_job_record(r))
 }
@@ -299,6 +303,7 @@ async fn method_queue_set_step(client: &crate::Client, v: &NamedValue) -> Result
 async fn method_queue_steps(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueStepsOptions::default();
     let out = match v.get("name") { Some(x) => out.name(x.parse::<String>()?), None => out };
+    let out = match v.get("finished") { Some(x) => out.finished(x.parse::<bool>()?), None => out };
     let (mut items, mut all) = (client.queue().steps(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out), Vec::new());
     while let Some(one) = items.next().await.transpose()? {
         all.push(show_queue_step(one));
@@ -308,6 +313,7 @@ async fn method_queue_steps(client: &crate::Client, v: &NamedValue) -> Result<Na
 
 async fn method_queue_step_jobs(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueStepJobsOptions::default();
+    let out = match v.get("finished") { Some(x) => out.finished(x.parse::<bool>()?), None => out };
     let (mut items, mut all) = (client.queue().step_jobs(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, v.field("name")?.parse::<String>()?, out), Vec::new());
     while let Some(one) = items.next().await.transpose()? {
         all.push(show_queue_step_job(one));
@@ -341,6 +347,12 @@ async fn method_queue_failures(client: &crate::Client, v: &NamedValue) -> Result
     let out = crate::QueueFailuresOptions::default();
     let r = client.queue().failures(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await?;
     Ok(NamedValue::List(r.into_iter().map(|one| show_queue_job_failure(one)).collect()))
+}
+
+async fn method_queue_rerun(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueRerunOptions::default();
+    let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
+    client.queue().rerun(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(show_queue_rerun_receipt)
 }
 
 async fn method_stream_delete(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
@@ -693,6 +705,7 @@ fn show_queue_info(r: crate::QueueInfo) -> NamedValue {
         ("room_cause", r.room_cause.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("group_burst", r.group_burst.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("group_max_waiting", r.group_max_waiting.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("keep_history", r.keep_history.map_or(NamedValue::Null, |one| NamedValue::text(one))),
     ])
 }
 
@@ -739,6 +752,8 @@ fn show_queue_job_record(r: crate::QueueJobRecord) -> NamedValue {
         ("awaited_step", NamedValue::text(r.awaited_step)),
         ("waits", NamedValue::List(r.waits.into_iter().map(|one| show_queue_job_wait(one)).collect())),
         ("superseded", NamedValue::text(r.superseded)),
+        ("history_kept", NamedValue::text(r.history_kept)),
+        ("history_dropped", NamedValue::text(r.history_dropped)),
     ])
 }
 
@@ -800,6 +815,8 @@ fn show_queue_step(r: crate::QueueStep) -> NamedValue {
         ("closed", NamedValue::text(r.closed)),
         ("failure", r.failure.map_or(NamedValue::Null, |one| show_queue_step_failure(one))),
         ("any", NamedValue::List(r.any.into_iter().map(|one| NamedValue::text(one)).collect())),
+        ("created_at", r.created_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
+        ("done_at", r.done_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
     ])
 }
 
@@ -843,6 +860,13 @@ fn show_queue_job_failure(r: crate::QueueJobFailure) -> NamedValue {
         ("reason", NamedValue::text(r.reason)),
         ("causes", NamedValue::text(r.causes)),
         ("trace", NamedValue::text(r.trace)),
+    ])
+}
+
+fn show_queue_rerun_receipt(r: crate::QueueRerunReceipt) -> NamedValue {
+    NamedValue::record([
+        ("message_id", NamedValue::text(r.message_id)),
+        ("duplicate", NamedValue::text(r.duplicate)),
     ])
 }
 

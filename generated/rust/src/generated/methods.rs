@@ -814,6 +814,10 @@ pub struct QueueInfo {
     /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
     /// children of a job. The broker may leave it unset.
     pub group_max_waiting: Option<u32>,
+    /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
+    /// it can be inspected and run again. Without any keep_finished, the record stays for a day. The broker may leave
+    /// it unset.
+    pub keep_history: Option<bool>,
 }
 
 pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
@@ -852,6 +856,7 @@ pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
         room_cause: r.room_cause,
         group_burst: r.group_burst,
         group_max_waiting: r.group_max_waiting,
+        keep_history: r.keep_history,
     }
 }
 
@@ -1006,13 +1011,20 @@ pub struct QueueJobRecord {
     /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
     /// fails with conn.unsupported if the broker lacks the capability job_states.
     pub superseded: bool,
+    /// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting
+    /// it fails with conn.unsupported if the broker lacks the capability job_history.
+    pub history_kept: bool,
+    /// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its
+    /// body. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_history.
+    pub history_dropped: bool,
 }
 
 impl QueueJobRecord {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(id: u64, state: QueueJobState, attempts: u32, max_attempts: u32, priority: i32, group: impl Into<String>, unique: impl Into<String>, last_error: impl Into<String>, progress: impl Into<String>, result: impl Into<Vec<u8>>, result_dropped: bool) -> Self {
-        Self { id: id, state: state, attempts: attempts, max_attempts: max_attempts, priority: priority, group: group.into(), unique: unique.into(), last_error: last_error.into(), progress: progress.into(), result: result.into(), result_dropped: result_dropped, sent_at: Default::default(), ready_at: Default::default(), expires_at: Default::default(), finished_at: Default::default(), parent: Default::default(), depth: Default::default(), awaited_step: Default::default(), waits: Default::default(), superseded: Default::default() }
+        Self { id: id, state: state, attempts: attempts, max_attempts: max_attempts, priority: priority, group: group.into(), unique: unique.into(), last_error: last_error.into(), progress: progress.into(), result: result.into(), result_dropped: result_dropped, sent_at: Default::default(), ready_at: Default::default(), expires_at: Default::default(), finished_at: Default::default(), parent: Default::default(), depth: Default::default(), awaited_step: Default::default(), waits: Default::default(), superseded: Default::default(), history_kept: Default::default(), history_dropped: Default::default() }
     }
 
     /// When the broker accepted it. It is truncated to milliseconds. The default is unset.
@@ -1086,6 +1098,23 @@ impl QueueJobRecord {
         self.superseded = superseded;
         self
     }
+
+    /// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting
+    /// it fails with conn.unsupported if the broker lacks the capability job_history.
+    #[must_use]
+    pub fn history_kept(mut self, history_kept: bool) -> Self {
+        self.history_kept = history_kept;
+        self
+    }
+
+    /// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its
+    /// body. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_history.
+    #[must_use]
+    pub fn history_dropped(mut self, history_dropped: bool) -> Self {
+        self.history_dropped = history_dropped;
+        self
+    }
 }
 
 pub(crate) fn decode_queue_job_record(r: super::queue::QueueJobRecord) -> QueueJobRecord {
@@ -1110,6 +1139,8 @@ pub(crate) fn decode_queue_job_record(r: super::queue::QueueJobRecord) -> QueueJ
         awaited_step: r.awaited_step.unwrap_or_default(),
         waits: r.waits.map(|one| one.into_iter().map(|one| self::decode_queue_job_wait(one)).collect::<Vec<_>>()).unwrap_or_default(),
         superseded: r.superseded.unwrap_or_default(),
+        history_kept: r.history_kept.unwrap_or_default(),
+        history_dropped: r.history_dropped.unwrap_or_default(),
     }
 }
 
@@ -1300,13 +1331,20 @@ pub struct QueueStep {
     /// (queue_any_steps_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
     /// capability flow_scope.
     pub any: Vec<String>,
+    /// When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
+    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    pub created_at: Option<std::time::SystemTime>,
+    /// When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
+    /// milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_history.
+    pub done_at: Option<std::time::SystemTime>,
 }
 
 impl QueueStep {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(name: impl Into<String>, state: QueueStepState, timed_out: bool, awaited: bool, allow_failure: bool, jobs: u32, completed: u32, failed: u32) -> Self {
-        Self { name: name.into(), state: state, timed_out: timed_out, awaited: awaited, allow_failure: allow_failure, jobs: jobs, completed: completed, failed: failed, deadline: Default::default(), value: Default::default(), closed: Default::default(), failure: Default::default(), any: Default::default() }
+        Self { name: name.into(), state: state, timed_out: timed_out, awaited: awaited, allow_failure: allow_failure, jobs: jobs, completed: completed, failed: failed, deadline: Default::default(), value: Default::default(), closed: Default::default(), failure: Default::default(), any: Default::default(), created_at: Default::default(), done_at: Default::default() }
     }
 
     /// When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset.
@@ -1348,6 +1386,23 @@ impl QueueStep {
         self.any = any.into_iter().map(Into::into).collect::<Vec<String>>();
         self
     }
+
+    /// When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
+    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    #[must_use]
+    pub fn created_at(mut self, created_at: std::time::SystemTime) -> Self {
+        self.created_at = Some(created_at);
+        self
+    }
+
+    /// When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
+    /// milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_history.
+    #[must_use]
+    pub fn done_at(mut self, done_at: std::time::SystemTime) -> Self {
+        self.done_at = Some(done_at);
+        self
+    }
 }
 
 pub(crate) fn decode_queue_step(r: super::queue::QueueStep) -> QueueStep {
@@ -1365,6 +1420,8 @@ pub(crate) fn decode_queue_step(r: super::queue::QueueStep) -> QueueStep {
         closed: r.closed.unwrap_or_default(),
         failure: r.failure.map(|one| self::decode_queue_step_failure(one)),
         any: r.any.unwrap_or_default(),
+        created_at: r.created_at.map(|one| crate::core::method::decode_instant(one)),
+        done_at: r.done_at.map(|one| crate::core::method::decode_instant(one)),
     }
 }
 
@@ -1376,7 +1433,8 @@ pub struct QueueStepJob {
     pub route: String,
     /// The ID of the job.
     pub id: u64,
-    /// What has become of it. It is never unknown: a job that was removed counts as cancelled.
+    /// What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
+    /// step's finished job and left no record.
     pub state: QueueJobState,
     /// The result that it was completed with, or empty. The limit is 16384 bytes (queue_result_bytes_max).
     pub result: Vec<u8>,
@@ -1500,6 +1558,23 @@ pub(crate) fn decode_queue_job_failure(r: super::queue::QueueJobFailure) -> Queu
         reason: r.reason,
         causes: r.causes,
         trace: r.trace,
+    }
+}
+
+/// The result of queue.rerun.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueRerunReceipt {
+    /// The ID of the new job, or of the one that it duplicates.
+    pub message_id: u64,
+    /// Whether nothing was stored, because the key was already used or an unfinished job has the unique key.
+    pub duplicate: bool,
+}
+
+pub(crate) fn decode_queue_rerun_receipt(r: super::queue::QueueRerunReply) -> QueueRerunReceipt {
+    QueueRerunReceipt {
+        message_id: r.message_id,
+        duplicate: r.duplicate,
     }
 }
 
@@ -2813,7 +2888,17 @@ impl crate::QueueClient {
 /// The options of queue.read_body.
 #[derive(Clone, Debug, Default)]
 pub struct QueueReadBodyOptions {
-    _private: (),
+    pub(crate) finished: bool,
+}
+
+impl QueueReadBodyOptions {
+    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
+    /// with conn.unsupported if the broker lacks the capability job_history.
+    #[must_use]
+    pub fn finished(mut self, finished: bool) -> Self {
+        self.finished = finished;
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -2828,12 +2913,13 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt,
-    /// attachment.unsupported.
-    pub async fn read_body(&self, route: impl AsRef<str>, message_id: u64, _options: QueueReadBodyOptions) -> Result<Vec<u8>, Error> {
+    /// attachment.unsupported, queue.no_history.
+    pub async fn read_body(&self, route: impl AsRef<str>, message_id: u64, options: QueueReadBodyOptions) -> Result<Vec<u8>, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_READ_BODY, route.as_ref(), || {
             Ok(super::queue::QueueReadBodyRequest {
                 route: route.as_ref().to_owned(),
                 message_id: message_id,
+                finished: crate::core::method::unless_zero(options.finished),
                 ..Default::default()
             })
         });
@@ -2890,6 +2976,7 @@ pub struct QueueConfigureOptions {
     pub(crate) endings: Option<String>,
     pub(crate) group_burst: Option<u32>,
     pub(crate) group_max_waiting: Option<u32>,
+    pub(crate) keep_history: Option<bool>,
 }
 
 impl QueueConfigureOptions {
@@ -3032,6 +3119,15 @@ impl QueueConfigureOptions {
         self.group_max_waiting = Some(group_max_waiting);
         self
     }
+
+    /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
+    /// it can be inspected and run again. Without any keep_finished, the record stays for a day. The default is unset.
+    /// Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    #[must_use]
+    pub fn keep_history(mut self, keep_history: bool) -> Self {
+        self.keep_history = Some(keep_history);
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -3066,6 +3162,7 @@ impl crate::QueueClient {
                 endings: options.endings,
                 group_burst: options.group_burst,
                 group_max_waiting: options.group_max_waiting,
+                keep_history: options.keep_history,
                 ..Default::default()
             })
         });
@@ -3237,7 +3334,18 @@ impl crate::QueueClient {
 /// The options of queue.get_unique.
 #[derive(Clone, Debug, Default)]
 pub struct QueueGetUniqueOptions {
-    _private: (),
+    pub(crate) finished: bool,
+}
+
+impl QueueGetUniqueOptions {
+    /// Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
+    /// keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_history.
+    #[must_use]
+    pub fn finished(mut self, finished: bool) -> Self {
+        self.finished = finished;
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -3253,11 +3361,12 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
-    pub async fn get_unique(&self, route: impl AsRef<str>, unique: impl AsRef<str>, _options: QueueGetUniqueOptions) -> Result<QueueJobRecord, Error> {
+    pub async fn get_unique(&self, route: impl AsRef<str>, unique: impl AsRef<str>, options: QueueGetUniqueOptions) -> Result<QueueJobRecord, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_GET_UNIQUE, route.as_ref(), || {
             Ok(super::queue::QueueGetUniqueRequest {
                 route: route.as_ref().to_owned(),
                 unique: unique.as_ref().to_owned(),
+                finished: crate::core::method::unless_zero(options.finished),
                 ..Default::default()
             })
         });
@@ -3711,6 +3820,7 @@ impl crate::QueueClient {
 #[derive(Clone, Debug, Default)]
 pub struct QueueStepsOptions {
     pub(crate) name: String,
+    pub(crate) finished: bool,
 }
 
 impl QueueStepsOptions {
@@ -3719,6 +3829,14 @@ impl QueueStepsOptions {
     #[must_use]
     pub fn name(mut self, name: impl Into<String>) -> Self {
         self.name = name.into();
+        self
+    }
+
+    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
+    /// with conn.unsupported if the broker lacks the capability job_history.
+    #[must_use]
+    pub fn finished(mut self, finished: bool) -> Self {
+        self.finished = finished;
         self
     }
 }
@@ -3736,7 +3854,7 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error,
-    /// storage.corrupt.
+    /// storage.corrupt, queue.no_history.
     #[must_use]
     pub fn steps(&self, route: impl AsRef<str>, message_id: u64, options: QueueStepsOptions) -> crate::Updates<Result<QueueStep, Error>> {
         let request = crate::core::method::checked(names::operation::QUEUE_STEPS, route.as_ref(), || {
@@ -3744,6 +3862,7 @@ impl crate::QueueClient {
                 route: route.as_ref().to_owned(),
                 message_id: message_id,
                 name: crate::core::method::unless_zero(options.name),
+                finished: crate::core::method::unless_zero(options.finished),
                 ..Default::default()
             })
         });
@@ -3758,7 +3877,17 @@ impl crate::QueueClient {
 /// The options of queue.step_jobs.
 #[derive(Clone, Debug, Default)]
 pub struct QueueStepJobsOptions {
-    _private: (),
+    pub(crate) finished: bool,
+}
+
+impl QueueStepJobsOptions {
+    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
+    /// with conn.unsupported if the broker lacks the capability job_history.
+    #[must_use]
+    pub fn finished(mut self, finished: bool) -> Self {
+        self.finished = finished;
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -3777,14 +3906,15 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error,
-    /// storage.corrupt.
+    /// storage.corrupt, queue.no_history.
     #[must_use]
-    pub fn step_jobs(&self, route: impl AsRef<str>, message_id: u64, name: impl AsRef<str>, _options: QueueStepJobsOptions) -> crate::Updates<Result<QueueStepJob, Error>> {
+    pub fn step_jobs(&self, route: impl AsRef<str>, message_id: u64, name: impl AsRef<str>, options: QueueStepJobsOptions) -> crate::Updates<Result<QueueStepJob, Error>> {
         let request = crate::core::method::checked(names::operation::QUEUE_STEP_JOBS, route.as_ref(), || {
             Ok(super::queue::QueueStepJobsRequest {
                 route: route.as_ref().to_owned(),
                 message_id: message_id,
                 name: name.as_ref().to_owned(),
+                finished: crate::core::method::unless_zero(options.finished),
                 ..Default::default()
             })
         });
@@ -3974,6 +4104,50 @@ impl crate::QueueClient {
         });
         let r = crate::core::method::ask(&self.0, names::operation::QUEUE_FAILURES, &request?, 0).await?;
         Ok(r.failures.into_iter().map(|one| self::decode_queue_job_failure(one)).collect::<Vec<_>>())
+    }
+}
+
+/// The options of queue.rerun.
+#[derive(Clone, Debug, Default)]
+pub struct QueueRerunOptions {
+    pub(crate) key: String,
+}
+
+impl QueueRerunOptions {
+    /// An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and
+    /// that job's ID is returned. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+    #[must_use]
+    pub fn key(mut self, key: impl Into<String>) -> Self {
+        self.key = key.into();
+        self
+    }
+}
+
+impl crate::QueueClient {
+    /// Sends a completed or cancelled job again, and returns once that is durable. Its queue must have had
+    /// keep_history. The new job has its own ID, and the same body, headers, files, group, unique key, priority and
+    /// limit of attempts. Every step runs again. Without a key, calling again sends a second job. It fails with
+    /// conn.unsupported if the broker lacks the capability job_history.
+    ///
+    /// route: The queue.
+    ///
+    /// message_id: The ID of the finished job.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.no_history,
+    /// queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found, attachment.full.
+    pub async fn rerun(&self, route: impl AsRef<str>, message_id: u64, options: QueueRerunOptions) -> Result<QueueRerunReceipt, Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_RERUN, route.as_ref(), || {
+            Ok(super::queue::QueueRerunRequest {
+                route: route.as_ref().to_owned(),
+                message_id: message_id,
+                key: crate::core::method::unless_zero(options.key),
+                ..Default::default()
+            })
+        });
+        crate::core::method::ask(&self.0, names::operation::QUEUE_RERUN, &request?, 0).await.map(self::decode_queue_rerun_receipt)
     }
 }
 

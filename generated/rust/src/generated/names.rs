@@ -237,6 +237,8 @@ pub mod operation {
     pub const QUEUE_LARGEST_GROUPS: &str = "queue.largest_groups";
     /// Read the stored failures of a job.
     pub const QUEUE_FAILURES: &str = "queue.failures";
+    /// Send a finished job again, as a new job.
+    pub const QUEUE_RERUN: &str = "queue.rerun";
     /// Remove a resource with all its records.
     pub const STREAM_DELETE: &str = "stream.delete";
     /// Find the position of the end, or of a time.

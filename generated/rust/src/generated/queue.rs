@@ -872,6 +872,11 @@ pub struct QueueJobRecord {
     pub waits: Option<Vec<QueueJobWait>>,
     /// Whether it is a dead letter, and a newer job with its unique key has completed.
     pub superseded: Option<bool>,
+    /// Whether it has finished, and keep_history has kept its body, failures and steps.
+    pub history_kept: Option<bool>,
+    /// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its
+    /// body.
+    pub history_dropped: Option<bool>,
     pub _extensible: (),
 }
 
@@ -904,34 +909,46 @@ impl Record for QueueJobRecord {
         w.field("progress", "queue_progress_bytes_max").text(&self.progress, bounds::QUEUE_PROGRESS_BYTES_MAX, false);
         w.field("result", "queue_result_bytes_max").blob(&self.result, bounds::QUEUE_RESULT_BYTES_MAX, false);
         w.flag(self.result_dropped);
-        if self.parent.is_some() || self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() {
+        if self.parent.is_some() || self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() {
             w.flag(self.parent.is_some());
         }
         if let Some(v) = &self.parent {
             v.write(w);
         }
-        if self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() {
+        if self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() {
             w.flag(self.depth.is_some());
         }
         if let Some(v) = &self.depth {
             w.field("depth", "").u32(*v);
         }
-        if self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() {
+        if self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() {
             w.flag(self.awaited_step.is_some());
         }
         if let Some(v) = &self.awaited_step {
             w.field("awaited_step", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
-        if self.waits.is_some() || self.superseded.is_some() {
+        if self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() {
             w.flag(self.waits.is_some());
         }
         if let Some(v) = &self.waits {
             w.list_field("waits", "queue_wait_causes_max", "queue_waits_bytes_max").list(Ends::Count(32), v, bounds::QUEUE_WAIT_CAUSES_MAX, bounds::QUEUE_WAITS_BYTES_MAX, |w, v| v.write(w));
         }
-        if self.superseded.is_some() {
+        if self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() {
             w.flag(self.superseded.is_some());
         }
         if let Some(v) = &self.superseded {
+            w.flag(*v);
+        }
+        if self.history_kept.is_some() || self.history_dropped.is_some() {
+            w.flag(self.history_kept.is_some());
+        }
+        if let Some(v) = &self.history_kept {
+            w.flag(*v);
+        }
+        if self.history_dropped.is_some() {
+            w.flag(self.history_dropped.is_some());
+        }
+        if let Some(v) = &self.history_dropped {
             w.flag(*v);
         }
     }
@@ -957,7 +974,9 @@ impl Record for QueueJobRecord {
         let awaited_step = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?) } else { None };
         let waits = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 6, bounds::QUEUE_WAIT_CAUSES_MAX, bounds::QUEUE_WAITS_BYTES_MAX, |r| QueueJobWait::read(r))?) } else { None };
         let superseded = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { id, state, attempts, max_attempts, priority, group, unique, sent_at, ready_at, expires_at, finished_at, last_error, progress, result, result_dropped, parent, depth, awaited_step, waits, superseded, _extensible: () })
+        let history_kept = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        let history_dropped = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { id, state, attempts, max_attempts, priority, group, unique, sent_at, ready_at, expires_at, finished_at, last_error, progress, result, result_dropped, parent, depth, awaited_step, waits, superseded, history_kept, history_dropped, _extensible: () })
     }
 }
 
@@ -1191,6 +1210,10 @@ pub struct QueueStep {
     /// The steps of which it waits for one, until it has the winner's name as its value; at most queue_any_steps_max
     /// items, at most queue_any_bytes_max bytes.
     pub any: Option<Vec<String>>,
+    /// When it was first stored. For a checkpoint, that is when its function returned.
+    pub created_at: Option<u64>,
+    /// When a value, a failure or its deadline ended it, if that came after its creation.
+    pub done_at: Option<u64>,
     pub _extensible: (),
 }
 
@@ -1218,6 +1241,9 @@ impl Record for QueueStep {
         if let Some(v) = QueueStepFlowScope::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = QueueStepJobHistory::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1231,7 +1257,7 @@ impl Record for QueueStep {
         let failed = r.u32()?;
         let deadline = if r.flag()? { Some(r.u64()?) } else { None };
         let value = if r.flag()? { Some(r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?) } else { None };
-        Ok(Self { name, state, timed_out, awaited, allow_failure, jobs, completed, failed, deadline, value, closed: None, failure: None, any: None, _extensible: () })
+        Ok(Self { name, state, timed_out, awaited, allow_failure, jobs, completed, failed, deadline, value, closed: None, failure: None, any: None, created_at: None, done_at: None, _extensible: () })
     }
 }
 
@@ -1281,7 +1307,8 @@ pub struct QueueStepJob {
     pub route: String,
     /// The ID of the job.
     pub id: u64,
-    /// What has become of it. It is never unknown: a job that was removed counts as cancelled.
+    /// What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
+    /// step's finished job and left no record.
     pub state: QueueJobState,
     /// The result that it was completed with, or empty; at most queue_result_bytes_max bytes.
     pub result: Vec<u8>,
@@ -1749,6 +1776,39 @@ impl Record for QueueStepFlowScope {
         let failure = if r.flag()? { Some(QueueStepFailure::read(r)?) } else { None };
         let any = if r.flag()? { Some(r.list(Ends::Count(32), 4, bounds::QUEUE_ANY_STEPS_MAX, bounds::QUEUE_ANY_BYTES_MAX, |r| r.text(bounds::QUEUE_ANY_BYTES_MAX, false))?) } else { None };
         Ok(Self { index, closed, failure, any, _extensible: () })
+    }
+}
+
+/// The fields of one step that need job_history.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueStepJobHistory {
+    /// The item, from 0.
+    pub index: u32,
+    /// When it was first stored. For a checkpoint, that is when its function returned.
+    pub created_at: Option<u64>,
+    /// When a value, a failure or its deadline ended it, if that came after its creation.
+    pub done_at: Option<u64>,
+    pub _extensible: (),
+}
+
+impl Record for QueueStepJobHistory {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.created_at.is_some());
+        if let Some(v) = &self.created_at {
+            w.field("created_at", "").u64(*v);
+        }
+        w.flag(self.done_at.is_some());
+        if let Some(v) = &self.done_at {
+            w.field("done_at", "").u64(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let created_at = if r.flag()? { Some(r.u64()?) } else { None };
+        let done_at = if r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { index, created_at, done_at, _extensible: () })
     }
 }
 
@@ -2880,13 +2940,15 @@ impl Record for QueueRemoveReply {
 }
 
 /// Read the body of one message, in any state.
-/// Rules: Q-51.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueReadBodyRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
     /// The ID of the message.
     pub message_id: u64,
+    /// Also find a completed or cancelled job, if its queue has keep_history.
+    pub finished: Option<bool>,
     pub _extensible: (),
 }
 
@@ -2894,17 +2956,24 @@ impl Record for QueueReadBodyRequest {
     fn write(&self, w: &mut Writer) {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("message_id", "").u64(self.message_id);
+        if self.finished.is_some() {
+            w.flag(self.finished.is_some());
+        }
+        if let Some(v) = &self.finished {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let message_id = r.u64()?;
-        Ok(Self { route, message_id, _extensible: () })
+        let finished = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, finished, _extensible: () })
     }
 }
 
 /// Read the body of one message, in any state.
-/// Rules: Q-51.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueReadBodyReply {
     /// The message; at most reply_value_max bytes.
@@ -2982,7 +3051,7 @@ impl Record for QueueKeyLimitsReply {
 }
 
 /// Change the settings of a queue's policy that are given.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueConfigureRequest {
     /// The queue. It need not exist; at most route_bytes_max bytes.
@@ -3029,6 +3098,9 @@ pub struct QueueConfigureRequest {
     /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
     /// children of a job.
     pub group_max_waiting: Option<u32>,
+    /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
+    /// it can be inspected and run again. Without any keep_finished, the record stays for a day.
+    pub keep_history: Option<bool>,
     pub _extensible: (),
 }
 
@@ -3079,41 +3151,47 @@ impl Record for QueueConfigureRequest {
         if let Some(v) = &self.keep_dead {
             w.field("keep_dead", "queue_keep_ms_max").ranged(*v, 0, bounds::QUEUE_KEEP_MS_MAX.into());
         }
-        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.group_rate.is_some());
         }
         if let Some(v) = &self.group_rate {
             w.field("group_rate", "queue_rate_max").ranged(*v, 0, bounds::QUEUE_RATE_MAX.into());
         }
-        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.group_rate_period.is_some());
         }
         if let Some(v) = &self.group_rate_period {
             w.field("group_rate_period", "queue_rate_period_ms_max").ranged(*v, 0, bounds::QUEUE_RATE_PERIOD_MS_MAX.into());
         }
-        if self.hold_on_dead.is_some() || self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.hold_on_dead.is_some() || self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.hold_on_dead.is_some());
         }
         if let Some(v) = &self.hold_on_dead {
             w.flag(*v);
         }
-        if self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.endings.is_some());
         }
         if let Some(v) = &self.endings {
             w.field("endings", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
         }
-        if self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.group_burst.is_some());
         }
         if let Some(v) = &self.group_burst {
             w.field("group_burst", "queue_rate_max").ranged(*v, 0, bounds::QUEUE_RATE_MAX.into());
         }
-        if self.group_max_waiting.is_some() {
+        if self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.group_max_waiting.is_some());
         }
         if let Some(v) = &self.group_max_waiting {
             w.field("group_max_waiting", "").u32(*v);
+        }
+        if self.keep_history.is_some() {
+            w.flag(self.keep_history.is_some());
+        }
+        if let Some(v) = &self.keep_history {
+            w.flag(*v);
         }
     }
 
@@ -3136,12 +3214,13 @@ impl Record for QueueConfigureRequest {
         let endings = if r.more() && r.flag()? { Some(r.text(bounds::ROUTE_BYTES_MAX, false)?) } else { None };
         let group_burst = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_RATE_MAX.into())?) } else { None };
         let group_max_waiting = if r.more() && r.flag()? { Some(r.u32()?) } else { None };
-        Ok(Self { route, paused, concurrency, rate, rate_period, burst, group_concurrency, max_attempts, first_backoff, longest_backoff, keep_finished, keep_dead, group_rate, group_rate_period, hold_on_dead, endings, group_burst, group_max_waiting, _extensible: () })
+        let keep_history = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, paused, concurrency, rate, rate_period, burst, group_concurrency, max_attempts, first_backoff, longest_backoff, keep_finished, keep_dead, group_rate, group_rate_period, hold_on_dead, endings, group_burst, group_max_waiting, keep_history, _extensible: () })
     }
 }
 
 /// Change the settings of a queue's policy that are given.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueConfigureReply {
     pub _extensible: (),
@@ -3253,6 +3332,9 @@ pub struct QueueInfoReply {
     /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
     /// children of a job.
     pub group_max_waiting: Option<u32>,
+    /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
+    /// it can be inspected and run again. Without any keep_finished, the record stays for a day.
+    pub keep_history: Option<bool>,
     pub _extensible: (),
 }
 
@@ -3280,137 +3362,143 @@ impl Record for QueueInfoReply {
         if let Some(v) = &self.held_for {
             w.field("held_for", "").u64(*v);
         }
-        if self.oldest.is_some() || self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.oldest.is_some() || self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.oldest.is_some());
         }
         if let Some(v) = &self.oldest {
             w.field("oldest", "").u64(*v);
         }
-        if self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.ready_stall.is_some());
         }
         if let Some(v) = &self.ready_stall {
             v.write(w);
         }
-        if self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.blocked_stall.is_some());
         }
         if let Some(v) = &self.blocked_stall {
             v.write(w);
         }
-        if self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.held_slots.is_some());
         }
         if let Some(v) = &self.held_slots {
             w.field("held_slots", "").u64(*v);
         }
-        if self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.held_slot.is_some());
         }
         if let Some(v) = &self.held_slot {
             v.write(w);
         }
-        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.group_rate.is_some());
         }
         if let Some(v) = &self.group_rate {
             w.field("group_rate", "").u32(*v);
         }
-        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.group_rate_period.is_some());
         }
         if let Some(v) = &self.group_rate_period {
             w.field("group_rate_period", "").u64(*v);
         }
-        if self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.hold_on_dead.is_some());
         }
         if let Some(v) = &self.hold_on_dead {
             w.flag(*v);
         }
-        if self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.endings.is_some());
         }
         if let Some(v) = &self.endings {
             w.field("endings", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
         }
-        if self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.paused_until.is_some());
         }
         if let Some(v) = &self.paused_until {
             w.field("paused_until", "").u64(*v);
         }
-        if self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.paused_groups.is_some());
         }
         if let Some(v) = &self.paused_groups {
             w.field("paused_groups", "").u64(*v);
         }
-        if self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.dead_held_groups.is_some());
         }
         if let Some(v) = &self.dead_held_groups {
             w.field("dead_held_groups", "").u64(*v);
         }
-        if self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.rate_limited_groups.is_some());
         }
         if let Some(v) = &self.rate_limited_groups {
             w.field("rate_limited_groups", "").u64(*v);
         }
-        if self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.pending_endings.is_some());
         }
         if let Some(v) = &self.pending_endings {
             w.field("pending_endings", "").u64(*v);
         }
-        if self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.ending_gaps.is_some());
         }
         if let Some(v) = &self.ending_gaps {
             w.field("ending_gaps", "").u64(*v);
         }
-        if self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.ending_gap_at.is_some());
         }
         if let Some(v) = &self.ending_gap_at {
             w.field("ending_gap_at", "").u64(*v);
         }
-        if self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.ending_gap_cause.is_some());
         }
         if let Some(v) = &self.ending_gap_cause {
             w.field("ending_gap_cause", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
         }
-        if self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.suspended.is_some());
         }
         if let Some(v) = &self.suspended {
             w.field("suspended", "").u64(*v);
         }
-        if self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.waiting_for_room.is_some());
         }
         if let Some(v) = &self.waiting_for_room {
             w.field("waiting_for_room", "").u64(*v);
         }
-        if self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.room_cause.is_some());
         }
         if let Some(v) = &self.room_cause {
             w.field("room_cause", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
         }
-        if self.group_burst.is_some() || self.group_max_waiting.is_some() {
+        if self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.group_burst.is_some());
         }
         if let Some(v) = &self.group_burst {
             w.field("group_burst", "queue_rate_max").ranged(*v, 0, bounds::QUEUE_RATE_MAX.into());
         }
-        if self.group_max_waiting.is_some() {
+        if self.group_max_waiting.is_some() || self.keep_history.is_some() {
             w.flag(self.group_max_waiting.is_some());
         }
         if let Some(v) = &self.group_max_waiting {
             w.field("group_max_waiting", "").u32(*v);
+        }
+        if self.keep_history.is_some() {
+            w.flag(self.keep_history.is_some());
+        }
+        if let Some(v) = &self.keep_history {
+            w.flag(*v);
         }
     }
 
@@ -3450,7 +3538,8 @@ impl Record for QueueInfoReply {
         let room_cause = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
         let group_burst = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_RATE_MAX.into())?) } else { None };
         let group_max_waiting = if r.more() && r.flag()? { Some(r.u32()?) } else { None };
-        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, oldest, ready_stall, blocked_stall, held_slots, held_slot, group_rate, group_rate_period, hold_on_dead, endings, paused_until, paused_groups, dead_held_groups, rate_limited_groups, pending_endings, ending_gaps, ending_gap_at, ending_gap_cause, suspended, waiting_for_room, room_cause, group_burst, group_max_waiting, _extensible: () })
+        let keep_history = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, oldest, ready_stall, blocked_stall, held_slots, held_slot, group_rate, group_rate_period, hold_on_dead, endings, paused_until, paused_groups, dead_held_groups, rate_limited_groups, pending_endings, ending_gaps, ending_gap_at, ending_gap_cause, suspended, waiting_for_room, room_cause, group_burst, group_max_waiting, keep_history, _extensible: () })
     }
 }
 
@@ -3671,13 +3760,16 @@ impl Record for QueueProgressReply {
 }
 
 /// Read the record of the job with a unique key.
-/// Rules: Q-100.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueGetUniqueRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
     /// The unique key; at most queue_unique_bytes_max bytes.
     pub unique: String,
+    /// Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
+    /// keep_history has kept.
+    pub finished: Option<bool>,
     pub _extensible: (),
 }
 
@@ -3685,17 +3777,24 @@ impl Record for QueueGetUniqueRequest {
     fn write(&self, w: &mut Writer) {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("unique", "queue_unique_bytes_max").text(&self.unique, bounds::QUEUE_UNIQUE_BYTES_MAX, false);
+        if self.finished.is_some() {
+            w.flag(self.finished.is_some());
+        }
+        if let Some(v) = &self.finished {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let unique = r.text(bounds::QUEUE_UNIQUE_BYTES_MAX, false)?;
-        Ok(Self { route, unique, _extensible: () })
+        let finished = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, unique, finished, _extensible: () })
     }
 }
 
 /// Read the record of the job with a unique key.
-/// Rules: Q-100.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueGetUniqueReply {
     /// The job.
@@ -4345,7 +4444,7 @@ impl Record for QueueAwaitStepReply {
 }
 
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueStepsRequest {
     /// The job's queue; at most route_bytes_max bytes.
@@ -4356,6 +4455,8 @@ pub struct QueueStepsRequest {
     pub name: Option<String>,
     /// Start after the step with this name; at most queue_step_name_bytes_max bytes.
     pub after: Option<String>,
+    /// Also find a completed or cancelled job, if its queue has keep_history.
+    pub finished: Option<bool>,
     pub _extensible: (),
 }
 
@@ -4371,6 +4472,12 @@ impl Record for QueueStepsRequest {
         if let Some(v) = &self.after {
             w.field("after", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
+        if self.finished.is_some() {
+            w.flag(self.finished.is_some());
+        }
+        if let Some(v) = &self.finished {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -4378,12 +4485,13 @@ impl Record for QueueStepsRequest {
         let message_id = r.u64()?;
         let name = if r.flag()? { Some(r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?) } else { None };
         let after = if r.flag()? { Some(r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?) } else { None };
-        Ok(Self { route, message_id, name, after, _extensible: () })
+        let finished = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, name, after, finished, _extensible: () })
     }
 }
 
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueStepsReply {
     /// Where the next page starts, if there is one; at most queue_step_name_bytes_max bytes.
@@ -4397,16 +4505,23 @@ impl Record for QueueStepsReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         let carrier_steps_flow_scope = QueueStepFlowScope::carrier(&self.steps);
+        let carrier_steps_job_history = QueueStepJobHistory::carrier(&self.steps);
         w.flag(self.next.is_some());
         if let Some(v) = &self.next {
             w.field("next", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
         w.list_field("steps", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.steps, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
-        if carrier_steps_flow_scope.is_some() {
+        if carrier_steps_flow_scope.is_some() || carrier_steps_job_history.is_some() {
             w.flag(carrier_steps_flow_scope.is_some());
         }
         if let Some(v) = &carrier_steps_flow_scope {
             w.list_field("steps_flow_scope", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_steps_job_history.is_some() {
+            w.flag(carrier_steps_job_history.is_some());
+        }
+        if let Some(v) = &carrier_steps_job_history {
+            w.list_field("steps_job_history", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -4417,12 +4532,15 @@ impl Record for QueueStepsReply {
         if r.more() && r.flag()? {
             r.carrier(&mut steps, |r| r.list(Ends::Count(32), 7, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepFlowScope::read(r)))?;
         }
+        if r.more() && r.flag()? {
+            r.carrier(&mut steps, |r| r.list(Ends::Count(32), 6, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepJobHistory::read(r)))?;
+        }
         Ok(Self { next, steps, _extensible: () })
     }
 }
 
 /// Read one page of the jobs of a step.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueStepJobsRequest {
     /// The job's queue; at most route_bytes_max bytes.
@@ -4433,6 +4551,8 @@ pub struct QueueStepJobsRequest {
     pub name: String,
     /// The index of the first job, from 0.
     pub start: Option<u32>,
+    /// Also find a completed or cancelled job, if its queue has keep_history.
+    pub finished: Option<bool>,
     pub _extensible: (),
 }
 
@@ -4445,6 +4565,12 @@ impl Record for QueueStepJobsRequest {
         if let Some(v) = &self.start {
             w.field("start", "").u32(*v);
         }
+        if self.finished.is_some() {
+            w.flag(self.finished.is_some());
+        }
+        if let Some(v) = &self.finished {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -4452,12 +4578,13 @@ impl Record for QueueStepJobsRequest {
         let message_id = r.u64()?;
         let name = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
         let start = if r.flag()? { Some(r.u32()?) } else { None };
-        Ok(Self { route, message_id, name, start, _extensible: () })
+        let finished = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, name, start, finished, _extensible: () })
     }
 }
 
 /// Read one page of the jobs of a step.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueStepJobsReply {
     /// Where the next page starts, if there is one.
@@ -4833,6 +4960,64 @@ impl Record for QueueFailuresReply {
         r.constant(0u8)?;
         let failures = r.list(Ends::Count(32), 32, bounds::QUEUE_FAILURES_MAX, bounds::REPLY_VALUE_MAX, |r| QueueJobFailure::read(r))?;
         Ok(Self { failures, _extensible: () })
+    }
+}
+
+/// Send a finished job again, as a new job.
+/// Rules: Q-211.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueRerunRequest {
+    /// The queue; at most route_bytes_max bytes.
+    pub route: String,
+    /// The ID of the finished job.
+    pub message_id: u64,
+    /// An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and
+    /// that job's ID is returned; at most queue_key_bytes_max bytes.
+    pub key: Option<String>,
+    pub _extensible: (),
+}
+
+impl Record for QueueRerunRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("message_id", "").u64(self.message_id);
+        w.flag(self.key.is_some());
+        if let Some(v) = &self.key {
+            w.field("key", "queue_key_bytes_max").text(v, bounds::QUEUE_KEY_BYTES_MAX, false);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let message_id = r.u64()?;
+        let key = if r.flag()? { Some(r.text(bounds::QUEUE_KEY_BYTES_MAX, false)?) } else { None };
+        Ok(Self { route, message_id, key, _extensible: () })
+    }
+}
+
+/// Send a finished job again, as a new job.
+/// Rules: Q-211.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueRerunReply {
+    /// The ID of the new job, or of the one that it duplicates.
+    pub message_id: u64,
+    /// Whether nothing was stored, because the key was already used or an unfinished job has the unique key.
+    pub duplicate: bool,
+    pub _extensible: (),
+}
+
+impl Record for QueueRerunReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("message_id", "").u64(self.message_id);
+        w.flag(self.duplicate);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let message_id = r.u64()?;
+        let duplicate = r.flag()?;
+        Ok(Self { message_id, duplicate, _extensible: () })
     }
 }
 
@@ -5267,6 +5452,35 @@ impl Later for QueueStepFlowScope {
     }
 }
 
+impl Later for QueueStepJobHistory {
+    type Item = QueueStep;
+
+    fn of(index: u32, item: &QueueStep) -> Option<Self> {
+        match item {
+            v => (v.created_at.is_some() || v.done_at.is_some()).then(|| Self {
+                index,
+                created_at: v.created_at.clone(),
+                done_at: v.done_at.clone(),
+                ..Self::default()
+            }),
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut QueueStep) -> bool {
+        match item {
+            v => {
+                v.created_at = self.created_at;
+                v.done_at = self.done_at;
+                true
+            }
+        }
+    }
+}
+
 impl crate::transfer::bodies::File for QueueFile {
     fn new(index: usize, is_body: bool, crate::Attachment { id, size }: crate::Attachment) -> Self {
         Self { index: u32::try_from(index).unwrap_or(u32::MAX), is_body, id, size, ..Self::default() }
@@ -5643,6 +5857,7 @@ impl Request for QueueReadBodyRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::JOBS
+            | (if self.finished.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
 
@@ -5695,6 +5910,7 @@ impl Request for QueueConfigureRequest {
             | (if self.endings.is_some() { super::session::capability::JOB_STEERING } else { 0 })
             | (if self.group_burst.is_some() { super::session::capability::JOB_STATES } else { 0 })
             | (if self.group_max_waiting.is_some() { super::session::capability::JOB_STATES } else { 0 })
+            | (if self.keep_history.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
 
@@ -5853,6 +6069,7 @@ impl Request for QueueGetUniqueRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::JOB_STEERING
+            | (if self.finished.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
 
@@ -6134,6 +6351,7 @@ impl Request for QueueStepsRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::FLOWS
+            | (if self.finished.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
 
@@ -6157,6 +6375,7 @@ impl Request for QueueStepJobsRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::FLOWS
+            | (if self.finished.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
 
@@ -6323,6 +6542,29 @@ impl Request for QueueFailuresRequest {
 
 impl Operation for QueueFailuresRequest {
     type Reply = QueueFailuresReply;
+}
+
+impl Request for QueueRerunRequest {
+    const TYPE: u16 = 266;
+    const NAME: &str = "queue.rerun";
+    const DOMAIN: &str = "queue";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::QUEUE, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::JOB_HISTORY
+    }
+}
+
+impl Operation for QueueRerunRequest {
+    type Reply = QueueRerunReply;
 }
 
 impl Subscribe for QueueSubscribeRequest {

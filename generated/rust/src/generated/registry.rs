@@ -17,7 +17,7 @@ pub mod domain {
 }
 
 /// Types of the writes that a sync covers.
-pub(crate) const STORING: &[u16] = &[101, 113, 117, 200, 210, 602, 610, 800];
+pub(crate) const STORING: &[u16] = &[101, 113, 117, 200, 210, 266, 602, 610, 800];
 
 /// Every record that travels.
 pub static RECORDS: &[RecordCodec] = &[
@@ -197,6 +197,8 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "queue.largest_groups", kind: 264, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueLargestGroupsReply> },
     RecordCodec { name: "queue.failures", kind: 265, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueFailuresRequest> },
     RecordCodec { name: "queue.failures", kind: 265, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueFailuresReply> },
+    RecordCodec { name: "queue.rerun", kind: 266, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueRerunRequest> },
+    RecordCodec { name: "queue.rerun", kind: 266, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueRerunReply> },
     RecordCodec { name: "queue.notify", kind: 209, to_broker: false, form: Form::Push, copy: copy::<super::queue::QueueNotify> },
     RecordCodec { name: "queue.recall", kind: 224, to_broker: false, form: Form::Push, copy: copy::<super::queue::QueueRecall> },
     RecordCodec { name: "stream.begin", kind: 600, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamBeginRequest> },

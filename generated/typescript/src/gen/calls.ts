@@ -25,6 +25,7 @@ import type {
   QueueParent,
   QueuePolicy,
   QueueReceipt,
+  QueueRerunReceipt,
   QueueSignalReceipt,
   QueueStall,
   QueueStep,
@@ -81,14 +82,14 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return null;
   }
   if (name === 'queue.read_body') {
-    const r = await $queue(client).readBody(v['route'] as string, BigInt(String(v['message_id'])), { signal });
+    const r = await $queue(client).readBody(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'finished') ? { finished: v['finished'] === 'true' } : {}), signal });
     return new TextDecoder().decode(r);
   }
   if (name === 'queue.key_limits') {
     return showQueueKeyLimits(await $queue(client).keyLimits(v['route'] as string, { signal }));
   }
   if (name === 'queue.configure') {
-    await $queue(client).configure(v['route'] as string, { ...(Object.hasOwn(v, 'paused') ? { paused: v['paused'] === 'true' } : {}), ...(Object.hasOwn(v, 'concurrency') ? { concurrency: Number(v['concurrency']) } : {}), ...(Object.hasOwn(v, 'rate') ? { rate: Number(v['rate']) } : {}), ...(Object.hasOwn(v, 'rate_period') ? { ratePeriodMs: Number(v['rate_period']) } : {}), ...(Object.hasOwn(v, 'burst') ? { burst: Number(v['burst']) } : {}), ...(Object.hasOwn(v, 'group_concurrency') ? { groupConcurrency: Number(v['group_concurrency']) } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'first_backoff') ? { firstBackoffMs: Number(v['first_backoff']) } : {}), ...(Object.hasOwn(v, 'longest_backoff') ? { longestBackoffMs: Number(v['longest_backoff']) } : {}), ...(Object.hasOwn(v, 'keep_finished') ? { keepFinishedMs: Number(v['keep_finished']) } : {}), ...(Object.hasOwn(v, 'keep_dead') ? { keepDeadMs: Number(v['keep_dead']) } : {}), ...(Object.hasOwn(v, 'group_rate') ? { groupRate: Number(v['group_rate']) } : {}), ...(Object.hasOwn(v, 'group_rate_period') ? { groupRatePeriodMs: Number(v['group_rate_period']) } : {}), ...(Object.hasOwn(v, 'hold_on_dead') ? { holdOnDead: v['hold_on_dead'] === 'true' } : {}), ...(Object.hasOwn(v, 'endings') ? { endings: v['endings'] as string } : {}), ...(Object.hasOwn(v, 'group_burst') ? { groupBurst: Number(v['group_burst']) } : {}), ...(Object.hasOwn(v, 'group_max_waiting') ? { groupMaxWaiting: Number(v['group_max_waiting']) } : {}), signal });
+    await $queue(client).configure(v['route'] as string, { ...(Object.hasOwn(v, 'paused') ? { paused: v['paused'] === 'true' } : {}), ...(Object.hasOwn(v, 'concurrency') ? { concurrency: Number(v['concurrency']) } : {}), ...(Object.hasOwn(v, 'rate') ? { rate: Number(v['rate']) } : {}), ...(Object.hasOwn(v, 'rate_period') ? { ratePeriodMs: Number(v['rate_period']) } : {}), ...(Object.hasOwn(v, 'burst') ? { burst: Number(v['burst']) } : {}), ...(Object.hasOwn(v, 'group_concurrency') ? { groupConcurrency: Number(v['group_concurrency']) } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'first_backoff') ? { firstBackoffMs: Number(v['first_backoff']) } : {}), ...(Object.hasOwn(v, 'longest_backoff') ? { longestBackoffMs: Number(v['longest_backoff']) } : {}), ...(Object.hasOwn(v, 'keep_finished') ? { keepFinishedMs: Number(v['keep_finished']) } : {}), ...(Object.hasOwn(v, 'keep_dead') ? { keepDeadMs: Number(v['keep_dead']) } : {}), ...(Object.hasOwn(v, 'group_rate') ? { groupRate: Number(v['group_rate']) } : {}), ...(Object.hasOwn(v, 'group_rate_period') ? { groupRatePeriodMs: Number(v['group_rate_period']) } : {}), ...(Object.hasOwn(v, 'hold_on_dead') ? { holdOnDead: v['hold_on_dead'] === 'true' } : {}), ...(Object.hasOwn(v, 'endings') ? { endings: v['endings'] as string } : {}), ...(Object.hasOwn(v, 'group_burst') ? { groupBurst: Number(v['group_burst']) } : {}), ...(Object.hasOwn(v, 'group_max_waiting') ? { groupMaxWaiting: Number(v['group_max_waiting']) } : {}), ...(Object.hasOwn(v, 'keep_history') ? { keepHistory: v['keep_history'] === 'true' } : {}), signal });
     return null;
   }
   if (name === 'queue.info') {
@@ -107,7 +108,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return showQueueJobRecord(r);
   }
   if (name === 'queue.get_unique') {
-    const r = await $queue(client).getUnique(v['route'] as string, v['unique'] as string, { signal });
+    const r = await $queue(client).getUnique(v['route'] as string, v['unique'] as string, { ...(Object.hasOwn(v, 'finished') ? { finished: v['finished'] === 'true' } : {}), signal });
     return showQueueJobRecord(r);
   }
   if (name === 'queue.cancel_unique') {
@@ -150,12 +151,12 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   }
   if (name === 'queue.steps') {
     const all: unknown[] = [];
-    for await (const one of $queue(client).steps(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'name') ? { name: v['name'] as string } : {}), signal })) all.push(showQueueStep(one));
+    for await (const one of $queue(client).steps(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'name') ? { name: v['name'] as string } : {}), ...(Object.hasOwn(v, 'finished') ? { finished: v['finished'] === 'true' } : {}), signal })) all.push(showQueueStep(one));
     return all;
   }
   if (name === 'queue.step_jobs') {
     const all: unknown[] = [];
-    for await (const one of $queue(client).stepJobs(v['route'] as string, BigInt(String(v['message_id'])), v['name'] as string, { signal })) all.push(showQueueStepJob(one));
+    for await (const one of $queue(client).stepJobs(v['route'] as string, BigInt(String(v['message_id'])), v['name'] as string, { ...(Object.hasOwn(v, 'finished') ? { finished: v['finished'] === 'true' } : {}), signal })) all.push(showQueueStepJob(one));
     return all;
   }
   if (name === 'queue.signal') {
@@ -175,6 +176,9 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   if (name === 'queue.failures') {
     const r = await $queue(client).failures(v['route'] as string, BigInt(String(v['message_id'])), { signal });
     return r.map((one) => showQueueJobFailure(one));
+  }
+  if (name === 'queue.rerun') {
+    return showQueueRerunReceipt(await $queue(client).rerun(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'key') ? { key: v['key'] as string } : {}), signal }));
   }
   if (name === 'stream.delete') {
     await $stream(client).delete(v['route'] as string, { signal });
@@ -399,6 +403,7 @@ function showQueueInfo(r: QueueInfo): unknown {
     room_cause: r.roomCause === undefined ? null : String(r.roomCause),
     group_burst: r.groupBurst === undefined ? null : String(r.groupBurst),
     group_max_waiting: r.groupMaxWaiting === undefined ? null : String(r.groupMaxWaiting),
+    keep_history: r.keepHistory === undefined ? null : String(r.keepHistory),
   };
 }
 
@@ -432,6 +437,8 @@ function showQueueJobRecord(r: QueueJobRecord<Uint8Array>): unknown {
     awaited_step: r.awaitedStep === undefined ? null : String(r.awaitedStep),
     waits: r.waits === undefined ? null : r.waits.map((one) => showQueueJobWait(one)),
     superseded: r.superseded === undefined ? null : String(r.superseded),
+    history_kept: r.historyKept === undefined ? null : String(r.historyKept),
+    history_dropped: r.historyDropped === undefined ? null : String(r.historyDropped),
   };
 }
 
@@ -485,6 +492,8 @@ function showQueueStep(r: QueueStep<Uint8Array>): unknown {
     closed: r.closed === undefined ? null : String(r.closed),
     failure: r.failure === undefined ? null : showQueueStepFailure(r.failure),
     any: r.any === undefined ? null : r.any.map((one) => String(one)),
+    created_at: r.createdAt === undefined ? null : String(r.createdAt.getTime()),
+    done_at: r.doneAt === undefined ? null : String(r.doneAt.getTime()),
   };
 }
 
@@ -528,6 +537,13 @@ function showQueueJobFailure(r: QueueJobFailure): unknown {
     reason: String(r.reason),
     causes: String(r.causes),
     trace: String(r.trace),
+  };
+}
+
+function showQueueRerunReceipt(r: QueueRerunReceipt): unknown {
+  return {
+    message_id: String(r.messageId),
+    duplicate: String(r.duplicate),
   };
 }
 

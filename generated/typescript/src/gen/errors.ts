@@ -60,6 +60,8 @@ export type RefusalCode =
   | 'queue.message_not_waiting'
   | 'queue.message_not_dead'
   | 'queue.retry_blocked'
+  | 'queue.no_history'
+  | 'queue.message_not_finished'
   | 'lease.held'
   | 'lease.invalid_fence'
   | 'lease.expired'
@@ -487,6 +489,8 @@ export const refusals: Readonly<Record<number, Meaning>> = numbered({
     meaning('queue.message_not_waiting', QueueError), // 4013
     meaning('queue.message_not_dead', QueueError), // 4014
     meaning('queue.retry_blocked', QueueError), // 4015
+    meaning('queue.no_history', QueueError), // 4016
+    meaning('queue.message_not_finished', QueueError), // 4017
   ],
   5001: [
     meaning('lease.held', LeaseHeldError, 'backoff'), // 5001

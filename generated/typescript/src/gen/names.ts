@@ -141,6 +141,7 @@ export type OperationName =
   | 'queue.drop_dead'
   | 'queue.largest_groups'
   | 'queue.failures'
+  | 'queue.rerun'
   | 'stream.delete'
   | 'stream.locate'
   | 'stream.create_consumer'

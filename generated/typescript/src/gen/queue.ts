@@ -705,6 +705,12 @@ export interface QueueJobRecord {
   readonly waits?: readonly QueueJobWait[] | undefined;
   /** Whether it is a dead letter, and a newer job with its unique key has completed. */
   readonly superseded?: boolean | undefined;
+  /** Whether it has finished, and keep_history has kept its body, failures and steps. */
+  readonly historyKept?: boolean | undefined;
+  /**
+   * Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
+   */
+  readonly historyDropped?: boolean | undefined;
 }
 
 export function writeQueueJobRecord(w: Writer, v: QueueJobRecord): void {
@@ -731,31 +737,41 @@ export function writeQueueJobRecord(w: Writer, v: QueueJobRecord): void {
   w.field('progress', 'queue_progress_bytes_max').text(v.progress, queueProgressBytesMax);
   w.field('result', 'queue_result_bytes_max').bytes(v.result, queueResultBytesMax);
   w.bool(v.resultDropped);
-  if (v.parent !== undefined || v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined) {
+  if (v.parent !== undefined || v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined) {
     if (w.flag(v.parent)) {
       writeQueueParent(w, v.parent);
     }
   }
-  if (v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined) {
+  if (v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined) {
     if (w.flag(v.depth)) {
       w.field('depth').u32(v.depth);
     }
   }
-  if (v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined) {
+  if (v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined) {
     if (w.flag(v.awaitedStep)) {
       w.field('awaited_step', 'queue_step_name_bytes_max').text(v.awaitedStep, queueStepNameBytesMax);
     }
   }
-  if (v.waits !== undefined || v.superseded !== undefined) {
+  if (v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined) {
     if (w.flag(v.waits)) {
       w.field('waits', 'queue_wait_causes_max', 'queue_waits_bytes_max');
       w.u32(v.waits.length);
       w.list(v.waits, queueWaitCausesMax, queueWaitsBytesMax, writeQueueJobWait);
     }
   }
-  if (v.superseded !== undefined) {
+  if (v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined) {
     if (w.flag(v.superseded)) {
       w.bool(v.superseded);
+    }
+  }
+  if (v.historyKept !== undefined || v.historyDropped !== undefined) {
+    if (w.flag(v.historyKept)) {
+      w.bool(v.historyKept);
+    }
+  }
+  if (v.historyDropped !== undefined) {
+    if (w.flag(v.historyDropped)) {
+      w.bool(v.historyDropped);
     }
   }
 }
@@ -781,7 +797,9 @@ export function readQueueJobRecord(r: Reader): QueueJobRecord {
   const $awaitedStep = r.more && r.bool() ? r.text(queueStepNameBytesMax) : undefined;
   const $waits = r.more && r.bool() ? r.list(r.u32(), 6, queueWaitCausesMax, queueWaitsBytesMax, readQueueJobWait) : undefined;
   const $superseded = r.more && r.bool() ? r.bool() : undefined;
-  return { id: $id, state: $state, attempts: $attempts, maxAttempts: $maxAttempts, priority: $priority, group: $group, unique: $unique, sentAt: $sentAt, readyAt: $readyAt, expiresAt: $expiresAt, finishedAt: $finishedAt, lastError: $lastError, progress: $progress, result: $result, resultDropped: $resultDropped, parent: $parent, depth: $depth, awaitedStep: $awaitedStep, waits: $waits, superseded: $superseded };
+  const $historyKept = r.more && r.bool() ? r.bool() : undefined;
+  const $historyDropped = r.more && r.bool() ? r.bool() : undefined;
+  return { id: $id, state: $state, attempts: $attempts, maxAttempts: $maxAttempts, priority: $priority, group: $group, unique: $unique, sentAt: $sentAt, readyAt: $readyAt, expiresAt: $expiresAt, finishedAt: $finishedAt, lastError: $lastError, progress: $progress, result: $result, resultDropped: $resultDropped, parent: $parent, depth: $depth, awaitedStep: $awaitedStep, waits: $waits, superseded: $superseded, historyKept: $historyKept, historyDropped: $historyDropped };
 }
 
 /** One cause for which a job waits. */
@@ -989,6 +1007,10 @@ export interface QueueStep {
    * items, at most queue_any_bytes_max bytes.
    */
   readonly any?: readonly string[] | undefined;
+  /** When it was first stored. For a checkpoint, that is when its function returned. */
+  readonly createdAt?: bigint | undefined;
+  /** When a value, a failure or its deadline ended it, if that came after its creation. */
+  readonly doneAt?: bigint | undefined;
 }
 
 export function writeQueueStep(w: Writer, v: QueueStep): void {
@@ -1019,7 +1041,7 @@ export function readQueueStep(r: Reader): QueueStep {
   const $failed = r.u32();
   const $deadline = r.bool() ? r.u64() : undefined;
   const $value = r.bool() ? r.bytes(queueResultBytesMax) : undefined;
-  return { name: $name, state: $state, timedOut: $timedOut, awaited: $awaited, allowFailure: $allowFailure, jobs: $jobs, completed: $completed, failed: $failed, deadline: $deadline, value: $value, closed: undefined, failure: undefined, any: undefined };
+  return { name: $name, state: $state, timedOut: $timedOut, awaited: $awaited, allowFailure: $allowFailure, jobs: $jobs, completed: $completed, failed: $failed, deadline: $deadline, value: $value, closed: undefined, failure: undefined, any: undefined, createdAt: undefined, doneAt: undefined };
 }
 
 /** Why a step's function has failed. */
@@ -1063,7 +1085,10 @@ export interface QueueStepJob {
   readonly route: string;
   /** The ID of the job. */
   readonly id: bigint;
-  /** What has become of it. It is never unknown: a job that was removed counts as cancelled. */
+  /**
+   * What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
+   * step's finished job and left no record.
+   */
   readonly state: QueueJobState;
   /** The result that it was completed with, or empty; at most queue_result_bytes_max bytes. */
   readonly result: Uint8Array;
@@ -1478,6 +1503,33 @@ export function readQueueStepFlowScope(r: Reader): QueueStepFlowScope {
   const $failure = r.bool() ? readQueueStepFailure(r) : undefined;
   const $any = r.bool() ? r.list(r.u32(), 4, queueAnyStepsMax, queueAnyBytesMax, (r) => r.text(queueAnyBytesMax)) : undefined;
   return { index: $index, closed: $closed, failure: $failure, any: $any };
+}
+
+/** The fields of one step that need job_history. */
+export interface QueueStepJobHistory {
+  /** The item, from 0. */
+  readonly index: number;
+  /** When it was first stored. For a checkpoint, that is when its function returned. */
+  readonly createdAt?: bigint | undefined;
+  /** When a value, a failure or its deadline ended it, if that came after its creation. */
+  readonly doneAt?: bigint | undefined;
+}
+
+export function writeQueueStepJobHistory(w: Writer, v: QueueStepJobHistory): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.createdAt)) {
+    w.field('created_at').u64(v.createdAt);
+  }
+  if (w.flag(v.doneAt)) {
+    w.field('done_at').u64(v.doneAt);
+  }
+}
+
+export function readQueueStepJobHistory(r: Reader): QueueStepJobHistory {
+  const $index = r.u32();
+  const $createdAt = r.bool() ? r.u64() : undefined;
+  const $doneAt = r.bool() ? r.u64() : undefined;
+  return { index: $index, createdAt: $createdAt, doneAt: $doneAt };
 }
 
 /**
@@ -2656,29 +2708,37 @@ function readQueueRemoveReply(r: Reader): QueueRemoveReply {
 
 /**
  * Read the body of one message, in any state.
- * Rules: Q-51.
+ * Rules: Q-51, Q-208.
  */
 export interface QueueReadBodyRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
   /** The ID of the message. */
   readonly messageId: bigint;
+  /** Also find a completed or cancelled job, if its queue has keep_history. */
+  readonly finished?: boolean | undefined;
 }
 
 function writeQueueReadBodyRequest(w: Writer, v: QueueReadBodyRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('message_id').u64(v.messageId);
+  if (v.finished !== undefined) {
+    if (w.flag(v.finished)) {
+      w.bool(v.finished);
+    }
+  }
 }
 
 function readQueueReadBodyRequest(r: Reader): QueueReadBodyRequest {
   const $route = r.route(routeBytesMax);
   const $messageId = r.u64();
-  return { route: $route, messageId: $messageId };
+  const $finished = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, finished: $finished };
 }
 
 /**
  * Read the body of one message, in any state.
- * Rules: Q-51.
+ * Rules: Q-51, Q-208.
  */
 export interface QueueReadBodyReply {
   /** The message; at most reply_value_max bytes. */
@@ -2752,7 +2812,7 @@ function readQueueKeyLimitsReply(r: Reader): QueueKeyLimitsReply {
 
 /**
  * Change the settings of a queue's policy that are given.
- * Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120.
+ * Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205.
  */
 export interface QueueConfigureRequest {
   /** The queue. It need not exist; at most route_bytes_max bytes. */
@@ -2815,6 +2875,11 @@ export interface QueueConfigureRequest {
    * of a job.
    */
   readonly groupMaxWaiting?: number | undefined;
+  /**
+   * Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
+   * can be inspected and run again. Without any keep_finished, the record stays for a day.
+   */
+  readonly keepHistory?: boolean | undefined;
 }
 
 function writeQueueConfigureRequest(w: Writer, v: QueueConfigureRequest): void {
@@ -2852,34 +2917,39 @@ function writeQueueConfigureRequest(w: Writer, v: QueueConfigureRequest): void {
   if (w.flag(v.keepDead)) {
     w.field('keep_dead', 'queue_keep_ms_max').u64(w.range(v.keepDead, 0, queueKeepMsMax));
   }
-  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.groupRate)) {
       w.field('group_rate', 'queue_rate_max').u32(w.range(v.groupRate, 0, queueRateMax));
     }
   }
-  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.groupRatePeriod)) {
       w.field('group_rate_period', 'queue_rate_period_ms_max').u64(w.range(v.groupRatePeriod, 0, queueRatePeriodMsMax));
     }
   }
-  if (v.holdOnDead !== undefined || v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.holdOnDead !== undefined || v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.holdOnDead)) {
       w.bool(v.holdOnDead);
     }
   }
-  if (v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.endings)) {
       w.field('endings', 'route_bytes_max').text(v.endings, routeBytesMax);
     }
   }
-  if (v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.groupBurst)) {
       w.field('group_burst', 'queue_rate_max').u32(w.range(v.groupBurst, 0, queueRateMax));
     }
   }
-  if (v.groupMaxWaiting !== undefined) {
+  if (v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.groupMaxWaiting)) {
       w.field('group_max_waiting').u32(v.groupMaxWaiting);
+    }
+  }
+  if (v.keepHistory !== undefined) {
+    if (w.flag(v.keepHistory)) {
+      w.bool(v.keepHistory);
     }
   }
 }
@@ -2903,12 +2973,13 @@ function readQueueConfigureRequest(r: Reader): QueueConfigureRequest {
   const $endings = r.more && r.bool() ? r.text(routeBytesMax) : undefined;
   const $groupBurst = r.more && r.bool() ? r.range(r.u32(), 0, queueRateMax) : undefined;
   const $groupMaxWaiting = r.more && r.bool() ? r.u32() : undefined;
-  return { route: $route, paused: $paused, concurrency: $concurrency, rate: $rate, ratePeriod: $ratePeriod, burst: $burst, groupConcurrency: $groupConcurrency, maxAttempts: $maxAttempts, firstBackoff: $firstBackoff, longestBackoff: $longestBackoff, keepFinished: $keepFinished, keepDead: $keepDead, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, groupBurst: $groupBurst, groupMaxWaiting: $groupMaxWaiting };
+  const $keepHistory = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, paused: $paused, concurrency: $concurrency, rate: $rate, ratePeriod: $ratePeriod, burst: $burst, groupConcurrency: $groupConcurrency, maxAttempts: $maxAttempts, firstBackoff: $firstBackoff, longestBackoff: $longestBackoff, keepFinished: $keepFinished, keepDead: $keepDead, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, groupBurst: $groupBurst, groupMaxWaiting: $groupMaxWaiting, keepHistory: $keepHistory };
 }
 
 /**
  * Change the settings of a queue's policy that are given.
- * Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120.
+ * Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205.
  */
 export interface QueueConfigureReply {
 }
@@ -3022,6 +3093,11 @@ export interface QueueInfoReply {
    * of a job.
    */
   readonly groupMaxWaiting?: number | undefined;
+  /**
+   * Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
+   * can be inspected and run again. Without any keep_finished, the record stays for a day.
+   */
+  readonly keepHistory?: boolean | undefined;
 }
 
 function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
@@ -3044,114 +3120,119 @@ function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
   if (w.flag(v.heldFor)) {
     w.field('held_for').u64(v.heldFor);
   }
-  if (v.oldest !== undefined || v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.oldest !== undefined || v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.oldest)) {
       w.field('oldest').u64(v.oldest);
     }
   }
-  if (v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.readyStall)) {
       writeQueueStall(w, v.readyStall);
     }
   }
-  if (v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.blockedStall)) {
       writeQueueStall(w, v.blockedStall);
     }
   }
-  if (v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.heldSlots)) {
       w.field('held_slots').u64(v.heldSlots);
     }
   }
-  if (v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.heldSlot)) {
       writeQueueHeldSlot(w, v.heldSlot);
     }
   }
-  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.groupRate)) {
       w.field('group_rate').u32(v.groupRate);
     }
   }
-  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.groupRatePeriod)) {
       w.field('group_rate_period').u64(v.groupRatePeriod);
     }
   }
-  if (v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.holdOnDead)) {
       w.bool(v.holdOnDead);
     }
   }
-  if (v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.endings)) {
       w.field('endings', 'route_bytes_max').text(v.endings, routeBytesMax);
     }
   }
-  if (v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.pausedUntil)) {
       w.field('paused_until').u64(v.pausedUntil);
     }
   }
-  if (v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.pausedGroups)) {
       w.field('paused_groups').u64(v.pausedGroups);
     }
   }
-  if (v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.deadHeldGroups)) {
       w.field('dead_held_groups').u64(v.deadHeldGroups);
     }
   }
-  if (v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.rateLimitedGroups)) {
       w.field('rate_limited_groups').u64(v.rateLimitedGroups);
     }
   }
-  if (v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.pendingEndings)) {
       w.field('pending_endings').u64(v.pendingEndings);
     }
   }
-  if (v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.endingGaps)) {
       w.field('ending_gaps').u64(v.endingGaps);
     }
   }
-  if (v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.endingGapAt)) {
       w.field('ending_gap_at').u64(v.endingGapAt);
     }
   }
-  if (v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.endingGapCause)) {
       w.field('ending_gap_cause', 'queue_reason_bytes_max').text(v.endingGapCause, queueReasonBytesMax);
     }
   }
-  if (v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.suspended)) {
       w.field('suspended').u64(v.suspended);
     }
   }
-  if (v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.waitingForRoom)) {
       w.field('waiting_for_room').u64(v.waitingForRoom);
     }
   }
-  if (v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.roomCause)) {
       w.field('room_cause', 'queue_reason_bytes_max').text(v.roomCause, queueReasonBytesMax);
     }
   }
-  if (v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+  if (v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.groupBurst)) {
       w.field('group_burst', 'queue_rate_max').u32(w.range(v.groupBurst, 0, queueRateMax));
     }
   }
-  if (v.groupMaxWaiting !== undefined) {
+  if (v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
     if (w.flag(v.groupMaxWaiting)) {
       w.field('group_max_waiting').u32(v.groupMaxWaiting);
+    }
+  }
+  if (v.keepHistory !== undefined) {
+    if (w.flag(v.keepHistory)) {
+      w.bool(v.keepHistory);
     }
   }
 }
@@ -3192,7 +3273,8 @@ function readQueueInfoReply(r: Reader): QueueInfoReply {
   const $roomCause = r.more && r.bool() ? r.text(queueReasonBytesMax) : undefined;
   const $groupBurst = r.more && r.bool() ? r.range(r.u32(), 0, queueRateMax) : undefined;
   const $groupMaxWaiting = r.more && r.bool() ? r.u32() : undefined;
-  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor, oldest: $oldest, readyStall: $readyStall, blockedStall: $blockedStall, heldSlots: $heldSlots, heldSlot: $heldSlot, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, pausedUntil: $pausedUntil, pausedGroups: $pausedGroups, deadHeldGroups: $deadHeldGroups, rateLimitedGroups: $rateLimitedGroups, pendingEndings: $pendingEndings, endingGaps: $endingGaps, endingGapAt: $endingGapAt, endingGapCause: $endingGapCause, suspended: $suspended, waitingForRoom: $waitingForRoom, roomCause: $roomCause, groupBurst: $groupBurst, groupMaxWaiting: $groupMaxWaiting };
+  const $keepHistory = r.more && r.bool() ? r.bool() : undefined;
+  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor, oldest: $oldest, readyStall: $readyStall, blockedStall: $blockedStall, heldSlots: $heldSlots, heldSlot: $heldSlot, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, pausedUntil: $pausedUntil, pausedGroups: $pausedGroups, deadHeldGroups: $deadHeldGroups, rateLimitedGroups: $rateLimitedGroups, pendingEndings: $pendingEndings, endingGaps: $endingGaps, endingGapAt: $endingGapAt, endingGapCause: $endingGapCause, suspended: $suspended, waitingForRoom: $waitingForRoom, roomCause: $roomCause, groupBurst: $groupBurst, groupMaxWaiting: $groupMaxWaiting, keepHistory: $keepHistory };
 }
 
 /**
@@ -3397,29 +3479,40 @@ function readQueueProgressReply(r: Reader): QueueProgressReply {
 
 /**
  * Read the record of the job with a unique key.
- * Rules: Q-100.
+ * Rules: Q-100, Q-209.
  */
 export interface QueueGetUniqueRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
   /** The unique key; at most queue_unique_bytes_max bytes. */
   readonly unique: string;
+  /**
+   * Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
+   * keep_history has kept.
+   */
+  readonly finished?: boolean | undefined;
 }
 
 function writeQueueGetUniqueRequest(w: Writer, v: QueueGetUniqueRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('unique', 'queue_unique_bytes_max').text(v.unique, queueUniqueBytesMax);
+  if (v.finished !== undefined) {
+    if (w.flag(v.finished)) {
+      w.bool(v.finished);
+    }
+  }
 }
 
 function readQueueGetUniqueRequest(r: Reader): QueueGetUniqueRequest {
   const $route = r.route(routeBytesMax);
   const $unique = r.text(queueUniqueBytesMax);
-  return { route: $route, unique: $unique };
+  const $finished = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, unique: $unique, finished: $finished };
 }
 
 /**
  * Read the record of the job with a unique key.
- * Rules: Q-100.
+ * Rules: Q-100, Q-209.
  */
 export interface QueueGetUniqueReply {
   /** The job. */
@@ -4019,7 +4112,7 @@ function readQueueAwaitStepReply(r: Reader): QueueAwaitStepReply {
 
 /**
  * Read one page of a job's steps.
- * Rules: Q-130, Q-134, Q-165.
+ * Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
  */
 export interface QueueStepsRequest {
   /** The job's queue; at most route_bytes_max bytes. */
@@ -4030,6 +4123,8 @@ export interface QueueStepsRequest {
   readonly name?: string | undefined;
   /** Start after the step with this name; at most queue_step_name_bytes_max bytes. */
   readonly after?: string | undefined;
+  /** Also find a completed or cancelled job, if its queue has keep_history. */
+  readonly finished?: boolean | undefined;
 }
 
 function writeQueueStepsRequest(w: Writer, v: QueueStepsRequest): void {
@@ -4041,6 +4136,11 @@ function writeQueueStepsRequest(w: Writer, v: QueueStepsRequest): void {
   if (w.flag(v.after)) {
     w.field('after', 'queue_step_name_bytes_max').text(v.after, queueStepNameBytesMax);
   }
+  if (v.finished !== undefined) {
+    if (w.flag(v.finished)) {
+      w.bool(v.finished);
+    }
+  }
 }
 
 function readQueueStepsRequest(r: Reader): QueueStepsRequest {
@@ -4048,12 +4148,13 @@ function readQueueStepsRequest(r: Reader): QueueStepsRequest {
   const $messageId = r.u64();
   const $name = r.bool() ? r.text(queueStepNameBytesMax) : undefined;
   const $after = r.bool() ? r.text(queueStepNameBytesMax) : undefined;
-  return { route: $route, messageId: $messageId, name: $name, after: $after };
+  const $finished = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, name: $name, after: $after, finished: $finished };
 }
 
 /**
  * Read one page of a job's steps.
- * Rules: Q-130, Q-134, Q-165.
+ * Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
  */
 export interface QueueStepsReply {
   /** Where the next page starts, if there is one; at most queue_step_name_bytes_max bytes. */
@@ -4069,17 +4170,28 @@ function writeQueueStepsReply(w: Writer, v: QueueStepsReply): void {
     failure: item.failure,
     any: item.any,
   }));
+  const $stepsJobHistory = carry(v.steps, (item) => ({
+    createdAt: item.createdAt,
+    doneAt: item.doneAt,
+  }));
   if (w.flag(v.next)) {
     w.field('next', 'queue_step_name_bytes_max').text(v.next, queueStepNameBytesMax);
   }
   w.field('steps', 'queue_batch_max', 'reply_value_max');
   w.u32(v.steps.length);
   w.list(v.steps, queueBatchMax, replyValueMax, writeQueueStep);
-  if ($stepsFlowScope !== undefined) {
+  if ($stepsFlowScope !== undefined || $stepsJobHistory !== undefined) {
     if (w.flag($stepsFlowScope)) {
       w.field('steps_flow_scope', 'queue_batch_max', 'reply_value_max');
       w.u32($stepsFlowScope.length);
       w.list($stepsFlowScope, queueBatchMax, replyValueMax, writeQueueStepFlowScope);
+    }
+  }
+  if ($stepsJobHistory !== undefined) {
+    if (w.flag($stepsJobHistory)) {
+      w.field('steps_job_history', 'queue_batch_max', 'reply_value_max');
+      w.u32($stepsJobHistory.length);
+      w.list($stepsJobHistory, queueBatchMax, replyValueMax, writeQueueStepJobHistory);
     }
   }
 }
@@ -4092,12 +4204,16 @@ function readQueueStepsReply(r: Reader): QueueStepsReply {
   merge(r, $steps, $stepsFlowScope, (item, later) => {
     return { ...item, closed: later.closed, failure: later.failure, any: later.any };
   });
+  const $stepsJobHistory = r.more && r.bool() ? r.list(r.u32(), 6, queueBatchMax, replyValueMax, readQueueStepJobHistory) : undefined;
+  merge(r, $steps, $stepsJobHistory, (item, later) => {
+    return { ...item, createdAt: later.createdAt, doneAt: later.doneAt };
+  });
   return { next: $next, steps: $steps };
 }
 
 /**
  * Read one page of the jobs of a step.
- * Rules: Q-134, Q-138.
+ * Rules: Q-134, Q-138, Q-208.
  */
 export interface QueueStepJobsRequest {
   /** The job's queue; at most route_bytes_max bytes. */
@@ -4108,6 +4224,8 @@ export interface QueueStepJobsRequest {
   readonly name: string;
   /** The index of the first job, from 0. */
   readonly start?: number | undefined;
+  /** Also find a completed or cancelled job, if its queue has keep_history. */
+  readonly finished?: boolean | undefined;
 }
 
 function writeQueueStepJobsRequest(w: Writer, v: QueueStepJobsRequest): void {
@@ -4117,6 +4235,11 @@ function writeQueueStepJobsRequest(w: Writer, v: QueueStepJobsRequest): void {
   if (w.flag(v.start)) {
     w.field('start').u32(v.start);
   }
+  if (v.finished !== undefined) {
+    if (w.flag(v.finished)) {
+      w.bool(v.finished);
+    }
+  }
 }
 
 function readQueueStepJobsRequest(r: Reader): QueueStepJobsRequest {
@@ -4124,12 +4247,13 @@ function readQueueStepJobsRequest(r: Reader): QueueStepJobsRequest {
   const $messageId = r.u64();
   const $name = r.text(queueStepNameBytesMax);
   const $start = r.bool() ? r.u32() : undefined;
-  return { route: $route, messageId: $messageId, name: $name, start: $start };
+  const $finished = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, name: $name, start: $start, finished: $finished };
 }
 
 /**
  * Read one page of the jobs of a step.
- * Rules: Q-134, Q-138.
+ * Rules: Q-134, Q-138, Q-208.
  */
 export interface QueueStepJobsReply {
   /** Where the next page starts, if there is one. */
@@ -4482,6 +4606,61 @@ function readQueueFailuresReply(r: Reader): QueueFailuresReply {
 }
 
 /**
+ * Send a finished job again, as a new job.
+ * Rules: Q-211.
+ */
+export interface QueueRerunRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The ID of the finished job. */
+  readonly messageId: bigint;
+  /**
+   * An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and that
+   * job's ID is returned; at most queue_key_bytes_max bytes.
+   */
+  readonly key?: string | undefined;
+}
+
+function writeQueueRerunRequest(w: Writer, v: QueueRerunRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id').u64(v.messageId);
+  if (w.flag(v.key)) {
+    w.field('key', 'queue_key_bytes_max').text(v.key, queueKeyBytesMax);
+  }
+}
+
+function readQueueRerunRequest(r: Reader): QueueRerunRequest {
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  const $key = r.bool() ? r.text(queueKeyBytesMax) : undefined;
+  return { route: $route, messageId: $messageId, key: $key };
+}
+
+/**
+ * Send a finished job again, as a new job.
+ * Rules: Q-211.
+ */
+export interface QueueRerunReply {
+  /** The ID of the new job, or of the one that it duplicates. */
+  readonly messageId: bigint;
+  /** Whether nothing was stored, because the key was already used or an unfinished job has the unique key. */
+  readonly duplicate: boolean;
+}
+
+function writeQueueRerunReply(w: Writer, v: QueueRerunReply): void {
+  w.u8(0);
+  w.field('message_id').u64(v.messageId);
+  w.bool(v.duplicate);
+}
+
+function readQueueRerunReply(r: Reader): QueueRerunReply {
+  r.constant(r.u8(), 0);
+  const $messageId = r.u64();
+  const $duplicate = r.bool();
+  return { messageId: $messageId, duplicate: $duplicate };
+}
+
+/**
  * A message has become ready.
  * Rules: Q-19.
  */
@@ -4778,8 +4957,8 @@ export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
 /**
  * Read the body of one message, in any state.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * storage.corrupt, attachment.unsupported.
- * Rules: Q-51.
+ * storage.corrupt, attachment.unsupported, queue.no_history.
+ * Rules: Q-51, Q-208.
  */
 export const queueReadBody: Operation<QueueReadBodyRequest, QueueReadBodyReply> = {
   name: 'queue.read_body',
@@ -4788,7 +4967,7 @@ export const queueReadBody: Operation<QueueReadBodyRequest, QueueReadBodyReply> 
   readOnly: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: () => Capability.jobs,
+  needs: (request) => Capability.jobs | (request.finished !== undefined ? Capability.jobHistory : 0n),
   request: /* @__PURE__ */ codec(writeQueueReadBodyRequest, readQueueReadBodyRequest),
   reply: /* @__PURE__ */ codec(writeQueueReadBodyReply, readQueueReadBodyReply),
 };
@@ -4813,7 +4992,7 @@ export const queueKeyLimits: Operation<QueueKeyLimitsRequest, QueueKeyLimitsRepl
 /**
  * Change the settings of a queue's policy that are given.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120.
+ * Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205.
  */
 export const queueConfigure: Operation<QueueConfigureRequest, QueueConfigureReply> = {
   name: 'queue.configure',
@@ -4822,7 +5001,7 @@ export const queueConfigure: Operation<QueueConfigureRequest, QueueConfigureRepl
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobControl | (request.groupRate !== undefined || request.groupRatePeriod !== undefined || request.holdOnDead !== undefined || request.endings !== undefined ? Capability.jobSteering : 0n) | (request.groupBurst !== undefined || request.groupMaxWaiting !== undefined ? Capability.jobStates : 0n),
+  needs: (request) => Capability.jobControl | (request.groupRate !== undefined || request.groupRatePeriod !== undefined || request.holdOnDead !== undefined || request.endings !== undefined ? Capability.jobSteering : 0n) | (request.groupBurst !== undefined || request.groupMaxWaiting !== undefined ? Capability.jobStates : 0n) | (request.keepHistory !== undefined ? Capability.jobHistory : 0n),
   request: /* @__PURE__ */ codec(writeQueueConfigureRequest, readQueueConfigureRequest),
   reply: /* @__PURE__ */ codec(writeQueueConfigureReply, readQueueConfigureReply),
 };
@@ -4919,7 +5098,7 @@ export const queueProgress: Operation<QueueProgressRequest, QueueProgressReply> 
 /**
  * Read the record of the job with a unique key.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
- * Rules: Q-100.
+ * Rules: Q-100, Q-209.
  */
 export const queueGetUnique: Operation<QueueGetUniqueRequest, QueueGetUniqueReply> = {
   name: 'queue.get_unique',
@@ -4928,7 +5107,7 @@ export const queueGetUnique: Operation<QueueGetUniqueRequest, QueueGetUniqueRepl
   readOnly: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: () => Capability.jobSteering,
+  needs: (request) => Capability.jobSteering | (request.finished !== undefined ? Capability.jobHistory : 0n),
   request: /* @__PURE__ */ codec(writeQueueGetUniqueRequest, readQueueGetUniqueRequest),
   reply: /* @__PURE__ */ codec(writeQueueGetUniqueReply, readQueueGetUniqueReply),
 };
@@ -5129,8 +5308,8 @@ export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepRepl
 /**
  * Read one page of a job's steps.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.backend_error, storage.corrupt.
- * Rules: Q-130, Q-134, Q-165.
+ * queue.backend_error, storage.corrupt, queue.no_history.
+ * Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
  */
 export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
   name: 'queue.steps',
@@ -5139,7 +5318,7 @@ export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
   readOnly: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: () => Capability.flows,
+  needs: (request) => Capability.flows | (request.finished !== undefined ? Capability.jobHistory : 0n),
   request: /* @__PURE__ */ codec(writeQueueStepsRequest, readQueueStepsRequest),
   reply: /* @__PURE__ */ codec(writeQueueStepsReply, readQueueStepsReply),
 };
@@ -5147,8 +5326,8 @@ export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
 /**
  * Read one page of the jobs of a step.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.backend_error, storage.corrupt.
- * Rules: Q-134, Q-138.
+ * queue.backend_error, storage.corrupt, queue.no_history.
+ * Rules: Q-134, Q-138, Q-208.
  */
 export const queueStepJobs: Operation<QueueStepJobsRequest, QueueStepJobsReply> = {
   name: 'queue.step_jobs',
@@ -5157,7 +5336,7 @@ export const queueStepJobs: Operation<QueueStepJobsRequest, QueueStepJobsReply> 
   readOnly: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: () => Capability.flows,
+  needs: (request) => Capability.flows | (request.finished !== undefined ? Capability.jobHistory : 0n),
   request: /* @__PURE__ */ codec(writeQueueStepJobsRequest, readQueueStepJobsRequest),
   reply: /* @__PURE__ */ codec(writeQueueStepJobsReply, readQueueStepJobsReply),
 };
@@ -5284,6 +5463,25 @@ export const queueFailures: Operation<QueueFailuresRequest, QueueFailuresReply> 
   needs: () => Capability.jobHistory,
   request: /* @__PURE__ */ codec(writeQueueFailuresRequest, readQueueFailuresRequest),
   reply: /* @__PURE__ */ codec(writeQueueFailuresReply, readQueueFailuresReply),
+};
+
+/**
+ * Send a finished job again, as a new job.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+ * queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
+ * attachment.full.
+ * Rules: Q-211.
+ */
+export const queueRerun: Operation<QueueRerunRequest, QueueRerunReply> = {
+  name: 'queue.rerun',
+  domain: 'queue',
+  type: 266,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(queueRoutes, $text),
+  needs: () => Capability.jobHistory,
+  request: /* @__PURE__ */ codec(writeQueueRerunRequest, readQueueRerunRequest),
+  reply: /* @__PURE__ */ codec(writeQueueRerunReply, readQueueRerunReply),
 };
 
 /**

@@ -19,6 +19,7 @@ import {
 import { type CallOptions, units } from '../core/options.js';
 import { paged } from '../core/pages.js';
 import { checkOptions } from '../core/unknown.js';
+import { stored } from '../durable/levels.js';
 import { askResending } from '../durable/resend.js';
 import { askSending } from '../durable/sending.js';
 import type { Attachment } from '../transfer/attachment.js';
@@ -58,6 +59,8 @@ import {
   type QueuePurgeRequest,
   type QueueReadBodyRequest,
   type QueueRemoveRequest,
+  type QueueRerunReply as Wire_QueueRerunReply,
+  type QueueRerunRequest,
   type QueueRescheduleRequest,
   type QueueRetryDeadLetterRequest,
   type QueueRetryNowRequest,
@@ -97,6 +100,7 @@ import {
   queuePurge,
   queueReadBody,
   queueRemove,
+  queueRerun,
   queueReschedule,
   queueRetryDeadLetter,
   queueRetryNow,
@@ -616,6 +620,12 @@ export interface QueueInfo {
    * of a job. The broker may leave it unset.
    */
   readonly groupMaxWaiting: number | undefined;
+  /**
+   * Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
+   * can be inspected and run again. Without any keep_finished, the record stays for a day. The broker may leave it
+   * unset.
+   */
+  readonly keepHistory: boolean | undefined;
 }
 
 /** @internal */
@@ -655,6 +665,7 @@ export function decodeQueueInfo($engine: Engine, $r: Wire_QueueInfoReply): Queue
     roomCause: $r.roomCause,
     groupBurst: $r.groupBurst,
     groupMaxWaiting: $r.groupMaxWaiting,
+    keepHistory: $r.keepHistory,
   });
 }
 
@@ -769,6 +780,16 @@ export interface QueueJobRecord<Payload = Uint8Array | string> {
    * fails with conn.unsupported if the broker lacks the capability job_states.
    */
   readonly superseded?: boolean;
+  /**
+   * Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting it
+   * fails with conn.unsupported if the broker lacks the capability job_history.
+   */
+  readonly historyKept?: boolean;
+  /**
+   * Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
+   * The default is false. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+   */
+  readonly historyDropped?: boolean;
 }
 
 /** @internal */
@@ -794,6 +815,8 @@ export function decodeQueueJobRecord($engine: Engine, $r: Wire_QueueJobRecord): 
     awaitedStep: $r.awaitedStep === undefined ? '' : $r.awaitedStep,
     waits: $r.waits === undefined ? [] : $r.waits.map((one) => decodeQueueJobWait($engine, one)),
     superseded: $r.superseded === undefined ? false : $r.superseded,
+    historyKept: $r.historyKept === undefined ? false : $r.historyKept,
+    historyDropped: $r.historyDropped === undefined ? false : $r.historyDropped,
   });
 }
 
@@ -940,6 +963,16 @@ export interface QueueStep<Payload = Uint8Array | string> {
    * capability flow_scope.
    */
   readonly any?: readonly string[];
+  /**
+   * When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
+   * The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+   */
+  readonly createdAt?: Date | undefined;
+  /**
+   * When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to milliseconds.
+   * The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+   */
+  readonly doneAt?: Date | undefined;
 }
 
 /** @internal */
@@ -958,6 +991,8 @@ export function decodeQueueStep($engine: Engine, $r: Wire_QueueStep): Required<Q
     closed: $r.closed === undefined ? false : $r.closed,
     failure: $r.failure === undefined ? undefined : decodeQueueStepFailure($engine, $r.failure),
     any: $r.any === undefined ? [] : $r.any,
+    createdAt: $r.createdAt === undefined ? undefined : decodeInstant($r.createdAt),
+    doneAt: $r.doneAt === undefined ? undefined : decodeInstant($r.doneAt),
   });
 }
 
@@ -967,7 +1002,10 @@ export interface QueueStepJob<Payload = Uint8Array | string> {
   readonly route: string;
   /** The ID of the job. */
   readonly id: bigint;
-  /** What has become of it. It is never unknown: a job that was removed counts as cancelled. */
+  /**
+   * What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
+   * step's finished job and left no record.
+   */
   readonly state: QueueJobState;
   /** The result that it was completed with, or empty. The limit is 16384 bytes (queue_result_bytes_max). */
   readonly result: Payload;
@@ -1068,6 +1106,22 @@ export function decodeQueueJobFailure($engine: Engine, $r: Wire_QueueJobFailure)
     reason: $r.reason,
     causes: $r.causes,
     trace: $r.trace,
+  });
+}
+
+/** The result of queue.rerun. */
+export interface QueueRerunReceipt {
+  /** The ID of the new job, or of the one that it duplicates. */
+  readonly messageId: bigint;
+  /** Whether nothing was stored, because the key was already used or an unfinished job has the unique key. */
+  readonly duplicate: boolean;
+}
+
+/** @internal */
+export function decodeQueueRerunReceipt($engine: Engine, $r: Wire_QueueRerunReply): QueueRerunReceipt {
+  return stringifiable($engine, {
+    messageId: $r.messageId,
+    duplicate: $r.duplicate,
   });
 }
 
@@ -1391,6 +1445,11 @@ export interface QueueCancelOptions extends CallOptions {
 
 /** The options of queue.read_body. */
 export interface QueueReadBodyOptions extends CallOptions {
+  /**
+   * Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails with
+   * conn.unsupported if the broker lacks the capability job_history.
+   */
+  readonly finished?: boolean | undefined;
 }
 
 /** The options of queue.key_limits. */
@@ -1482,6 +1541,12 @@ export interface QueueConfigureOptions extends CallOptions {
    * job_states.
    */
   readonly groupMaxWaiting?: number | undefined;
+  /**
+   * Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
+   * can be inspected and run again. Without any keep_finished, the record stays for a day. The default is unset.
+   * Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+   */
+  readonly keepHistory?: boolean | undefined;
 }
 
 /** The options of queue.info. */
@@ -1517,6 +1582,12 @@ export interface QueueWaitOptions extends CallOptions {
 
 /** The options of queue.get_unique. */
 export interface QueueGetUniqueOptions extends CallOptions {
+  /**
+   * Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
+   * keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+   * capability job_history.
+   */
+  readonly finished?: boolean | undefined;
 }
 
 /** The options of queue.cancel_unique. */
@@ -1613,10 +1684,20 @@ export interface QueueStepsOptions extends CallOptions {
    * empty.
    */
   readonly name?: string | undefined;
+  /**
+   * Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails with
+   * conn.unsupported if the broker lacks the capability job_history.
+   */
+  readonly finished?: boolean | undefined;
 }
 
 /** The options of queue.step_jobs. */
 export interface QueueStepJobsOptions extends CallOptions {
+  /**
+   * Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails with
+   * conn.unsupported if the broker lacks the capability job_history.
+   */
+  readonly finished?: boolean | undefined;
 }
 
 /** The options of queue.signal. */
@@ -1647,6 +1728,15 @@ export interface QueueLargestGroupsOptions extends CallOptions {
 
 /** The options of queue.failures. */
 export interface QueueFailuresOptions extends CallOptions {
+}
+
+/** The options of queue.rerun. */
+export interface QueueRerunOptions extends CallOptions {
+  /**
+   * An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and that
+   * job's ID is returned. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+   */
+  readonly key?: string | undefined;
 }
 
 /** The generated methods of the queue client. */
@@ -1827,15 +1917,16 @@ export class QueueMethods {
    * Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails with
    * conn.unsupported if the broker lacks the capability jobs.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * storage.corrupt, attachment.unsupported.
+   * storage.corrupt, attachment.unsupported, queue.no_history.
    * route: The queue.
    * messageId: The ID of the message.
    */
   async readBody(route: string, messageId: bigint | string, options: QueueReadBodyOptions = {}): Promise<Uint8Array> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['finished', 'signal'], this.#engine);
     const $request = (): QueueReadBodyRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
+      finished: options.finished === undefined ? undefined : unlessZero(options.finished),
     });
     const $r = await askBody(this.#engine, queueReadBody, route, $request, options.signal, ($r) => $r.files);
     return $r.body;
@@ -1863,7 +1954,7 @@ export class QueueMethods {
    * route: The queue. It need not exist.
    */
   async configure(route: string, options: QueueConfigureOptions = {}): Promise<void> {
-    checkOptions(options, ['paused', 'concurrency', 'rate', 'ratePeriodMs', 'burst', 'groupConcurrency', 'maxAttempts', 'firstBackoffMs', 'longestBackoffMs', 'keepFinishedMs', 'keepDeadMs', 'groupRate', 'groupRatePeriodMs', 'holdOnDead', 'endings', 'groupBurst', 'groupMaxWaiting', 'signal'], this.#engine);
+    checkOptions(options, ['paused', 'concurrency', 'rate', 'ratePeriodMs', 'burst', 'groupConcurrency', 'maxAttempts', 'firstBackoffMs', 'longestBackoffMs', 'keepFinishedMs', 'keepDeadMs', 'groupRate', 'groupRatePeriodMs', 'holdOnDead', 'endings', 'groupBurst', 'groupMaxWaiting', 'keepHistory', 'signal'], this.#engine);
     const $request = (): QueueConfigureRequest => ({
       route: route,
       paused: options.paused === undefined ? undefined : options.paused,
@@ -1883,6 +1974,7 @@ export class QueueMethods {
       endings: options.endings === undefined ? undefined : options.endings,
       groupBurst: options.groupBurst === undefined ? undefined : options.groupBurst,
       groupMaxWaiting: options.groupMaxWaiting === undefined ? undefined : options.groupMaxWaiting,
+      keepHistory: options.keepHistory === undefined ? undefined : options.keepHistory,
     });
     await ask(this.#engine, queueConfigure, route, $request, options.signal);
   }
@@ -1972,10 +2064,11 @@ export class QueueMethods {
    * unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
    */
   async getUnique(route: string, unique: string, options: QueueGetUniqueOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['finished', 'signal'], this.#engine);
     const $request = (): QueueGetUniqueRequest => ({
       route: route,
       unique: unique,
+      finished: options.finished === undefined ? undefined : unlessZero(options.finished),
     });
     const $r = await ask(this.#engine, queueGetUnique, route, $request, options.signal);
     return decodeQueueJobRecord(this.#engine, $r.record);
@@ -2170,16 +2263,17 @@ export class QueueMethods {
    * handler got it. Each page is read at another moment. It requests each page when the iteration reaches it, and stops
    * at the first error. It fails with conn.unsupported if the broker lacks the capability flows.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * queue.backend_error, storage.corrupt.
+   * queue.backend_error, storage.corrupt, queue.no_history.
    * route: The job's queue.
    * messageId: The ID of the job.
    */
   steps(route: string, messageId: bigint | string, options: QueueStepsOptions = {}): AsyncIterableIterator<Required<QueueStep<Uint8Array>>> {
-    checkOptions(options, ['name', 'signal'], this.#engine);
+    checkOptions(options, ['name', 'finished', 'signal'], this.#engine);
     const $request = (): QueueStepsRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
       name: options.name === undefined ? undefined : unlessZero(options.name),
+      finished: options.finished === undefined ? undefined : unlessZero(options.finished),
     });
     return paged(this.#engine, queueSteps, route, $request, options.signal, {
       items: ($r) => $r.steps.map((one) => decodeQueueStep(this.#engine, one)),
@@ -2195,17 +2289,18 @@ export class QueueMethods {
    * requests each page when the iteration reaches it, and stops at the first error. It fails with conn.unsupported if
    * the broker lacks the capability flows.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * queue.backend_error, storage.corrupt.
+   * queue.backend_error, storage.corrupt, queue.no_history.
    * route: The job's queue.
    * messageId: The ID of the job.
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
    */
   stepJobs(route: string, messageId: bigint | string, name: string, options: QueueStepJobsOptions = {}): AsyncIterableIterator<QueueStepJob<Uint8Array>> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['finished', 'signal'], this.#engine);
     const $request = (): QueueStepJobsRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
       name: name,
+      finished: options.finished === undefined ? undefined : unlessZero(options.finished),
     });
     return paged(this.#engine, queueStepJobs, route, $request, options.signal, {
       items: ($r) => $r.jobs.map((one) => decodeQueueStepJob(this.#engine, one)),
@@ -2305,5 +2400,26 @@ export class QueueMethods {
     });
     const $r = await ask(this.#engine, queueFailures, route, $request, options.signal);
     return $r.failures.map((one) => decodeQueueJobFailure(this.#engine, one));
+  }
+
+  /**
+   * Sends a completed or cancelled job again, and returns once that is durable. Its queue must have had keep_history.
+   * The new job has its own ID, and the same body, headers, files, group, unique key, priority and limit of attempts.
+   * Every step runs again. Without a key, calling again sends a second job. It fails with conn.unsupported if the
+   * broker lacks the capability job_history.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+   * queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
+   * attachment.full.
+   * route: The queue.
+   * messageId: The ID of the finished job.
+   */
+  async rerun(route: string, messageId: bigint | string, options: QueueRerunOptions = {}): Promise<QueueRerunReceipt> {
+    checkOptions(options, ['key', 'signal'], this.#engine);
+    const $request = (): QueueRerunRequest => ({
+      route: route,
+      messageId: encodeId('messageId', messageId),
+      key: options.key === undefined ? undefined : unlessZero(options.key),
+    });
+    return decodeQueueRerunReceipt(this.#engine, stored(this.#engine, await ask(this.#engine, queueRerun, route, $request, options.signal)));
   }
 }

@@ -105,7 +105,10 @@ export const Capability = {
    * waiting jobs.
    */
   jobStates: 2199023255552n,
-  /** The failures of a job, with their causes and stack traces. */
+  /**
+   * The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs, and
+   * running one again.
+   */
   jobHistory: 4398046511104n,
 };
 

@@ -720,6 +720,11 @@ internal static class Bounds
     /// <summary>Bytes, per progress of a reservation.</summary>
     public const int QueueProgressBytesMax = 256;
 
+    /// <summary>
+    /// Ms, per record in a queue with keep_history, if neither its job nor the policy has keep_finished.
+    /// </summary>
+    public const int QueueHistoryKeepMs = 86400000;
+
     /// <summary>Ms, per keep_finished, keep_dead and the expires_after of a schedule.</summary>
     public const long QueueKeepMsMax = 31536000000;
 

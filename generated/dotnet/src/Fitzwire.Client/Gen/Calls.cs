@@ -54,7 +54,7 @@ public static partial class Methods
         }
         if (name == "queue.read_body")
         {
-            var r = await client.Queue.ReadBodyAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueReadBodyOptions {  }, cancellationToken).ConfigureAwait(false);
+            var r = await client.Queue.ReadBodyAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueReadBodyOptions { Finished = v["finished"] is { } _someFinished ? Parse<bool>(_someFinished) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return ShowValue(r);
         }
         if (name == "queue.key_limits")
@@ -63,7 +63,7 @@ public static partial class Methods
         }
         if (name == "queue.configure")
         {
-            await client.Queue.ConfigureAsync(Parse<string>(v["route"]!), new QueueConfigureOptions { Paused = v["paused"] is { } _somePaused ? Parse<bool>(_somePaused) : default(bool?), Concurrency = v["concurrency"] is { } _someConcurrency ? Parse<uint>(_someConcurrency) : default(uint?), Rate = v["rate"] is { } _someRate ? Parse<uint>(_someRate) : default(uint?), RatePeriod = v["rate_period"] is { } _someRatePeriod ? Units.Time(Parse<ulong>(_someRatePeriod), 1) : default(TimeSpan?), Burst = v["burst"] is { } _someBurst ? Parse<uint>(_someBurst) : default(uint?), GroupConcurrency = v["group_concurrency"] is { } _someGroupConcurrency ? Parse<uint>(_someGroupConcurrency) : default(uint?), MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint?), FirstBackoff = v["first_backoff"] is { } _someFirstBackoff ? Units.Time(Parse<ulong>(_someFirstBackoff), 1) : default(TimeSpan?), LongestBackoff = v["longest_backoff"] is { } _someLongestBackoff ? Units.Time(Parse<ulong>(_someLongestBackoff), 1) : default(TimeSpan?), KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?), KeepDead = v["keep_dead"] is { } _someKeepDead ? Units.Time(Parse<ulong>(_someKeepDead), 1) : default(TimeSpan?), GroupRate = v["group_rate"] is { } _someGroupRate ? Parse<uint>(_someGroupRate) : default(uint?), GroupRatePeriod = v["group_rate_period"] is { } _someGroupRatePeriod ? Units.Time(Parse<ulong>(_someGroupRatePeriod), 1) : default(TimeSpan?), HoldOnDead = v["hold_on_dead"] is { } _someHoldOnDead ? Parse<bool>(_someHoldOnDead) : default(bool?), Endings = v["endings"] is { } _someEndings ? Parse<string>(_someEndings) : default(string?), GroupBurst = v["group_burst"] is { } _someGroupBurst ? Parse<uint>(_someGroupBurst) : default(uint?), GroupMaxWaiting = v["group_max_waiting"] is { } _someGroupMaxWaiting ? Parse<uint>(_someGroupMaxWaiting) : default(uint?) }, cancellationToken).ConfigureAwait(false);
+            await client.Queue.ConfigureAsync(Parse<string>(v["route"]!), new QueueConfigureOptions { Paused = v["paused"] is { } _somePaused ? Parse<bool>(_somePaused) : default(bool?), Concurrency = v["concurrency"] is { } _someConcurrency ? Parse<uint>(_someConcurrency) : default(uint?), Rate = v["rate"] is { } _someRate ? Parse<uint>(_someRate) : default(uint?), RatePeriod = v["rate_period"] is { } _someRatePeriod ? Units.Time(Parse<ulong>(_someRatePeriod), 1) : default(TimeSpan?), Burst = v["burst"] is { } _someBurst ? Parse<uint>(_someBurst) : default(uint?), GroupConcurrency = v["group_concurrency"] is { } _someGroupConcurrency ? Parse<uint>(_someGroupConcurrency) : default(uint?), MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint?), FirstBackoff = v["first_backoff"] is { } _someFirstBackoff ? Units.Time(Parse<ulong>(_someFirstBackoff), 1) : default(TimeSpan?), LongestBackoff = v["longest_backoff"] is { } _someLongestBackoff ? Units.Time(Parse<ulong>(_someLongestBackoff), 1) : default(TimeSpan?), KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?), KeepDead = v["keep_dead"] is { } _someKeepDead ? Units.Time(Parse<ulong>(_someKeepDead), 1) : default(TimeSpan?), GroupRate = v["group_rate"] is { } _someGroupRate ? Parse<uint>(_someGroupRate) : default(uint?), GroupRatePeriod = v["group_rate_period"] is { } _someGroupRatePeriod ? Units.Time(Parse<ulong>(_someGroupRatePeriod), 1) : default(TimeSpan?), HoldOnDead = v["hold_on_dead"] is { } _someHoldOnDead ? Parse<bool>(_someHoldOnDead) : default(bool?), Endings = v["endings"] is { } _someEndings ? Parse<string>(_someEndings) : default(string?), GroupBurst = v["group_burst"] is { } _someGroupBurst ? Parse<uint>(_someGroupBurst) : default(uint?), GroupMaxWaiting = v["group_max_waiting"] is { } _someGroupMaxWaiting ? Parse<uint>(_someGroupMaxWaiting) : default(uint?), KeepHistory = v["keep_history"] is { } _someKeepHistory ? Parse<bool>(_someKeepHistory) : default(bool?) }, cancellationToken).ConfigureAwait(false);
             return null;
         }
         if (name == "queue.info")
@@ -87,7 +87,7 @@ public static partial class Methods
         }
         if (name == "queue.get_unique")
         {
-            var r = await client.Queue.GetUniqueAsync(Parse<string>(v["route"]!), Parse<string>(v["unique"]!), new QueueGetUniqueOptions {  }, cancellationToken).ConfigureAwait(false);
+            var r = await client.Queue.GetUniqueAsync(Parse<string>(v["route"]!), Parse<string>(v["unique"]!), new QueueGetUniqueOptions { Finished = v["finished"] is { } _someFinished ? Parse<bool>(_someFinished) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return Show(r);
         }
         if (name == "queue.cancel_unique")
@@ -141,13 +141,13 @@ public static partial class Methods
         if (name == "queue.steps")
         {
             List<JsonNode?> all = [];
-            await foreach (var item in client.Queue.StepsAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueStepsOptions { Name = v["name"] is { } _someName ? Parse<string>(_someName) : "" }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
+            await foreach (var item in client.Queue.StepsAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueStepsOptions { Name = v["name"] is { } _someName ? Parse<string>(_someName) : "", Finished = v["finished"] is { } _someFinished ? Parse<bool>(_someFinished) : default(bool) }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
             return ShowList(all);
         }
         if (name == "queue.step_jobs")
         {
             List<JsonNode?> all = [];
-            await foreach (var item in client.Queue.StepJobsAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<string>(v["name"]!), new QueueStepJobsOptions {  }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
+            await foreach (var item in client.Queue.StepJobsAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<string>(v["name"]!), new QueueStepJobsOptions { Finished = v["finished"] is { } _someFinished ? Parse<bool>(_someFinished) : default(bool) }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
             return ShowList(all);
         }
         if (name == "queue.signal")
@@ -172,6 +172,10 @@ public static partial class Methods
         {
             var r = await client.Queue.FailuresAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueFailuresOptions {  }, cancellationToken).ConfigureAwait(false);
             return ShowList(r.Select(each => Show(each)));
+        }
+        if (name == "queue.rerun")
+        {
+            return Show(await client.Queue.RerunAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueRerunOptions { Key = v["key"] is { } _someKey ? Parse<string>(_someKey) : "" }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "stream.delete")
         {
@@ -455,6 +459,7 @@ public static partial class Methods
         ["room_cause"] = r.RoomCause is { } _someRoomCause ? ShowValue(_someRoomCause) : null,
         ["group_burst"] = r.GroupBurst is { } _someGroupBurst ? ShowValue(_someGroupBurst) : null,
         ["group_max_waiting"] = r.GroupMaxWaiting is { } _someGroupMaxWaiting ? ShowValue(_someGroupMaxWaiting) : null,
+        ["keep_history"] = r.KeepHistory is { } _someKeepHistory ? ShowValue(_someKeepHistory) : null,
     };
 
     private static readonly Dictionary<QueueJobState, string> WordsOfQueueJobState = new()
@@ -498,6 +503,8 @@ public static partial class Methods
         ["awaited_step"] = ShowValue(r.AwaitedStep),
         ["waits"] = ShowList(r.Waits.Select(each => Show(each))),
         ["superseded"] = ShowValue(r.Superseded),
+        ["history_kept"] = ShowValue(r.HistoryKept),
+        ["history_dropped"] = ShowValue(r.HistoryDropped),
     };
 
     private static JsonNode Show(QueueStoppedGroup r) => new JsonObject
@@ -553,6 +560,8 @@ public static partial class Methods
         ["closed"] = ShowValue(r.Closed),
         ["failure"] = r.Failure is { } _someFailure ? Show(_someFailure) : null,
         ["any"] = ShowList(r.Any.Select(each => ShowValue(each))),
+        ["created_at"] = r.CreatedAt is { } _someCreatedAt ? ShowValue(_someCreatedAt) : null,
+        ["done_at"] = r.DoneAt is { } _someDoneAt ? ShowValue(_someDoneAt) : null,
     };
 
     private static JsonNode Show(QueueStepJob r) => new JsonObject
@@ -591,6 +600,12 @@ public static partial class Methods
         ["reason"] = ShowValue(r.Reason),
         ["causes"] = ShowValue(r.Causes),
         ["trace"] = ShowValue(r.Trace),
+    };
+
+    private static JsonNode Show(QueueRerunReceipt r) => new JsonObject
+    {
+        ["message_id"] = ShowValue(r.MessageId),
+        ["duplicate"] = ShowValue(r.Duplicate),
     };
 
     private static JsonNode Show(StreamLocation r) => new JsonObject

@@ -178,6 +178,12 @@ public static class ErrorCodes
     /// </summary>
     public const string QueueRetryBlocked = "queue.retry_blocked";
 
+    /// <summary>The job has finished, and its record has no history.</summary>
+    public const string QueueNoHistory = "queue.no_history";
+
+    /// <summary>The job is neither completed nor cancelled.</summary>
+    public const string QueueMessageNotFinished = "queue.message_not_finished";
+
     /// <summary>Another owner holds the lease, and no wait was requested.</summary>
     public const string LeaseHeld = "lease.held";
 
@@ -1000,6 +1006,8 @@ internal static class Errors
         new(4013, "queue.message_not_waiting", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(4014, "queue.message_not_dead", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(4015, "queue.retry_blocked", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
+        new(4016, "queue.no_history", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
+        new(4017, "queue.message_not_finished", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(5001, "lease.held", Retry.Backoff, Outcome.Rejected, info => new LeaseHeldException(info)),
         new(5002, "lease.invalid_fence", Retry.Never, Outcome.Rejected, info => new LeaseFencedException(info)),
         new(5003, "lease.expired", Retry.Never, Outcome.Rejected, info => new LeaseExpiredException(info)),

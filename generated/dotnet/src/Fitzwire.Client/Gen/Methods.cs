@@ -464,6 +464,13 @@ public sealed record QueueInfo
     /// children of a job. The broker may leave it unset.
     /// </summary>
     public uint? GroupMaxWaiting { get; init; }
+
+    /// <summary>
+    /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
+    /// it can be inspected and run again. Without any keep_finished, the record stays for a day. The broker may leave
+    /// it unset.
+    /// </summary>
+    public bool? KeepHistory { get; init; }
 }
 
 /// <summary>What has become of a job.</summary>
@@ -571,6 +578,19 @@ public sealed record QueueJobRecord(ulong Id, QueueJobState State, uint Attempts
     /// fails with conn.unsupported if the broker lacks the capability job_states.
     /// </summary>
     public bool Superseded { get; init; }
+
+    /// <summary>
+    /// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting
+    /// it fails with conn.unsupported if the broker lacks the capability job_history.
+    /// </summary>
+    public bool HistoryKept { get; init; }
+
+    /// <summary>
+    /// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its
+    /// body. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_history.
+    /// </summary>
+    public bool HistoryDropped { get; init; }
 }
 
 /// <summary>A group that is paused, or that a dead letter holds.</summary>
@@ -677,12 +697,25 @@ public sealed record QueueStep(string Name, QueueStepState State, bool TimedOut,
     /// capability flow_scope.
     /// </summary>
     public IReadOnlyList<string> Any { get; init; } = [];
+
+    /// <summary>
+    /// When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
+    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    /// </summary>
+    public DateTimeOffset? CreatedAt { get; init; }
+
+    /// <summary>
+    /// When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
+    /// milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_history.
+    /// </summary>
+    public DateTimeOffset? DoneAt { get; init; }
 }
 
 /// <summary>One of the jobs of a step.</summary>
 /// <param name="Route">Its queue. The limit is 4096 bytes (route_bytes_max).</param>
 /// <param name="Id">The ID of the job.</param>
-/// <param name="State">What has become of it. It is never unknown: a job that was removed counts as cancelled.</param>
+/// <param name="State">What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the step's finished job and left no record.</param>
 /// <param name="Result">The result that it was completed with, or empty. The limit is 16384 bytes (queue_result_bytes_max).</param>
 /// <param name="LastError">Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes (queue_reason_bytes_max).</param>
 public sealed record QueueStepJob(string Route, ulong Id, QueueJobState State, ReadOnlyMemory<byte> Result, string LastError)
@@ -726,6 +759,18 @@ public sealed record QueueLargestGroups
 /// <param name="Trace">The stack trace, or empty. The limit is 8192 bytes (queue_trace_bytes_max).</param>
 public sealed record QueueJobFailure(DateTimeOffset FailedAt, uint Attempt, string Service, string Address, string Reason, string Causes, string Trace)
 {
+}
+
+/// <summary>The result of queue.rerun.</summary>
+public sealed record QueueRerunReceipt
+{
+    /// <summary>The ID of the new job, or of the one that it duplicates.</summary>
+    public required ulong MessageId { get; init; }
+
+    /// <summary>
+    /// Whether nothing was stored, because the key was already used or an unfinished job has the unique key.
+    /// </summary>
+    public required bool Duplicate { get; init; }
 }
 
 /// <summary>The result of stream.locate.</summary>
@@ -1663,6 +1708,11 @@ public partial class QueueClient
 /// <summary>The options of queue.read_body.</summary>
 public sealed record QueueReadBodyOptions
 {
+    /// <summary>
+    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
+    /// with conn.unsupported if the broker lacks the capability job_history.
+    /// </summary>
+    public bool Finished { get; init; }
 }
 
 public partial class QueueClient
@@ -1671,7 +1721,7 @@ public partial class QueueClient
     /// Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails with
     /// conn.unsupported if the broker lacks the capability jobs.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// storage.corrupt, attachment.unsupported.
+    /// storage.corrupt, attachment.unsupported, queue.no_history.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="messageId">The ID of the message.</param>
@@ -1679,12 +1729,14 @@ public partial class QueueClient
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task<ReadOnlyMemory<byte>> ReadBodyAsync(string route, ulong messageId, QueueReadBodyOptions? options = null, CancellationToken cancellationToken = default)
     {
+        options ??= new();
         Wire.QueueReadBodyRequest Request() => Failures.Before("queue.read_body", route, () =>
         {
             return new Wire.QueueReadBodyRequest
             {
                 Route = route,
                 MessageId = messageId,
+                Finished = Conversions.UnlessZero(options.Finished),
             };
         });
         Wire.QueueReadBodyReply _reply = await Engine.AskAsync(Wire.Operations.QueueReadBody, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -1825,6 +1877,13 @@ public sealed record QueueConfigureOptions
     /// capability job_states.
     /// </summary>
     public uint? GroupMaxWaiting { get; init; }
+
+    /// <summary>
+    /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
+    /// it can be inspected and run again. Without any keep_finished, the record stays for a day. The default is unset.
+    /// Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    /// </summary>
+    public bool? KeepHistory { get; init; }
 }
 
 public partial class QueueClient
@@ -1863,6 +1922,7 @@ public partial class QueueClient
                 Endings = options.Endings is { } _someEndings ? _someEndings : null,
                 GroupBurst = options.GroupBurst is { } _someGroupBurst ? _someGroupBurst : null,
                 GroupMaxWaiting = options.GroupMaxWaiting is { } _someGroupMaxWaiting ? _someGroupMaxWaiting : null,
+                KeepHistory = options.KeepHistory is { } _someKeepHistory ? _someKeepHistory : null,
             };
         });
         await Engine.AskAsync(Wire.Operations.QueueConfigure, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -2021,6 +2081,12 @@ public partial class QueueClient
 /// <summary>The options of queue.get_unique.</summary>
 public sealed record QueueGetUniqueOptions
 {
+    /// <summary>
+    /// Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
+    /// keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_history.
+    /// </summary>
+    public bool Finished { get; init; }
 }
 
 public partial class QueueClient
@@ -2037,12 +2103,14 @@ public partial class QueueClient
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task<QueueJobRecord> GetUniqueAsync(string route, string unique, QueueGetUniqueOptions? options = null, CancellationToken cancellationToken = default)
     {
+        options ??= new();
         Wire.QueueGetUniqueRequest Request() => Failures.Before("queue.get_unique", route, () =>
         {
             return new Wire.QueueGetUniqueRequest
             {
                 Route = route,
                 Unique = unique,
+                Finished = Conversions.UnlessZero(options.Finished),
             };
         });
         Wire.QueueGetUniqueReply _reply = await Engine.AskAsync(Wire.Operations.QueueGetUnique, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -2465,6 +2533,12 @@ public sealed record QueueStepsOptions
     /// is empty.
     /// </summary>
     public string Name { get; init; } = "";
+
+    /// <summary>
+    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
+    /// with conn.unsupported if the broker lacks the capability job_history.
+    /// </summary>
+    public bool Finished { get; init; }
 }
 
 public partial class QueueClient
@@ -2474,7 +2548,7 @@ public partial class QueueClient
     /// the handler got it. Each page is read at another moment. It requests each page when the iteration reaches it,
     /// and stops at the first error. It fails with conn.unsupported if the broker lacks the capability flows.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt.
+    /// queue.backend_error, storage.corrupt, queue.no_history.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
@@ -2490,6 +2564,7 @@ public partial class QueueClient
                 Route = route,
                 MessageId = messageId,
                 Name = Conversions.UnlessEmpty(options.Name),
+                Finished = Conversions.UnlessZero(options.Finished),
             };
         });
         return Pages.Walk(
@@ -2507,6 +2582,11 @@ public partial class QueueClient
 /// <summary>The options of queue.step_jobs.</summary>
 public sealed record QueueStepJobsOptions
 {
+    /// <summary>
+    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
+    /// with conn.unsupported if the broker lacks the capability job_history.
+    /// </summary>
+    public bool Finished { get; init; }
 }
 
 public partial class QueueClient
@@ -2517,7 +2597,7 @@ public partial class QueueClient
     /// moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
     /// conn.unsupported if the broker lacks the capability flows.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt.
+    /// queue.backend_error, storage.corrupt, queue.no_history.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
@@ -2526,6 +2606,7 @@ public partial class QueueClient
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual IAsyncEnumerable<QueueStepJob> StepJobsAsync(string route, ulong messageId, string name, QueueStepJobsOptions? options = null, CancellationToken cancellationToken = default)
     {
+        options ??= new();
         Wire.QueueStepJobsRequest Request() => Failures.Before("queue.step_jobs", route, () =>
         {
             return new Wire.QueueStepJobsRequest
@@ -2533,6 +2614,7 @@ public partial class QueueClient
                 Route = route,
                 MessageId = messageId,
                 Name = name,
+                Finished = Conversions.UnlessZero(options.Finished),
             };
         });
         return Pages.Walk(
@@ -2733,6 +2815,47 @@ public partial class QueueClient
         });
         Wire.QueueFailuresReply _reply = await Engine.AskAsync(Wire.Operations.QueueFailures, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
         return _reply.Failures.Select(item => Conversions.Decode(item)).ToArray();
+    }
+}
+
+/// <summary>The options of queue.rerun.</summary>
+public sealed record QueueRerunOptions
+{
+    /// <summary>
+    /// An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and
+    /// that job's ID is returned. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+    /// </summary>
+    public string Key { get; init; } = "";
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Sends a completed or cancelled job again, and returns once that is durable. Its queue must have had
+    /// keep_history. The new job has its own ID, and the same body, headers, files, group, unique key, priority and
+    /// limit of attempts. Every step runs again. Without a key, calling again sends a second job. It fails with
+    /// conn.unsupported if the broker lacks the capability job_history.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
+    /// attachment.full.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="messageId">The ID of the finished job.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<QueueRerunReceipt> RerunAsync(string route, ulong messageId, QueueRerunOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.QueueRerunRequest Request() => Failures.Before("queue.rerun", route, () =>
+        {
+            return new Wire.QueueRerunRequest
+            {
+                Route = route,
+                MessageId = messageId,
+                Key = Conversions.UnlessEmpty(options.Key),
+            };
+        });
+        return Conversions.DecodeQueueRerunReceipt(await Engine.AskAsync(Wire.Operations.QueueRerun, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 }
 
@@ -3533,13 +3656,13 @@ internal static partial class Conversions
         new QueueHeldSlot(r.Id, r.Cancelled, Units.Time(r.HeldFor, 1), Units.Time(r.ExpiresIn, 1)) {  };
 
     public static QueueInfo DecodeQueueInfo(Wire.QueueInfoReply r) =>
-        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Finished = r.Finished, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?), Oldest = r.Oldest is { } _someOldest ? Units.Time(_someOldest, 1) : default(TimeSpan?), ReadyStall = r.ReadyStall is { } _someReadyStall ? Conversions.Decode(_someReadyStall) : default(QueueStall?), BlockedStall = r.BlockedStall is { } _someBlockedStall ? Conversions.Decode(_someBlockedStall) : default(QueueStall?), HeldSlots = r.HeldSlots is { } _someHeldSlots ? _someHeldSlots : default(ulong?), HeldSlot = r.HeldSlot is { } _someHeldSlot ? Conversions.Decode(_someHeldSlot) : default(QueueHeldSlot?), GroupRate = r.GroupRate is { } _someGroupRate ? _someGroupRate : default(uint?), GroupRatePeriod = r.GroupRatePeriod is { } _someGroupRatePeriod ? Units.Time(_someGroupRatePeriod, 1) : default(TimeSpan?), HoldOnDead = r.HoldOnDead is { } _someHoldOnDead ? _someHoldOnDead : default(bool?), Endings = r.Endings is { } _someEndings ? _someEndings : default(string?), PausedUntil = r.PausedUntil is { } _somePausedUntil ? Conversions.Instant(_somePausedUntil) : default(DateTimeOffset?), PausedGroups = r.PausedGroups is { } _somePausedGroups ? _somePausedGroups : default(ulong?), DeadHeldGroups = r.DeadHeldGroups is { } _someDeadHeldGroups ? _someDeadHeldGroups : default(ulong?), RateLimitedGroups = r.RateLimitedGroups is { } _someRateLimitedGroups ? _someRateLimitedGroups : default(ulong?), PendingEndings = r.PendingEndings is { } _somePendingEndings ? _somePendingEndings : default(ulong?), EndingGaps = r.EndingGaps is { } _someEndingGaps ? _someEndingGaps : default(ulong?), EndingGapAt = r.EndingGapAt is { } _someEndingGapAt ? Conversions.Instant(_someEndingGapAt) : default(DateTimeOffset?), EndingGapCause = r.EndingGapCause is { } _someEndingGapCause ? _someEndingGapCause : default(string?), Suspended = r.Suspended is { } _someSuspended ? _someSuspended : default(ulong?), WaitingForRoom = r.WaitingForRoom is { } _someWaitingForRoom ? _someWaitingForRoom : default(ulong?), RoomCause = r.RoomCause is { } _someRoomCause ? _someRoomCause : default(string?), GroupBurst = r.GroupBurst is { } _someGroupBurst ? _someGroupBurst : default(uint?), GroupMaxWaiting = r.GroupMaxWaiting is { } _someGroupMaxWaiting ? _someGroupMaxWaiting : default(uint?) };
+        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Finished = r.Finished, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?), Oldest = r.Oldest is { } _someOldest ? Units.Time(_someOldest, 1) : default(TimeSpan?), ReadyStall = r.ReadyStall is { } _someReadyStall ? Conversions.Decode(_someReadyStall) : default(QueueStall?), BlockedStall = r.BlockedStall is { } _someBlockedStall ? Conversions.Decode(_someBlockedStall) : default(QueueStall?), HeldSlots = r.HeldSlots is { } _someHeldSlots ? _someHeldSlots : default(ulong?), HeldSlot = r.HeldSlot is { } _someHeldSlot ? Conversions.Decode(_someHeldSlot) : default(QueueHeldSlot?), GroupRate = r.GroupRate is { } _someGroupRate ? _someGroupRate : default(uint?), GroupRatePeriod = r.GroupRatePeriod is { } _someGroupRatePeriod ? Units.Time(_someGroupRatePeriod, 1) : default(TimeSpan?), HoldOnDead = r.HoldOnDead is { } _someHoldOnDead ? _someHoldOnDead : default(bool?), Endings = r.Endings is { } _someEndings ? _someEndings : default(string?), PausedUntil = r.PausedUntil is { } _somePausedUntil ? Conversions.Instant(_somePausedUntil) : default(DateTimeOffset?), PausedGroups = r.PausedGroups is { } _somePausedGroups ? _somePausedGroups : default(ulong?), DeadHeldGroups = r.DeadHeldGroups is { } _someDeadHeldGroups ? _someDeadHeldGroups : default(ulong?), RateLimitedGroups = r.RateLimitedGroups is { } _someRateLimitedGroups ? _someRateLimitedGroups : default(ulong?), PendingEndings = r.PendingEndings is { } _somePendingEndings ? _somePendingEndings : default(ulong?), EndingGaps = r.EndingGaps is { } _someEndingGaps ? _someEndingGaps : default(ulong?), EndingGapAt = r.EndingGapAt is { } _someEndingGapAt ? Conversions.Instant(_someEndingGapAt) : default(DateTimeOffset?), EndingGapCause = r.EndingGapCause is { } _someEndingGapCause ? _someEndingGapCause : default(string?), Suspended = r.Suspended is { } _someSuspended ? _someSuspended : default(ulong?), WaitingForRoom = r.WaitingForRoom is { } _someWaitingForRoom ? _someWaitingForRoom : default(ulong?), RoomCause = r.RoomCause is { } _someRoomCause ? _someRoomCause : default(string?), GroupBurst = r.GroupBurst is { } _someGroupBurst ? _someGroupBurst : default(uint?), GroupMaxWaiting = r.GroupMaxWaiting is { } _someGroupMaxWaiting ? _someGroupMaxWaiting : default(uint?), KeepHistory = r.KeepHistory is { } _someKeepHistory ? _someKeepHistory : default(bool?) };
 
     public static QueueJobWait Decode(Wire.QueueJobWait r) =>
         new QueueJobWait(r.Cause) { HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), NotBefore = r.NotBefore is { } _someNotBefore ? Conversions.Instant(_someNotBefore) : default(DateTimeOffset?) };
 
     public static QueueJobRecord Decode(Wire.QueueJobRecord r) =>
-        new QueueJobRecord(r.Id, (QueueJobState)r.State, r.Attempts, r.MaxAttempts, r.Priority, r.Group, r.Unique, r.LastError, r.Progress, new ReadOnlyMemory<byte>(r.Result), r.ResultDropped) { SentAt = r.SentAt is { } _someSentAt ? Conversions.Instant(_someSentAt) : default(DateTimeOffset?), ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), ExpiresAt = r.ExpiresAt is { } _someExpiresAt ? Conversions.Instant(_someExpiresAt) : default(DateTimeOffset?), FinishedAt = r.FinishedAt is { } _someFinishedAt ? Conversions.Instant(_someFinishedAt) : default(DateTimeOffset?), Parent = r.Parent is { } _someParent ? Conversions.Decode(_someParent) : default(QueueParent?), Depth = r.Depth is { } _someDepth ? _someDepth : default(uint?), AwaitedStep = r.AwaitedStep is { } _someAwaitedStep ? _someAwaitedStep : "", Waits = r.Waits is { } _someWaits ? _someWaits.Select(item => Conversions.Decode(item)).ToArray() : [], Superseded = r.Superseded is { } _someSuperseded ? _someSuperseded : default(bool) };
+        new QueueJobRecord(r.Id, (QueueJobState)r.State, r.Attempts, r.MaxAttempts, r.Priority, r.Group, r.Unique, r.LastError, r.Progress, new ReadOnlyMemory<byte>(r.Result), r.ResultDropped) { SentAt = r.SentAt is { } _someSentAt ? Conversions.Instant(_someSentAt) : default(DateTimeOffset?), ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), ExpiresAt = r.ExpiresAt is { } _someExpiresAt ? Conversions.Instant(_someExpiresAt) : default(DateTimeOffset?), FinishedAt = r.FinishedAt is { } _someFinishedAt ? Conversions.Instant(_someFinishedAt) : default(DateTimeOffset?), Parent = r.Parent is { } _someParent ? Conversions.Decode(_someParent) : default(QueueParent?), Depth = r.Depth is { } _someDepth ? _someDepth : default(uint?), AwaitedStep = r.AwaitedStep is { } _someAwaitedStep ? _someAwaitedStep : "", Waits = r.Waits is { } _someWaits ? _someWaits.Select(item => Conversions.Decode(item)).ToArray() : [], Superseded = r.Superseded is { } _someSuperseded ? _someSuperseded : default(bool), HistoryKept = r.HistoryKept is { } _someHistoryKept ? _someHistoryKept : default(bool), HistoryDropped = r.HistoryDropped is { } _someHistoryDropped ? _someHistoryDropped : default(bool) };
 
     public static QueueStoppedGroup Decode(Wire.QueueStoppedGroup r) =>
         new QueueStoppedGroup(r.Group, r.Paused) { PausedUntil = r.PausedUntil is { } _somePausedUntil ? Conversions.Instant(_somePausedUntil) : default(DateTimeOffset?), DeadLetter = r.DeadLetter is { } _someDeadLetter ? _someDeadLetter : default(ulong?) };
@@ -3554,7 +3677,7 @@ internal static partial class Conversions
         new QueueStepFailure(r.ErrorType, r.Reason, r.TimedOut, r.StillRunning, r.Abandoned, Units.Time(r.RanFor, 1)) {  };
 
     public static QueueStep Decode(Wire.QueueStep r) =>
-        new QueueStep(r.Name, (QueueStepState)r.State, r.TimedOut, r.Awaited, r.AllowFailure, r.Jobs, r.Completed, r.Failed) { Deadline = r.Deadline is { } _someDeadline ? Conversions.Instant(_someDeadline) : default(DateTimeOffset?), Value = r.Value is { } _someValue ? new ReadOnlyMemory<byte>(_someValue) : default(ReadOnlyMemory<byte>), Closed = r.Closed is { } _someClosed ? _someClosed : default(bool), Failure = r.Failure is { } _someFailure ? Conversions.Decode(_someFailure) : default(QueueStepFailure?), Any = r.Any is { } _someAny ? _someAny : [] };
+        new QueueStep(r.Name, (QueueStepState)r.State, r.TimedOut, r.Awaited, r.AllowFailure, r.Jobs, r.Completed, r.Failed) { Deadline = r.Deadline is { } _someDeadline ? Conversions.Instant(_someDeadline) : default(DateTimeOffset?), Value = r.Value is { } _someValue ? new ReadOnlyMemory<byte>(_someValue) : default(ReadOnlyMemory<byte>), Closed = r.Closed is { } _someClosed ? _someClosed : default(bool), Failure = r.Failure is { } _someFailure ? Conversions.Decode(_someFailure) : default(QueueStepFailure?), Any = r.Any is { } _someAny ? _someAny : [], CreatedAt = r.CreatedAt is { } _someCreatedAt ? Conversions.Instant(_someCreatedAt) : default(DateTimeOffset?), DoneAt = r.DoneAt is { } _someDoneAt ? Conversions.Instant(_someDoneAt) : default(DateTimeOffset?) };
 
     public static QueueStepJob Decode(Wire.QueueStepJob r) =>
         new QueueStepJob(r.Route, r.Id, (QueueJobState)r.State, new ReadOnlyMemory<byte>(r.Result), r.LastError) {  };
@@ -3570,6 +3693,9 @@ internal static partial class Conversions
 
     public static QueueJobFailure Decode(Wire.QueueJobFailure r) =>
         new QueueJobFailure(Conversions.Instant(r.FailedAt), r.Attempt, r.Service, r.Address, r.Reason, r.Causes, r.Trace) {  };
+
+    public static QueueRerunReceipt DecodeQueueRerunReceipt(Wire.QueueRerunReply r) =>
+        new QueueRerunReceipt() { MessageId = r.MessageId, Duplicate = r.Duplicate };
 
     public static StreamLocation DecodeStreamLocation(Wire.StreamLocateReply r) =>
         new StreamLocation() { Position = r.Position, DataId = r.DataId };

@@ -892,6 +892,15 @@ internal sealed record QueueJobRecord
 
     /// <summary>Whether it is a dead letter, and a newer job with its unique key has completed.</summary>
     public bool? Superseded { get; init; }
+
+    /// <summary>Whether it has finished, and keep_history has kept its body, failures and steps.</summary>
+    public bool? HistoryKept { get; init; }
+
+    /// <summary>
+    /// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its
+    /// body.
+    /// </summary>
+    public bool? HistoryDropped { get; init; }
 }
 
 internal static partial class Codecs
@@ -929,32 +938,42 @@ internal static partial class Codecs
         w.Field("progress", "queue_progress_bytes_max").Text(v.Progress, Bounds.QueueProgressBytesMax);
         w.Field("result", "queue_result_bytes_max").Blob(v.Result, Bounds.QueueResultBytesMax);
         w.Flag(v.ResultDropped);
-        if (v.Parent is not null || v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null) w.Flag(v.Parent is not null);
+        if (v.Parent is not null || v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.Parent is not null);
         if (v.Parent is { } _parent)
         {
             WriteQueueParent(w, _parent);
         }
-        if (v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null) w.Flag(v.Depth is not null);
+        if (v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.Depth is not null);
         if (v.Depth is { } _depth)
         {
             w.Field("depth", "").U32(_depth);
         }
-        if (v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null) w.Flag(v.AwaitedStep is not null);
+        if (v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.AwaitedStep is not null);
         if (v.AwaitedStep is { } _awaitedStep)
         {
             w.Field("awaited_step", "queue_step_name_bytes_max").Text(_awaitedStep, Bounds.QueueStepNameBytesMax);
         }
-        if (v.Waits is not null || v.Superseded is not null) w.Flag(v.Waits is not null);
+        if (v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.Waits is not null);
         if (v.Waits is { } _waits)
         {
             w.Field("waits", "queue_wait_causes_max", "queue_waits_bytes_max");
             w.U32((uint)_waits.Count);
             w.List(_waits, Bounds.QueueWaitCausesMax, Bounds.QueueWaitsBytesMax, WriteQueueJobWait);
         }
-        if (v.Superseded is not null) w.Flag(v.Superseded is not null);
+        if (v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.Superseded is not null);
         if (v.Superseded is { } _superseded)
         {
             w.Flag(_superseded);
+        }
+        if (v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.HistoryKept is not null);
+        if (v.HistoryKept is { } _historyKept)
+        {
+            w.Flag(_historyKept);
+        }
+        if (v.HistoryDropped is not null) w.Flag(v.HistoryDropped is not null);
+        if (v.HistoryDropped is { } _historyDropped)
+        {
+            w.Flag(_historyDropped);
         }
     }
 
@@ -980,7 +999,9 @@ internal static partial class Codecs
         string? _awaitedStep = r.More && r.Flag() ? r.Text(Bounds.QueueStepNameBytesMax) : null;
         IReadOnlyList<QueueJobWait>? _waits = r.More && r.Flag() ? r.List(r.U32(), 6, Bounds.QueueWaitCausesMax, Bounds.QueueWaitsBytesMax, ReadQueueJobWait) : null;
         bool? _superseded = r.More && r.Flag() ? r.Flag() : null;
-        return new() { Id = _id, State = _state, Attempts = _attempts, MaxAttempts = _maxAttempts, Priority = _priority, Group = _group, Unique = _unique, SentAt = _sentAt, ReadyAt = _readyAt, ExpiresAt = _expiresAt, FinishedAt = _finishedAt, LastError = _lastError, Progress = _progress, Result = _result, ResultDropped = _resultDropped, Parent = _parent, Depth = _depth, AwaitedStep = _awaitedStep, Waits = _waits, Superseded = _superseded };
+        bool? _historyKept = r.More && r.Flag() ? r.Flag() : null;
+        bool? _historyDropped = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Id = _id, State = _state, Attempts = _attempts, MaxAttempts = _maxAttempts, Priority = _priority, Group = _group, Unique = _unique, SentAt = _sentAt, ReadyAt = _readyAt, ExpiresAt = _expiresAt, FinishedAt = _finishedAt, LastError = _lastError, Progress = _progress, Result = _result, ResultDropped = _resultDropped, Parent = _parent, Depth = _depth, AwaitedStep = _awaitedStep, Waits = _waits, Superseded = _superseded, HistoryKept = _historyKept, HistoryDropped = _historyDropped };
     }
 }
 
@@ -1270,6 +1291,12 @@ internal sealed record QueueStep
     /// items, at most queue_any_bytes_max bytes.
     /// </summary>
     public IReadOnlyList<string>? Any { get; init; }
+
+    /// <summary>When it was first stored. For a checkpoint, that is when its function returned.</summary>
+    public ulong? CreatedAt { get; init; }
+
+    /// <summary>When a value, a failure or its deadline ended it, if that came after its creation.</summary>
+    public ulong? DoneAt { get; init; }
 }
 
 internal static partial class Codecs
@@ -1369,7 +1396,10 @@ internal sealed record QueueStepJob
     /// <summary>The ID of the job.</summary>
     public required ulong Id { get; init; }
 
-    /// <summary>What has become of it. It is never unknown: a job that was removed counts as cancelled.</summary>
+    /// <summary>
+    /// What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
+    /// step's finished job and left no record.
+    /// </summary>
     public required QueueJobState State { get; init; }
 
     /// <summary>The result that it was completed with, or empty; at most queue_result_bytes_max bytes.</summary>
@@ -1953,6 +1983,45 @@ internal static partial class Codecs
         QueueStepFailure? _failure = r.Flag() ? ReadQueueStepFailure(r) : null;
         IReadOnlyList<string>? _any = r.Flag() ? r.List(r.U32(), 4, Bounds.QueueAnyStepsMax, Bounds.QueueAnyBytesMax, r => r.Text(Bounds.QueueAnyBytesMax)) : null;
         return new() { Index = _index, Closed = _closed, Failure = _failure, Any = _any };
+    }
+}
+
+/// <summary>The fields of one step that need job_history.</summary>
+internal sealed record QueueStepJobHistory
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>When it was first stored. For a checkpoint, that is when its function returned.</summary>
+    public ulong? CreatedAt { get; init; }
+
+    /// <summary>When a value, a failure or its deadline ended it, if that came after its creation.</summary>
+    public ulong? DoneAt { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueStepJobHistory(Writer w, QueueStepJobHistory v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.CreatedAt is not null);
+        if (v.CreatedAt is { } _createdAt)
+        {
+            w.Field("created_at", "").U64(_createdAt);
+        }
+        w.Flag(v.DoneAt is not null);
+        if (v.DoneAt is { } _doneAt)
+        {
+            w.Field("done_at", "").U64(_doneAt);
+        }
+    }
+
+    public static QueueStepJobHistory ReadQueueStepJobHistory(Reader r)
+    {
+        uint _index = r.U32();
+        ulong? _createdAt = r.Flag() ? r.U64() : null;
+        ulong? _doneAt = r.Flag() ? r.U64() : null;
+        return new() { Index = _index, CreatedAt = _createdAt, DoneAt = _doneAt };
     }
 }
 
@@ -3492,7 +3561,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read the body of one message, in any state.
-/// Rules: Q-51.
+/// Rules.
 /// </summary>
 internal sealed record QueueReadBodyRequest
 {
@@ -3501,6 +3570,9 @@ internal sealed record QueueReadBodyRequest
 
     /// <summary>The ID of the message.</summary>
     public required ulong MessageId { get; init; }
+
+    /// <summary>Also find a completed or cancelled job, if its queue has keep_history.</summary>
+    public bool? Finished { get; init; }
 }
 
 internal static partial class Codecs
@@ -3509,19 +3581,25 @@ internal static partial class Codecs
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("message_id", "").U64(v.MessageId);
+        if (v.Finished is not null) w.Flag(v.Finished is not null);
+        if (v.Finished is { } _finished)
+        {
+            w.Flag(_finished);
+        }
     }
 
     public static QueueReadBodyRequest ReadQueueReadBodyRequest(Reader r)
     {
         string _route = r.Route(Bounds.RouteBytesMax);
         ulong _messageId = r.U64();
-        return new() { Route = _route, MessageId = _messageId };
+        bool? _finished = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Finished = _finished };
     }
 }
 
 /// <summary>
 /// Read the body of one message, in any state.
-/// Rules: Q-51.
+/// Rules.
 /// </summary>
 internal sealed record QueueReadBodyReply
 {
@@ -3616,7 +3694,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Change the settings of a queue's policy that are given.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueConfigureRequest
 {
@@ -3705,6 +3783,12 @@ internal sealed record QueueConfigureRequest
     /// children of a job.
     /// </summary>
     public uint? GroupMaxWaiting { get; init; }
+
+    /// <summary>
+    /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
+    /// it can be inspected and run again. Without any keep_finished, the record stays for a day.
+    /// </summary>
+    public bool? KeepHistory { get; init; }
 }
 
 internal static partial class Codecs
@@ -3767,35 +3851,40 @@ internal static partial class Codecs
         {
             w.Field("keep_dead", "queue_keep_ms_max").U64(w.Within(_keepDead, 0, Bounds.QueueKeepMsMax));
         }
-        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupRate is not null);
+        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupRate is not null);
         if (v.GroupRate is { } _groupRate)
         {
             w.Field("group_rate", "queue_rate_max").U32(w.Within(_groupRate, 0, Bounds.QueueRateMax));
         }
-        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupRatePeriod is not null);
+        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupRatePeriod is not null);
         if (v.GroupRatePeriod is { } _groupRatePeriod)
         {
             w.Field("group_rate_period", "queue_rate_period_ms_max").U64(w.Within(_groupRatePeriod, 0, Bounds.QueueRatePeriodMsMax));
         }
-        if (v.HoldOnDead is not null || v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.HoldOnDead is not null);
+        if (v.HoldOnDead is not null || v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.HoldOnDead is not null);
         if (v.HoldOnDead is { } _holdOnDead)
         {
             w.Flag(_holdOnDead);
         }
-        if (v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.Endings is not null);
+        if (v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.Endings is not null);
         if (v.Endings is { } _endings)
         {
             w.Field("endings", "route_bytes_max").Text(_endings, Bounds.RouteBytesMax);
         }
-        if (v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupBurst is not null);
+        if (v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupBurst is not null);
         if (v.GroupBurst is { } _groupBurst)
         {
             w.Field("group_burst", "queue_rate_max").U32(w.Within(_groupBurst, 0, Bounds.QueueRateMax));
         }
-        if (v.GroupMaxWaiting is not null) w.Flag(v.GroupMaxWaiting is not null);
+        if (v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupMaxWaiting is not null);
         if (v.GroupMaxWaiting is { } _groupMaxWaiting)
         {
             w.Field("group_max_waiting", "").U32(_groupMaxWaiting);
+        }
+        if (v.KeepHistory is not null) w.Flag(v.KeepHistory is not null);
+        if (v.KeepHistory is { } _keepHistory)
+        {
+            w.Flag(_keepHistory);
         }
     }
 
@@ -3819,13 +3908,14 @@ internal static partial class Codecs
         string? _endings = r.More && r.Flag() ? r.Text(Bounds.RouteBytesMax) : null;
         uint? _groupBurst = r.More && r.Flag() ? r.Within(r.U32(), 0, Bounds.QueueRateMax) : null;
         uint? _groupMaxWaiting = r.More && r.Flag() ? r.U32() : null;
-        return new() { Route = _route, Paused = _paused, Concurrency = _concurrency, Rate = _rate, RatePeriod = _ratePeriod, Burst = _burst, GroupConcurrency = _groupConcurrency, MaxAttempts = _maxAttempts, FirstBackoff = _firstBackoff, LongestBackoff = _longestBackoff, KeepFinished = _keepFinished, KeepDead = _keepDead, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, GroupBurst = _groupBurst, GroupMaxWaiting = _groupMaxWaiting };
+        bool? _keepHistory = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, Paused = _paused, Concurrency = _concurrency, Rate = _rate, RatePeriod = _ratePeriod, Burst = _burst, GroupConcurrency = _groupConcurrency, MaxAttempts = _maxAttempts, FirstBackoff = _firstBackoff, LongestBackoff = _longestBackoff, KeepFinished = _keepFinished, KeepDead = _keepDead, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, GroupBurst = _groupBurst, GroupMaxWaiting = _groupMaxWaiting, KeepHistory = _keepHistory };
     }
 }
 
 /// <summary>
 /// Change the settings of a queue's policy that are given.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueConfigureReply
 {
@@ -3987,6 +4077,12 @@ internal sealed record QueueInfoReply
     /// children of a job.
     /// </summary>
     public uint? GroupMaxWaiting { get; init; }
+
+    /// <summary>
+    /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
+    /// it can be inspected and run again. Without any keep_finished, the record stays for a day.
+    /// </summary>
+    public bool? KeepHistory { get; init; }
 }
 
 internal static partial class Codecs
@@ -4018,115 +4114,120 @@ internal static partial class Codecs
         {
             w.Field("held_for", "").U64(_heldFor);
         }
-        if (v.Oldest is not null || v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.Oldest is not null);
+        if (v.Oldest is not null || v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.Oldest is not null);
         if (v.Oldest is { } _oldest)
         {
             w.Field("oldest", "").U64(_oldest);
         }
-        if (v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.ReadyStall is not null);
+        if (v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.ReadyStall is not null);
         if (v.ReadyStall is { } _readyStall)
         {
             WriteQueueStall(w, _readyStall);
         }
-        if (v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.BlockedStall is not null);
+        if (v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.BlockedStall is not null);
         if (v.BlockedStall is { } _blockedStall)
         {
             WriteQueueStall(w, _blockedStall);
         }
-        if (v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.HeldSlots is not null);
+        if (v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.HeldSlots is not null);
         if (v.HeldSlots is { } _heldSlots)
         {
             w.Field("held_slots", "").U64(_heldSlots);
         }
-        if (v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.HeldSlot is not null);
+        if (v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.HeldSlot is not null);
         if (v.HeldSlot is { } _heldSlot)
         {
             WriteQueueHeldSlot(w, _heldSlot);
         }
-        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupRate is not null);
+        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupRate is not null);
         if (v.GroupRate is { } _groupRate)
         {
             w.Field("group_rate", "").U32(_groupRate);
         }
-        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupRatePeriod is not null);
+        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupRatePeriod is not null);
         if (v.GroupRatePeriod is { } _groupRatePeriod)
         {
             w.Field("group_rate_period", "").U64(_groupRatePeriod);
         }
-        if (v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.HoldOnDead is not null);
+        if (v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.HoldOnDead is not null);
         if (v.HoldOnDead is { } _holdOnDead)
         {
             w.Flag(_holdOnDead);
         }
-        if (v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.Endings is not null);
+        if (v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.Endings is not null);
         if (v.Endings is { } _endings)
         {
             w.Field("endings", "route_bytes_max").Text(_endings, Bounds.RouteBytesMax);
         }
-        if (v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.PausedUntil is not null);
+        if (v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.PausedUntil is not null);
         if (v.PausedUntil is { } _pausedUntil)
         {
             w.Field("paused_until", "").U64(_pausedUntil);
         }
-        if (v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.PausedGroups is not null);
+        if (v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.PausedGroups is not null);
         if (v.PausedGroups is { } _pausedGroups)
         {
             w.Field("paused_groups", "").U64(_pausedGroups);
         }
-        if (v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.DeadHeldGroups is not null);
+        if (v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.DeadHeldGroups is not null);
         if (v.DeadHeldGroups is { } _deadHeldGroups)
         {
             w.Field("dead_held_groups", "").U64(_deadHeldGroups);
         }
-        if (v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.RateLimitedGroups is not null);
+        if (v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.RateLimitedGroups is not null);
         if (v.RateLimitedGroups is { } _rateLimitedGroups)
         {
             w.Field("rate_limited_groups", "").U64(_rateLimitedGroups);
         }
-        if (v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.PendingEndings is not null);
+        if (v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.PendingEndings is not null);
         if (v.PendingEndings is { } _pendingEndings)
         {
             w.Field("pending_endings", "").U64(_pendingEndings);
         }
-        if (v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.EndingGaps is not null);
+        if (v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.EndingGaps is not null);
         if (v.EndingGaps is { } _endingGaps)
         {
             w.Field("ending_gaps", "").U64(_endingGaps);
         }
-        if (v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.EndingGapAt is not null);
+        if (v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.EndingGapAt is not null);
         if (v.EndingGapAt is { } _endingGapAt)
         {
             w.Field("ending_gap_at", "").U64(_endingGapAt);
         }
-        if (v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.EndingGapCause is not null);
+        if (v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.EndingGapCause is not null);
         if (v.EndingGapCause is { } _endingGapCause)
         {
             w.Field("ending_gap_cause", "queue_reason_bytes_max").Text(_endingGapCause, Bounds.QueueReasonBytesMax);
         }
-        if (v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.Suspended is not null);
+        if (v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.Suspended is not null);
         if (v.Suspended is { } _suspended)
         {
             w.Field("suspended", "").U64(_suspended);
         }
-        if (v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.WaitingForRoom is not null);
+        if (v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.WaitingForRoom is not null);
         if (v.WaitingForRoom is { } _waitingForRoom)
         {
             w.Field("waiting_for_room", "").U64(_waitingForRoom);
         }
-        if (v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.RoomCause is not null);
+        if (v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.RoomCause is not null);
         if (v.RoomCause is { } _roomCause)
         {
             w.Field("room_cause", "queue_reason_bytes_max").Text(_roomCause, Bounds.QueueReasonBytesMax);
         }
-        if (v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupBurst is not null);
+        if (v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupBurst is not null);
         if (v.GroupBurst is { } _groupBurst)
         {
             w.Field("group_burst", "queue_rate_max").U32(w.Within(_groupBurst, 0, Bounds.QueueRateMax));
         }
-        if (v.GroupMaxWaiting is not null) w.Flag(v.GroupMaxWaiting is not null);
+        if (v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupMaxWaiting is not null);
         if (v.GroupMaxWaiting is { } _groupMaxWaiting)
         {
             w.Field("group_max_waiting", "").U32(_groupMaxWaiting);
+        }
+        if (v.KeepHistory is not null) w.Flag(v.KeepHistory is not null);
+        if (v.KeepHistory is { } _keepHistory)
+        {
+            w.Flag(_keepHistory);
         }
     }
 
@@ -4167,7 +4268,8 @@ internal static partial class Codecs
         string? _roomCause = r.More && r.Flag() ? r.Text(Bounds.QueueReasonBytesMax) : null;
         uint? _groupBurst = r.More && r.Flag() ? r.Within(r.U32(), 0, Bounds.QueueRateMax) : null;
         uint? _groupMaxWaiting = r.More && r.Flag() ? r.U32() : null;
-        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor, Oldest = _oldest, ReadyStall = _readyStall, BlockedStall = _blockedStall, HeldSlots = _heldSlots, HeldSlot = _heldSlot, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, PausedUntil = _pausedUntil, PausedGroups = _pausedGroups, DeadHeldGroups = _deadHeldGroups, RateLimitedGroups = _rateLimitedGroups, PendingEndings = _pendingEndings, EndingGaps = _endingGaps, EndingGapAt = _endingGapAt, EndingGapCause = _endingGapCause, Suspended = _suspended, WaitingForRoom = _waitingForRoom, RoomCause = _roomCause, GroupBurst = _groupBurst, GroupMaxWaiting = _groupMaxWaiting };
+        bool? _keepHistory = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor, Oldest = _oldest, ReadyStall = _readyStall, BlockedStall = _blockedStall, HeldSlots = _heldSlots, HeldSlot = _heldSlot, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, PausedUntil = _pausedUntil, PausedGroups = _pausedGroups, DeadHeldGroups = _deadHeldGroups, RateLimitedGroups = _rateLimitedGroups, PendingEndings = _pendingEndings, EndingGaps = _endingGaps, EndingGapAt = _endingGapAt, EndingGapCause = _endingGapCause, Suspended = _suspended, WaitingForRoom = _waitingForRoom, RoomCause = _roomCause, GroupBurst = _groupBurst, GroupMaxWaiting = _groupMaxWaiting, KeepHistory = _keepHistory };
     }
 }
 
@@ -4433,7 +4535,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read the record of the job with a unique key.
-/// Rules: Q-100.
+/// Rules.
 /// </summary>
 internal sealed record QueueGetUniqueRequest
 {
@@ -4442,6 +4544,12 @@ internal sealed record QueueGetUniqueRequest
 
     /// <summary>The unique key; at most queue_unique_bytes_max bytes.</summary>
     public required string Unique { get; init; }
+
+    /// <summary>
+    /// Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
+    /// keep_history has kept.
+    /// </summary>
+    public bool? Finished { get; init; }
 }
 
 internal static partial class Codecs
@@ -4450,19 +4558,25 @@ internal static partial class Codecs
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("unique", "queue_unique_bytes_max").Text(v.Unique, Bounds.QueueUniqueBytesMax);
+        if (v.Finished is not null) w.Flag(v.Finished is not null);
+        if (v.Finished is { } _finished)
+        {
+            w.Flag(_finished);
+        }
     }
 
     public static QueueGetUniqueRequest ReadQueueGetUniqueRequest(Reader r)
     {
         string _route = r.Route(Bounds.RouteBytesMax);
         string _unique = r.Text(Bounds.QueueUniqueBytesMax);
-        return new() { Route = _route, Unique = _unique };
+        bool? _finished = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, Unique = _unique, Finished = _finished };
     }
 }
 
 /// <summary>
 /// Read the record of the job with a unique key.
-/// Rules: Q-100.
+/// Rules.
 /// </summary>
 internal sealed record QueueGetUniqueReply
 {
@@ -5262,7 +5376,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueStepsRequest
 {
@@ -5277,6 +5391,9 @@ internal sealed record QueueStepsRequest
 
     /// <summary>Start after the step with this name; at most queue_step_name_bytes_max bytes.</summary>
     public string? After { get; init; }
+
+    /// <summary>Also find a completed or cancelled job, if its queue has keep_history.</summary>
+    public bool? Finished { get; init; }
 }
 
 internal static partial class Codecs
@@ -5295,6 +5412,11 @@ internal static partial class Codecs
         {
             w.Field("after", "queue_step_name_bytes_max").Text(_after, Bounds.QueueStepNameBytesMax);
         }
+        if (v.Finished is not null) w.Flag(v.Finished is not null);
+        if (v.Finished is { } _finished)
+        {
+            w.Flag(_finished);
+        }
     }
 
     public static QueueStepsRequest ReadQueueStepsRequest(Reader r)
@@ -5303,13 +5425,14 @@ internal static partial class Codecs
         ulong _messageId = r.U64();
         string? _name = r.Flag() ? r.Text(Bounds.QueueStepNameBytesMax) : null;
         string? _after = r.Flag() ? r.Text(Bounds.QueueStepNameBytesMax) : null;
-        return new() { Route = _route, MessageId = _messageId, Name = _name, After = _after };
+        bool? _finished = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, After = _after, Finished = _finished };
     }
 }
 
 /// <summary>
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueStepsReply
 {
@@ -5331,6 +5454,12 @@ internal static partial class Codecs
                 new QueueStepFlowScope { Index = index, Closed = one.Closed, Failure = one.Failure, Any = one.Any },
             _ => null,
         });
+        var _stepsJobHistory_split = Writer.Split(v.Steps, (item, index) => item switch
+        {
+            QueueStep one when one.CreatedAt is not null || one.DoneAt is not null =>
+                new QueueStepJobHistory { Index = index, CreatedAt = one.CreatedAt, DoneAt = one.DoneAt },
+            _ => null,
+        });
         w.Flag(v.Next is not null);
         if (v.Next is { } _next)
         {
@@ -5339,12 +5468,19 @@ internal static partial class Codecs
         w.Field("steps", "queue_batch_max", "reply_value_max");
         w.U32((uint)v.Steps.Count);
         w.List(v.Steps, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStep);
-        if (_stepsFlowScope_split is not null) w.Flag(_stepsFlowScope_split is not null);
+        if (_stepsFlowScope_split is not null || _stepsJobHistory_split is not null) w.Flag(_stepsFlowScope_split is not null);
         if (_stepsFlowScope_split is { } _stepsFlowScope)
         {
             w.Field("steps_flow_scope", "queue_batch_max", "reply_value_max");
             w.U32((uint)_stepsFlowScope.Count);
             w.List(_stepsFlowScope, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepFlowScope);
+        }
+        if (_stepsJobHistory_split is not null) w.Flag(_stepsJobHistory_split is not null);
+        if (_stepsJobHistory_split is { } _stepsJobHistory)
+        {
+            w.Field("steps_job_history", "queue_batch_max", "reply_value_max");
+            w.U32((uint)_stepsJobHistory.Count);
+            w.List(_stepsJobHistory, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepJobHistory);
         }
     }
 
@@ -5365,13 +5501,25 @@ internal static partial class Codecs
                     _ => null,
                 });
         }
+        if (r.More && r.Flag())
+        {
+            _steps = r.Merge(
+                _steps,
+                r => r.List(r.U32(), 6, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueStepJobHistory),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueStep one => one with { CreatedAt = later.CreatedAt, DoneAt = later.DoneAt },
+                    _ => null,
+                });
+        }
         return new() { Next = _next, Steps = _steps };
     }
 }
 
 /// <summary>
 /// Read one page of the jobs of a step.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueStepJobsRequest
 {
@@ -5386,6 +5534,9 @@ internal sealed record QueueStepJobsRequest
 
     /// <summary>The index of the first job, from 0.</summary>
     public uint? Start { get; init; }
+
+    /// <summary>Also find a completed or cancelled job, if its queue has keep_history.</summary>
+    public bool? Finished { get; init; }
 }
 
 internal static partial class Codecs
@@ -5400,6 +5551,11 @@ internal static partial class Codecs
         {
             w.Field("start", "").U32(_start);
         }
+        if (v.Finished is not null) w.Flag(v.Finished is not null);
+        if (v.Finished is { } _finished)
+        {
+            w.Flag(_finished);
+        }
     }
 
     public static QueueStepJobsRequest ReadQueueStepJobsRequest(Reader r)
@@ -5408,13 +5564,14 @@ internal static partial class Codecs
         ulong _messageId = r.U64();
         string _name = r.Text(Bounds.QueueStepNameBytesMax);
         uint? _start = r.Flag() ? r.U32() : null;
-        return new() { Route = _route, MessageId = _messageId, Name = _name, Start = _start };
+        bool? _finished = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, Start = _start, Finished = _finished };
     }
 }
 
 /// <summary>
 /// Read one page of the jobs of a step.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueStepJobsReply
 {
@@ -5889,6 +6046,80 @@ internal static partial class Codecs
 }
 
 /// <summary>
+/// Send a finished job again, as a new job.
+/// Rules: Q-211.
+/// </summary>
+internal sealed record QueueRerunRequest
+{
+    /// <summary>The queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The ID of the finished job.</summary>
+    public required ulong MessageId { get; init; }
+
+    /// <summary>
+    /// An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and
+    /// that job's ID is returned; at most queue_key_bytes_max bytes.
+    /// </summary>
+    public string? Key { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueRerunRequest(Writer w, QueueRerunRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+        w.Flag(v.Key is not null);
+        if (v.Key is { } _key)
+        {
+            w.Field("key", "queue_key_bytes_max").Text(_key, Bounds.QueueKeyBytesMax);
+        }
+    }
+
+    public static QueueRerunRequest ReadQueueRerunRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        ulong _messageId = r.U64();
+        string? _key = r.Flag() ? r.Text(Bounds.QueueKeyBytesMax) : null;
+        return new() { Route = _route, MessageId = _messageId, Key = _key };
+    }
+}
+
+/// <summary>
+/// Send a finished job again, as a new job.
+/// Rules: Q-211.
+/// </summary>
+internal sealed record QueueRerunReply
+{
+    /// <summary>The ID of the new job, or of the one that it duplicates.</summary>
+    public required ulong MessageId { get; init; }
+
+    /// <summary>
+    /// Whether nothing was stored, because the key was already used or an unfinished job has the unique key.
+    /// </summary>
+    public required bool Duplicate { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueRerunReply(Writer w, QueueRerunReply v)
+    {
+        w.U8(0);
+        w.Field("message_id", "").U64(v.MessageId);
+        w.Flag(v.Duplicate);
+    }
+
+    public static QueueRerunReply ReadQueueRerunReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong _messageId = r.U64();
+        bool _duplicate = r.Flag();
+        return new() { MessageId = _messageId, Duplicate = _duplicate };
+    }
+}
+
+/// <summary>
 /// A message has become ready.
 /// Rules: Q-19.
 /// </summary>
@@ -6220,8 +6451,8 @@ internal static partial class Operations
     /// <summary>
     /// Read the body of one message, in any state.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// storage.corrupt, attachment.unsupported.
-    /// Rules: Q-51.
+    /// storage.corrupt, attachment.unsupported, queue.no_history.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueReadBodyRequest, QueueReadBodyReply> QueueReadBody = new()
     {
@@ -6231,7 +6462,7 @@ internal static partial class Operations
         ReadOnly = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs,
+        Needs = request => Capability.Jobs | (request.Finished is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueReadBodyRequest, Codecs.ReadQueueReadBodyRequest),
         Reply = new(Codecs.WriteQueueReadBodyReply, Codecs.ReadQueueReadBodyReply),
     };
@@ -6257,7 +6488,7 @@ internal static partial class Operations
     /// <summary>
     /// Change the settings of a queue's policy that are given.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueConfigureRequest, QueueConfigureReply> QueueConfigure = new()
     {
@@ -6267,7 +6498,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.JobControl | (request.GroupRate is null ? 0 : Capability.JobSteering) | (request.GroupRatePeriod is null ? 0 : Capability.JobSteering) | (request.HoldOnDead is null ? 0 : Capability.JobSteering) | (request.Endings is null ? 0 : Capability.JobSteering) | (request.GroupBurst is null ? 0 : Capability.JobStates) | (request.GroupMaxWaiting is null ? 0 : Capability.JobStates),
+        Needs = request => Capability.JobControl | (request.GroupRate is null ? 0 : Capability.JobSteering) | (request.GroupRatePeriod is null ? 0 : Capability.JobSteering) | (request.HoldOnDead is null ? 0 : Capability.JobSteering) | (request.Endings is null ? 0 : Capability.JobSteering) | (request.GroupBurst is null ? 0 : Capability.JobStates) | (request.GroupMaxWaiting is null ? 0 : Capability.JobStates) | (request.KeepHistory is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueConfigureRequest, Codecs.ReadQueueConfigureRequest),
         Reply = new(Codecs.WriteQueueConfigureReply, Codecs.ReadQueueConfigureReply),
     };
@@ -6372,7 +6603,7 @@ internal static partial class Operations
     /// <summary>
     /// Read the record of the job with a unique key.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
-    /// Rules: Q-100.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueGetUniqueRequest, QueueGetUniqueReply> QueueGetUnique = new()
     {
@@ -6382,7 +6613,7 @@ internal static partial class Operations
         ReadOnly = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.JobSteering,
+        Needs = request => Capability.JobSteering | (request.Finished is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueGetUniqueRequest, Codecs.ReadQueueGetUniqueRequest),
         Reply = new(Codecs.WriteQueueGetUniqueReply, Codecs.ReadQueueGetUniqueReply),
     };
@@ -6594,8 +6825,8 @@ internal static partial class Operations
     /// <summary>
     /// Read one page of a job's steps.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt.
-    /// Rules.
+    /// queue.backend_error, storage.corrupt, queue.no_history.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueStepsRequest, QueueStepsReply> QueueSteps = new()
     {
@@ -6605,7 +6836,7 @@ internal static partial class Operations
         ReadOnly = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows,
+        Needs = request => Capability.Flows | (request.Finished is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueStepsRequest, Codecs.ReadQueueStepsRequest),
         Reply = new(Codecs.WriteQueueStepsReply, Codecs.ReadQueueStepsReply),
     };
@@ -6613,8 +6844,8 @@ internal static partial class Operations
     /// <summary>
     /// Read one page of the jobs of a step.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt.
-    /// Rules.
+    /// queue.backend_error, storage.corrupt, queue.no_history.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueStepJobsRequest, QueueStepJobsReply> QueueStepJobs = new()
     {
@@ -6624,7 +6855,7 @@ internal static partial class Operations
         ReadOnly = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows,
+        Needs = request => Capability.Flows | (request.Finished is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueStepJobsRequest, Codecs.ReadQueueStepJobsRequest),
         Reply = new(Codecs.WriteQueueStepJobsReply, Codecs.ReadQueueStepJobsReply),
     };
@@ -6759,6 +6990,26 @@ internal static partial class Operations
         Needs = request => Capability.JobHistory,
         Request = new(Codecs.WriteQueueFailuresRequest, Codecs.ReadQueueFailuresRequest),
         Reply = new(Codecs.WriteQueueFailuresReply, Codecs.ReadQueueFailuresReply),
+    };
+
+    /// <summary>
+    /// Send a finished job again, as a new job.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
+    /// attachment.full.
+    /// Rules: Q-211.
+    /// </summary>
+    public static readonly Operation<QueueRerunRequest, QueueRerunReply> QueueRerun = new()
+    {
+        Name = "queue.rerun",
+        Domain = "queue",
+        Type = 266,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobHistory,
+        Request = new(Codecs.WriteQueueRerunRequest, Codecs.ReadQueueRerunRequest),
+        Reply = new(Codecs.WriteQueueRerunReply, Codecs.ReadQueueRerunReply),
     };
 
     /// <summary>

@@ -183,6 +183,8 @@ internal static class Records
         RecordCodec.Of("queue.largest_groups", 264, true, true, Operations.QueueLargestGroups.Reply),
         RecordCodec.Of("queue.failures", 265, false, false, Operations.QueueFailures.Request),
         RecordCodec.Of("queue.failures", 265, true, true, Operations.QueueFailures.Reply),
+        RecordCodec.Of("queue.rerun", 266, false, false, Operations.QueueRerun.Request),
+        RecordCodec.Of("queue.rerun", 266, true, true, Operations.QueueRerun.Reply),
         RecordCodec.Of("queue.notify", 209, true, false, Messages.QueueNotify),
         RecordCodec.Of("queue.recall", 224, true, false, Messages.QueueRecall),
         RecordCodec.Of("stream.begin", 600, false, false, Operations.StreamBegin.Request),

@@ -15,7 +15,7 @@ internal enum RecordClass
 internal static class Registry
 {
     /// <summary>Types of the writes that a sync covers.</summary>
-    public static readonly ushort[] Storing = [101, 113, 117, 200, 210, 602, 610, 800];
+    public static readonly ushort[] Storing = [101, 113, 117, 200, 210, 266, 602, 610, 800];
 
     /// <summary>Returns the class of a type of records, which is unknown for a reserved one, too.</summary>
     public static RecordClass ClassOf(ushort type) => type switch
@@ -100,6 +100,7 @@ internal static class Registry
         263 => RecordClass.Request,
         264 => RecordClass.Request,
         265 => RecordClass.Request,
+        266 => RecordClass.Request,
         300 => RecordClass.Request,
         301 => RecordClass.Request,
         302 => RecordClass.Push,

@@ -139,7 +139,10 @@ internal enum Capability : ulong
     /// </summary>
     JobStates = 0x20000000000,
 
-    /// <summary>The failures of a job, with their causes and stack traces.</summary>
+    /// <summary>
+    /// The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs, and
+    /// running one again.
+    /// </summary>
     JobHistory = 0x40000000000,
 }
 

@@ -255,6 +255,9 @@ public static class FitzTelemetry
     /// <summary>Read the stored failures of a job.</summary>
     public const string QueueFailuresOperation = "queue.failures";
 
+    /// <summary>Send a finished job again, as a new job.</summary>
+    public const string QueueRerunOperation = "queue.rerun";
+
     /// <summary>Remove a resource with all its records.</summary>
     public const string StreamDeleteOperation = "stream.delete";
 

@@ -709,6 +709,9 @@ QUEUE_RESULT_BYTES_MAX: Final = 16384
 QUEUE_PROGRESS_BYTES_MAX: Final = 256
 """Bytes, per progress of a reservation."""
 
+QUEUE_HISTORY_KEEP_MS: Final = 86400000
+"""Ms, per record in a queue with keep_history, if neither its job nor the policy has keep_finished."""
+
 QUEUE_KEEP_MS_MAX: Final = 31536000000
 """Ms, per keep_finished, keep_dead and the expires_after of a schedule."""
 

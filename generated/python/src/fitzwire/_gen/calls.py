@@ -25,6 +25,7 @@ from .queue_methods import (
     QueueParent,
     QueuePolicy,
     QueueReceipt,
+    QueueRerunReceipt,
     QueueSignalReceipt,
     QueueStall,
     QueueStep,
@@ -221,6 +222,7 @@ def show_queue_info(r: QueueInfo) -> Any:
         "room_cause": None if r.room_cause is None else r.room_cause,
         "group_burst": None if r.group_burst is None else str(r.group_burst),
         "group_max_waiting": None if r.group_max_waiting is None else str(r.group_max_waiting),
+        "keep_history": None if r.keep_history is None else str(r.keep_history).lower(),
     }
 
 
@@ -254,6 +256,8 @@ def show_queue_job_record(r: QueueJobRecord) -> Any:
         "awaited_step": r.awaited_step,
         "waits": [show_queue_job_wait(one) for one in r.waits],
         "superseded": str(r.superseded).lower(),
+        "history_kept": str(r.history_kept).lower(),
+        "history_dropped": str(r.history_dropped).lower(),
     }
 
 
@@ -307,6 +311,8 @@ def show_queue_step(r: QueueStep) -> Any:
         "closed": str(r.closed).lower(),
         "failure": None if r.failure is None else show_queue_step_failure(r.failure),
         "any": [one for one in r.any],
+        "created_at": None if r.created_at is None else str(_encode_instant("created_at", r.created_at)),
+        "done_at": None if r.done_at is None else str(_encode_instant("done_at", r.done_at)),
     }
 
 
@@ -350,6 +356,13 @@ def show_queue_job_failure(r: QueueJobFailure) -> Any:
         "reason": r.reason,
         "causes": r.causes,
         "trace": r.trace,
+    }
+
+
+def show_queue_rerun_receipt(r: QueueRerunReceipt) -> Any:
+    return {
+        "message_id": str(r.message_id),
+        "duplicate": str(r.duplicate).lower(),
     }
 
 
@@ -624,6 +637,8 @@ async def call_Queue_read_body(client: Client, v: dict[str, Any]) -> Any:
         given["route"] = v["route"]
     if "message_id" in v:
         given["message_id"] = int(v["message_id"])
+    if "finished" in v:
+        given["finished"] = v["finished"] == "true"
     r = await client.queue.read_body(**given)
     return r.decode()
 
@@ -673,6 +688,8 @@ async def call_Queue_configure(client: Client, v: dict[str, Any]) -> Any:
         given["group_burst"] = int(v["group_burst"])
     if "group_max_waiting" in v:
         given["group_max_waiting"] = int(v["group_max_waiting"])
+    if "keep_history" in v:
+        given["keep_history"] = v["keep_history"] == "true"
     await client.queue.configure(**given)
 
 
@@ -725,6 +742,8 @@ async def call_Queue_get_unique(client: Client, v: dict[str, Any]) -> Any:
         given["route"] = v["route"]
     if "unique" in v:
         given["unique"] = v["unique"]
+    if "finished" in v:
+        given["finished"] = v["finished"] == "true"
     r = await client.queue.get_unique(**given)
     return show_queue_job_record(r)
 
@@ -854,6 +873,8 @@ async def call_Queue_steps(client: Client, v: dict[str, Any]) -> Any:
         given["message_id"] = int(v["message_id"])
     if "name" in v:
         given["name"] = v["name"]
+    if "finished" in v:
+        given["finished"] = v["finished"] == "true"
     return [show_queue_step(one) async for one in client.queue.steps(**given)]
 
 
@@ -865,6 +886,8 @@ async def call_Queue_step_jobs(client: Client, v: dict[str, Any]) -> Any:
         given["message_id"] = int(v["message_id"])
     if "name" in v:
         given["name"] = v["name"]
+    if "finished" in v:
+        given["finished"] = v["finished"] == "true"
     return [show_queue_step_job(one) async for one in client.queue.step_jobs(**given)]
 
 
@@ -918,6 +941,17 @@ async def call_Queue_failures(client: Client, v: dict[str, Any]) -> Any:
         given["message_id"] = int(v["message_id"])
     r = await client.queue.failures(**given)
     return [show_queue_job_failure(one) for one in r]
+
+
+async def call_Queue_rerun(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "message_id" in v:
+        given["message_id"] = int(v["message_id"])
+    if "key" in v:
+        given["key"] = v["key"]
+    return show_queue_rerun_receipt(await client.queue.rerun(**given))
 
 
 async def call_Stream_delete(client: Client, v: dict[str, Any]) -> Any:
@@ -1146,6 +1180,7 @@ METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], Awaitable[Any]]]]
     "queue.drop_dead": call_Queue_drop_dead,
     "queue.largest_groups": call_Queue_largest_groups,
     "queue.failures": call_Queue_failures,
+    "queue.rerun": call_Queue_rerun,
     "stream.delete": call_Stream_delete,
     "stream.locate": call_Stream_locate,
     "stream.create_consumer": call_Stream_create_consumer,

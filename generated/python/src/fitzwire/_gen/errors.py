@@ -274,6 +274,8 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     4013: Meaning("queue.message_not_waiting", QueueError, "never", "rejected"),
     4014: Meaning("queue.message_not_dead", QueueError, "never", "rejected"),
     4015: Meaning("queue.retry_blocked", QueueError, "never", "rejected"),
+    4016: Meaning("queue.no_history", QueueError, "never", "rejected"),
+    4017: Meaning("queue.message_not_finished", QueueError, "never", "rejected"),
     5001: Meaning("lease.held", LeaseHeld, "backoff", "rejected"),
     5002: Meaning("lease.invalid_fence", LeaseFenced, "never", "rejected"),
     5003: Meaning("lease.expired", LeaseExpired, "never", "rejected"),

@@ -757,6 +757,10 @@ class QueueJobRecord:
     """
     superseded: bool | None = None
     """Whether it is a dead letter, and a newer job with its unique key has completed."""
+    history_kept: bool | None = None
+    """Whether it has finished, and keep_history has kept its body, failures and steps."""
+    history_dropped: bool | None = None
+    """Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body."""
 
 
 def write_queue_job_record(w: Writer, v: QueueJobRecord) -> None:
@@ -786,28 +790,38 @@ def write_queue_job_record(w: Writer, v: QueueJobRecord) -> None:
     if v.parent is not None:
         w.flag(True)
         write_queue_parent(w, v.parent)
-    elif v.depth is not None or v.awaited_step is not None or v.waits is not None or v.superseded is not None:
+    elif v.depth is not None or v.awaited_step is not None or v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None:
         w.flag(False)
     if v.depth is not None:
         w.flag(True)
         w.field("depth", "").u32(v.depth)
-    elif v.awaited_step is not None or v.waits is not None or v.superseded is not None:
+    elif v.awaited_step is not None or v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None:
         w.flag(False)
     if v.awaited_step is not None:
         w.flag(True)
         w.field("awaited_step", "queue_step_name_bytes_max").text(v.awaited_step, QUEUE_STEP_NAME_BYTES_MAX)
-    elif v.waits is not None or v.superseded is not None:
+    elif v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None:
         w.flag(False)
     if v.waits is not None:
         w.flag(True)
         w.field("waits", "queue_wait_causes_max", "queue_waits_bytes_max")
         w.u32(len(v.waits))
         w.items(v.waits, QUEUE_WAIT_CAUSES_MAX, QUEUE_WAITS_BYTES_MAX, write_queue_job_wait)
-    elif v.superseded is not None:
+    elif v.superseded is not None or v.history_kept is not None or v.history_dropped is not None:
         w.flag(False)
     if v.superseded is not None:
         w.flag(True)
         w.flag(v.superseded)
+    elif v.history_kept is not None or v.history_dropped is not None:
+        w.flag(False)
+    if v.history_kept is not None:
+        w.flag(True)
+        w.flag(v.history_kept)
+    elif v.history_dropped is not None:
+        w.flag(False)
+    if v.history_dropped is not None:
+        w.flag(True)
+        w.flag(v.history_dropped)
 
 
 def read_queue_job_record(r: Reader) -> QueueJobRecord:
@@ -831,6 +845,8 @@ def read_queue_job_record(r: Reader) -> QueueJobRecord:
     _awaited_step = r.text(QUEUE_STEP_NAME_BYTES_MAX) if r.more and r.flag() else None
     _waits = r.items(r.u32(), 6, QUEUE_WAIT_CAUSES_MAX, QUEUE_WAITS_BYTES_MAX, read_queue_job_wait) if r.more and r.flag() else None
     _superseded = r.flag() if r.more and r.flag() else None
+    _history_kept = r.flag() if r.more and r.flag() else None
+    _history_dropped = r.flag() if r.more and r.flag() else None
     return QueueJobRecord(
         id=_id,
         state=_state,
@@ -852,6 +868,8 @@ def read_queue_job_record(r: Reader) -> QueueJobRecord:
         awaited_step=_awaited_step,
         waits=_waits,
         superseded=_superseded,
+        history_kept=_history_kept,
+        history_dropped=_history_dropped,
     )
 
 
@@ -1080,6 +1098,10 @@ class QueueStep:
     """The steps of which it waits for one, until it has the winner's name as its value; at most queue_any_steps_max
     items, at most queue_any_bytes_max bytes.
     """
+    created_at: int | None = None
+    """When it was first stored. For a checkpoint, that is when its function returned."""
+    done_at: int | None = None
+    """When a value, a failure or its deadline ended it, if that came after its creation."""
 
 
 def write_queue_step(w: Writer, v: QueueStep) -> None:
@@ -1177,7 +1199,9 @@ class QueueStepJob:
     id: int
     """The ID of the job."""
     state: QueueJobState
-    """What has become of it. It is never unknown: a job that was removed counts as cancelled."""
+    """What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
+    step's finished job and left no record.
+    """
     result: bytes
     """The result that it was completed with, or empty; at most queue_result_bytes_max bytes."""
     last_error: str
@@ -1613,6 +1637,35 @@ def read_queue_step_flow_scope(r: Reader) -> QueueStepFlowScope:
     _failure = read_queue_step_failure(r) if r.flag() else None
     _any = r.items(r.u32(), 4, QUEUE_ANY_STEPS_MAX, QUEUE_ANY_BYTES_MAX, lambda r: r.text(QUEUE_ANY_BYTES_MAX)) if r.flag() else None
     return QueueStepFlowScope(index=_index, closed=_closed, failure=_failure, any=_any)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueStepJobHistory:
+    """The fields of one step that need job_history."""
+
+    index: int
+    """The item, from 0."""
+    created_at: int | None = None
+    """When it was first stored. For a checkpoint, that is when its function returned."""
+    done_at: int | None = None
+    """When a value, a failure or its deadline ended it, if that came after its creation."""
+
+
+def write_queue_step_job_history(w: Writer, v: QueueStepJobHistory) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.created_at is not None)
+    if v.created_at is not None:
+        w.field("created_at", "").u64(v.created_at)
+    w.flag(v.done_at is not None)
+    if v.done_at is not None:
+        w.field("done_at", "").u64(v.done_at)
+
+
+def read_queue_step_job_history(r: Reader) -> QueueStepJobHistory:
+    _index = r.u32()
+    _created_at = r.u64() if r.flag() else None
+    _done_at = r.u64() if r.flag() else None
+    return QueueStepJobHistory(index=_index, created_at=_created_at, done_at=_done_at)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -2817,30 +2870,36 @@ def read_queue_remove_reply(r: Reader) -> QueueRemoveReply:
 @dataclass(slots=True, kw_only=True)
 class QueueReadBodyRequest:
     """Read the body of one message, in any state.
-    Rules: Q-51.
+    Rules: Q-51, Q-208.
     """
 
     route: str
     """The queue; at most route_bytes_max bytes."""
     message_id: int
     """The ID of the message."""
+    finished: bool | None = None
+    """Also find a completed or cancelled job, if its queue has keep_history."""
 
 
 def write_queue_read_body_request(w: Writer, v: QueueReadBodyRequest) -> None:
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("message_id", "").u64(v.message_id)
+    if v.finished is not None:
+        w.flag(True)
+        w.flag(v.finished)
 
 
 def read_queue_read_body_request(r: Reader) -> QueueReadBodyRequest:
     _route = r.route(ROUTE_BYTES_MAX)
     _message_id = r.u64()
-    return QueueReadBodyRequest(route=_route, message_id=_message_id)
+    _finished = r.flag() if r.more and r.flag() else None
+    return QueueReadBodyRequest(route=_route, message_id=_message_id, finished=_finished)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueReadBodyReply:
     """Read the body of one message, in any state.
-    Rules: Q-51.
+    Rules: Q-51, Q-208.
     """
 
     body: bytes
@@ -2913,7 +2972,7 @@ def read_queue_key_limits_reply(r: Reader) -> QueueKeyLimitsReply:
 @dataclass(slots=True, kw_only=True)
 class QueueConfigureRequest:
     """Change the settings of a queue's policy that are given.
-    Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120.
+    Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205.
     """
 
     route: str
@@ -2968,6 +3027,10 @@ class QueueConfigureRequest:
     """The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
     children of a job.
     """
+    keep_history: bool | None = None
+    """Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
+    can be inspected and run again. Without any keep_finished, the record stays for a day.
+    """
 
 
 def write_queue_configure_request(w: Writer, v: QueueConfigureRequest) -> None:
@@ -3008,31 +3071,36 @@ def write_queue_configure_request(w: Writer, v: QueueConfigureRequest) -> None:
     if v.group_rate is not None:
         w.flag(True)
         w.field("group_rate", "queue_rate_max").u32(w.within(v.group_rate, 0, QUEUE_RATE_MAX))
-    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.group_rate_period is not None:
         w.flag(True)
         w.field("group_rate_period", "queue_rate_period_ms_max").u64(w.within(v.group_rate_period, 0, QUEUE_RATE_PERIOD_MS_MAX))
-    elif v.hold_on_dead is not None or v.endings is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.hold_on_dead is not None or v.endings is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.hold_on_dead is not None:
         w.flag(True)
         w.flag(v.hold_on_dead)
-    elif v.endings is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.endings is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.endings is not None:
         w.flag(True)
         w.field("endings", "route_bytes_max").text(v.endings, ROUTE_BYTES_MAX)
-    elif v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.group_burst is not None:
         w.flag(True)
         w.field("group_burst", "queue_rate_max").u32(w.within(v.group_burst, 0, QUEUE_RATE_MAX))
-    elif v.group_max_waiting is not None:
+    elif v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.group_max_waiting is not None:
         w.flag(True)
         w.field("group_max_waiting", "").u32(v.group_max_waiting)
+    elif v.keep_history is not None:
+        w.flag(False)
+    if v.keep_history is not None:
+        w.flag(True)
+        w.flag(v.keep_history)
 
 
 def read_queue_configure_request(r: Reader) -> QueueConfigureRequest:
@@ -3054,6 +3122,7 @@ def read_queue_configure_request(r: Reader) -> QueueConfigureRequest:
     _endings = r.text(ROUTE_BYTES_MAX) if r.more and r.flag() else None
     _group_burst = r.within(r.u32(), 0, QUEUE_RATE_MAX) if r.more and r.flag() else None
     _group_max_waiting = r.u32() if r.more and r.flag() else None
+    _keep_history = r.flag() if r.more and r.flag() else None
     return QueueConfigureRequest(
         route=_route,
         paused=_paused,
@@ -3073,13 +3142,14 @@ def read_queue_configure_request(r: Reader) -> QueueConfigureRequest:
         endings=_endings,
         group_burst=_group_burst,
         group_max_waiting=_group_max_waiting,
+        keep_history=_keep_history,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueConfigureReply:
     """Change the settings of a queue's policy that are given.
-    Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120.
+    Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205.
     """
 
 
@@ -3191,6 +3261,10 @@ class QueueInfoReply:
     """The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
     children of a job.
     """
+    keep_history: bool | None = None
+    """Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
+    can be inspected and run again. Without any keep_finished, the record stays for a day.
+    """
 
 
 def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
@@ -3216,111 +3290,116 @@ def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
     if v.oldest is not None:
         w.flag(True)
         w.field("oldest", "").u64(v.oldest)
-    elif v.ready_stall is not None or v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.ready_stall is not None or v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.ready_stall is not None:
         w.flag(True)
         write_queue_stall(w, v.ready_stall)
-    elif v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.blocked_stall is not None:
         w.flag(True)
         write_queue_stall(w, v.blocked_stall)
-    elif v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.held_slots is not None:
         w.flag(True)
         w.field("held_slots", "").u64(v.held_slots)
-    elif v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.held_slot is not None:
         w.flag(True)
         write_queue_held_slot(w, v.held_slot)
-    elif v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.group_rate is not None:
         w.flag(True)
         w.field("group_rate", "").u32(v.group_rate)
-    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.group_rate_period is not None:
         w.flag(True)
         w.field("group_rate_period", "").u64(v.group_rate_period)
-    elif v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.hold_on_dead is not None:
         w.flag(True)
         w.flag(v.hold_on_dead)
-    elif v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.endings is not None:
         w.flag(True)
         w.field("endings", "route_bytes_max").text(v.endings, ROUTE_BYTES_MAX)
-    elif v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.paused_until is not None:
         w.flag(True)
         w.field("paused_until", "").u64(v.paused_until)
-    elif v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.paused_groups is not None:
         w.flag(True)
         w.field("paused_groups", "").u64(v.paused_groups)
-    elif v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.dead_held_groups is not None:
         w.flag(True)
         w.field("dead_held_groups", "").u64(v.dead_held_groups)
-    elif v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.rate_limited_groups is not None:
         w.flag(True)
         w.field("rate_limited_groups", "").u64(v.rate_limited_groups)
-    elif v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.pending_endings is not None:
         w.flag(True)
         w.field("pending_endings", "").u64(v.pending_endings)
-    elif v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.ending_gaps is not None:
         w.flag(True)
         w.field("ending_gaps", "").u64(v.ending_gaps)
-    elif v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.ending_gap_at is not None:
         w.flag(True)
         w.field("ending_gap_at", "").u64(v.ending_gap_at)
-    elif v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.ending_gap_cause is not None:
         w.flag(True)
         w.field("ending_gap_cause", "queue_reason_bytes_max").text(v.ending_gap_cause, QUEUE_REASON_BYTES_MAX)
-    elif v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.suspended is not None:
         w.flag(True)
         w.field("suspended", "").u64(v.suspended)
-    elif v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.waiting_for_room is not None:
         w.flag(True)
         w.field("waiting_for_room", "").u64(v.waiting_for_room)
-    elif v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.room_cause is not None:
         w.flag(True)
         w.field("room_cause", "queue_reason_bytes_max").text(v.room_cause, QUEUE_REASON_BYTES_MAX)
-    elif v.group_burst is not None or v.group_max_waiting is not None:
+    elif v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.group_burst is not None:
         w.flag(True)
         w.field("group_burst", "queue_rate_max").u32(w.within(v.group_burst, 0, QUEUE_RATE_MAX))
-    elif v.group_max_waiting is not None:
+    elif v.group_max_waiting is not None or v.keep_history is not None:
         w.flag(False)
     if v.group_max_waiting is not None:
         w.flag(True)
         w.field("group_max_waiting", "").u32(v.group_max_waiting)
+    elif v.keep_history is not None:
+        w.flag(False)
+    if v.keep_history is not None:
+        w.flag(True)
+        w.flag(v.keep_history)
 
 
 def read_queue_info_reply(r: Reader) -> QueueInfoReply:
@@ -3359,6 +3438,7 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
     _room_cause = r.text(QUEUE_REASON_BYTES_MAX) if r.more and r.flag() else None
     _group_burst = r.within(r.u32(), 0, QUEUE_RATE_MAX) if r.more and r.flag() else None
     _group_max_waiting = r.u32() if r.more and r.flag() else None
+    _keep_history = r.flag() if r.more and r.flag() else None
     return QueueInfoReply(
         ready=_ready,
         delayed=_delayed,
@@ -3394,6 +3474,7 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
         room_cause=_room_cause,
         group_burst=_group_burst,
         group_max_waiting=_group_max_waiting,
+        keep_history=_keep_history,
     )
 
 
@@ -3602,30 +3683,38 @@ def read_queue_progress_reply(r: Reader) -> QueueProgressReply:
 @dataclass(slots=True, kw_only=True)
 class QueueGetUniqueRequest:
     """Read the record of the job with a unique key.
-    Rules: Q-100.
+    Rules: Q-100, Q-209.
     """
 
     route: str
     """The queue; at most route_bytes_max bytes."""
     unique: str
     """The unique key; at most queue_unique_bytes_max bytes."""
+    finished: bool | None = None
+    """Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
+    keep_history has kept.
+    """
 
 
 def write_queue_get_unique_request(w: Writer, v: QueueGetUniqueRequest) -> None:
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("unique", "queue_unique_bytes_max").text(v.unique, QUEUE_UNIQUE_BYTES_MAX)
+    if v.finished is not None:
+        w.flag(True)
+        w.flag(v.finished)
 
 
 def read_queue_get_unique_request(r: Reader) -> QueueGetUniqueRequest:
     _route = r.route(ROUTE_BYTES_MAX)
     _unique = r.text(QUEUE_UNIQUE_BYTES_MAX)
-    return QueueGetUniqueRequest(route=_route, unique=_unique)
+    _finished = r.flag() if r.more and r.flag() else None
+    return QueueGetUniqueRequest(route=_route, unique=_unique, finished=_finished)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueGetUniqueReply:
     """Read the record of the job with a unique key.
-    Rules: Q-100.
+    Rules: Q-100, Q-209.
     """
 
     record: QueueJobRecord
@@ -4249,7 +4338,7 @@ def read_queue_await_step_reply(r: Reader) -> QueueAwaitStepReply:
 @dataclass(slots=True, kw_only=True)
 class QueueStepsRequest:
     """Read one page of a job's steps.
-    Rules: Q-130, Q-134, Q-165.
+    Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
     """
 
     route: str
@@ -4260,6 +4349,8 @@ class QueueStepsRequest:
     """Only the step with this name, if the job has it; at most queue_step_name_bytes_max bytes."""
     after: str | None = None
     """Start after the step with this name; at most queue_step_name_bytes_max bytes."""
+    finished: bool | None = None
+    """Also find a completed or cancelled job, if its queue has keep_history."""
 
 
 def write_queue_steps_request(w: Writer, v: QueueStepsRequest) -> None:
@@ -4271,6 +4362,9 @@ def write_queue_steps_request(w: Writer, v: QueueStepsRequest) -> None:
     w.flag(v.after is not None)
     if v.after is not None:
         w.field("after", "queue_step_name_bytes_max").text(v.after, QUEUE_STEP_NAME_BYTES_MAX)
+    if v.finished is not None:
+        w.flag(True)
+        w.flag(v.finished)
 
 
 def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
@@ -4278,13 +4372,14 @@ def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
     _message_id = r.u64()
     _name = r.text(QUEUE_STEP_NAME_BYTES_MAX) if r.flag() else None
     _after = r.text(QUEUE_STEP_NAME_BYTES_MAX) if r.flag() else None
-    return QueueStepsRequest(route=_route, message_id=_message_id, name=_name, after=_after)
+    _finished = r.flag() if r.more and r.flag() else None
+    return QueueStepsRequest(route=_route, message_id=_message_id, name=_name, after=_after, finished=_finished)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueStepsReply:
     """Read one page of a job's steps.
-    Rules: Q-130, Q-134, Q-165.
+    Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
     """
 
     next: str | None = None
@@ -4299,6 +4394,11 @@ def write_queue_steps_reply(w: Writer, v: QueueStepsReply) -> None:
         if item.closed is not None or item.failure is not None or item.any is not None:
             _steps_flow_scope.append(QueueStepFlowScope(index=index, closed=item.closed, failure=item.failure, any=item.any))
     _steps_flow_scope = _steps_flow_scope or None
+    _steps_job_history: list[QueueStepJobHistory] | None = []
+    for index, item in enumerate(v.steps):
+        if item.created_at is not None or item.done_at is not None:
+            _steps_job_history.append(QueueStepJobHistory(index=index, created_at=item.created_at, done_at=item.done_at))
+    _steps_job_history = _steps_job_history or None
     w.u8(0)
     w.flag(v.next is not None)
     if v.next is not None:
@@ -4311,6 +4411,13 @@ def write_queue_steps_reply(w: Writer, v: QueueStepsReply) -> None:
         w.field("steps_flow_scope", "queue_batch_max", "reply_value_max")
         w.u32(len(_steps_flow_scope))
         w.items(_steps_flow_scope, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_flow_scope)
+    elif _steps_job_history is not None:
+        w.flag(False)
+    if _steps_job_history is not None:
+        w.flag(True)
+        w.field("steps_job_history", "queue_batch_max", "reply_value_max")
+        w.u32(len(_steps_job_history))
+        w.items(_steps_job_history, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_job_history)
 
 
 def read_queue_steps_reply(r: Reader) -> QueueStepsReply:
@@ -4322,13 +4429,17 @@ def read_queue_steps_reply(r: Reader) -> QueueStepsReply:
             item.closed = later.closed
             item.failure = later.failure
             item.any = later.any
+    if r.more and r.flag():
+        for later, item in r.later(_steps, lambda: r.items(r.u32(), 6, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_step_job_history)):
+            item.created_at = later.created_at
+            item.done_at = later.done_at
     return QueueStepsReply(next=_next, steps=_steps)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueStepJobsRequest:
     """Read one page of the jobs of a step.
-    Rules: Q-134, Q-138.
+    Rules: Q-134, Q-138, Q-208.
     """
 
     route: str
@@ -4339,6 +4450,8 @@ class QueueStepJobsRequest:
     """The name of the step. It is not empty; at most queue_step_name_bytes_max bytes."""
     start: int | None = None
     """The index of the first job, from 0."""
+    finished: bool | None = None
+    """Also find a completed or cancelled job, if its queue has keep_history."""
 
 
 def write_queue_step_jobs_request(w: Writer, v: QueueStepJobsRequest) -> None:
@@ -4348,6 +4461,9 @@ def write_queue_step_jobs_request(w: Writer, v: QueueStepJobsRequest) -> None:
     w.flag(v.start is not None)
     if v.start is not None:
         w.field("start", "").u32(v.start)
+    if v.finished is not None:
+        w.flag(True)
+        w.flag(v.finished)
 
 
 def read_queue_step_jobs_request(r: Reader) -> QueueStepJobsRequest:
@@ -4355,13 +4471,14 @@ def read_queue_step_jobs_request(r: Reader) -> QueueStepJobsRequest:
     _message_id = r.u64()
     _name = r.text(QUEUE_STEP_NAME_BYTES_MAX)
     _start = r.u32() if r.flag() else None
-    return QueueStepJobsRequest(route=_route, message_id=_message_id, name=_name, start=_start)
+    _finished = r.flag() if r.more and r.flag() else None
+    return QueueStepJobsRequest(route=_route, message_id=_message_id, name=_name, start=_start, finished=_finished)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueStepJobsReply:
     """Read one page of the jobs of a step.
-    Rules: Q-134, Q-138.
+    Rules: Q-134, Q-138, Q-208.
     """
 
     next: int | None = None
@@ -4732,6 +4849,62 @@ def read_queue_failures_reply(r: Reader) -> QueueFailuresReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueRerunRequest:
+    """Send a finished job again, as a new job.
+    Rules: Q-211.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The ID of the finished job."""
+    key: str | None = None
+    """An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is stored, and
+    that job's ID is returned; at most queue_key_bytes_max bytes.
+    """
+
+
+def write_queue_rerun_request(w: Writer, v: QueueRerunRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.flag(v.key is not None)
+    if v.key is not None:
+        w.field("key", "queue_key_bytes_max").text(v.key, QUEUE_KEY_BYTES_MAX)
+
+
+def read_queue_rerun_request(r: Reader) -> QueueRerunRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    _key = r.text(QUEUE_KEY_BYTES_MAX) if r.flag() else None
+    return QueueRerunRequest(route=_route, message_id=_message_id, key=_key)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueRerunReply:
+    """Send a finished job again, as a new job.
+    Rules: Q-211.
+    """
+
+    message_id: int
+    """The ID of the new job, or of the one that it duplicates."""
+    duplicate: bool
+    """Whether nothing was stored, because the key was already used or an unfinished job has the unique key."""
+
+
+def write_queue_rerun_reply(w: Writer, v: QueueRerunReply) -> None:
+    w.u8(0)
+    w.field("message_id", "").u64(v.message_id)
+    w.flag(v.duplicate)
+
+
+def read_queue_rerun_reply(r: Reader) -> QueueRerunReply:
+    r.constant(r.u8(), 0)
+    _message_id = r.u64()
+    _duplicate = r.flag()
+    return QueueRerunReply(message_id=_message_id, duplicate=_duplicate)
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueNotify:
     """A message has become ready.
     Rules: Q-19.
@@ -5024,14 +5197,14 @@ QUEUE_READ_BODY: Final[Operation[QueueReadBodyRequest, QueueReadBodyReply]] = Op
     read_only=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS,
+    needs=lambda request: Capability.JOBS | (0 if request.finished is None else Capability.JOB_HISTORY),
     request=Codec(write=write_queue_read_body_request, read=read_queue_read_body_request),
     reply=Codec(write=write_queue_read_body_reply, read=read_queue_read_body_reply),
 )
 """Read the body of one message, in any state.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-storage.corrupt, attachment.unsupported.
-Rules: Q-51.
+storage.corrupt, attachment.unsupported, queue.no_history.
+Rules: Q-51, Q-208.
 """
 
 QUEUE_KEY_LIMITS: Final[Operation[QueueKeyLimitsRequest, QueueKeyLimitsReply]] = Operation(
@@ -5057,13 +5230,13 @@ QUEUE_CONFIGURE: Final[Operation[QueueConfigureRequest, QueueConfigureReply]] = 
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOB_CONTROL | (0 if request.group_rate is None else Capability.JOB_STEERING) | (0 if request.group_rate_period is None else Capability.JOB_STEERING) | (0 if request.hold_on_dead is None else Capability.JOB_STEERING) | (0 if request.endings is None else Capability.JOB_STEERING) | (0 if request.group_burst is None else Capability.JOB_STATES) | (0 if request.group_max_waiting is None else Capability.JOB_STATES),
+    needs=lambda request: Capability.JOB_CONTROL | (0 if request.group_rate is None else Capability.JOB_STEERING) | (0 if request.group_rate_period is None else Capability.JOB_STEERING) | (0 if request.hold_on_dead is None else Capability.JOB_STEERING) | (0 if request.endings is None else Capability.JOB_STEERING) | (0 if request.group_burst is None else Capability.JOB_STATES) | (0 if request.group_max_waiting is None else Capability.JOB_STATES) | (0 if request.keep_history is None else Capability.JOB_HISTORY),
     request=Codec(write=write_queue_configure_request, read=read_queue_configure_request),
     reply=Codec(write=write_queue_configure_reply, read=read_queue_configure_reply),
 )
 """Change the settings of a queue's policy that are given.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120.
+Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205.
 """
 
 QUEUE_INFO: Final[Operation[QueueInfoRequest, QueueInfoReply]] = Operation(
@@ -5160,13 +5333,13 @@ QUEUE_GET_UNIQUE: Final[Operation[QueueGetUniqueRequest, QueueGetUniqueReply]] =
     read_only=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOB_STEERING,
+    needs=lambda request: Capability.JOB_STEERING | (0 if request.finished is None else Capability.JOB_HISTORY),
     request=Codec(write=write_queue_get_unique_request, read=read_queue_get_unique_request),
     reply=Codec(write=write_queue_get_unique_reply, read=read_queue_get_unique_reply),
 )
 """Read the record of the job with a unique key.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
-Rules: Q-100.
+Rules: Q-100, Q-209.
 """
 
 QUEUE_CANCEL_UNIQUE: Final[Operation[QueueCancelUniqueRequest, QueueCancelUniqueReply]] = Operation(
@@ -5358,14 +5531,14 @@ QUEUE_STEPS: Final[Operation[QueueStepsRequest, QueueStepsReply]] = Operation(
     read_only=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS,
+    needs=lambda request: Capability.FLOWS | (0 if request.finished is None else Capability.JOB_HISTORY),
     request=Codec(write=write_queue_steps_request, read=read_queue_steps_request),
     reply=Codec(write=write_queue_steps_reply, read=read_queue_steps_reply),
 )
 """Read one page of a job's steps.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.backend_error, storage.corrupt.
-Rules: Q-130, Q-134, Q-165.
+queue.backend_error, storage.corrupt, queue.no_history.
+Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
 """
 
 QUEUE_STEP_JOBS: Final[Operation[QueueStepJobsRequest, QueueStepJobsReply]] = Operation(
@@ -5375,14 +5548,14 @@ QUEUE_STEP_JOBS: Final[Operation[QueueStepJobsRequest, QueueStepJobsReply]] = Op
     read_only=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS,
+    needs=lambda request: Capability.FLOWS | (0 if request.finished is None else Capability.JOB_HISTORY),
     request=Codec(write=write_queue_step_jobs_request, read=read_queue_step_jobs_request),
     reply=Codec(write=write_queue_step_jobs_reply, read=read_queue_step_jobs_reply),
 )
 """Read one page of the jobs of a step.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.backend_error, storage.corrupt.
-Rules: Q-134, Q-138.
+queue.backend_error, storage.corrupt, queue.no_history.
+Rules: Q-134, Q-138, Q-208.
 """
 
 QUEUE_CLOSING: Final[Operation[QueueClosingRequest, QueueClosingReply]] = Operation(
@@ -5500,6 +5673,24 @@ QUEUE_FAILURES: Final[Operation[QueueFailuresRequest, QueueFailuresReply]] = Ope
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 storage.corrupt.
 Rules: Q-201.
+"""
+
+QUEUE_RERUN: Final[Operation[QueueRerunRequest, QueueRerunReply]] = Operation(
+    name="queue.rerun",
+    domain="queue",
+    type=266,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_HISTORY,
+    request=Codec(write=write_queue_rerun_request, read=read_queue_rerun_request),
+    reply=Codec(write=write_queue_rerun_reply, read=read_queue_rerun_reply),
+)
+"""Send a finished job again, as a new job.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
+attachment.full.
+Rules: Q-211.
 """
 
 QUEUE_ENQUEUE_as_SUBMIT: Final = replace(needing(QUEUE_ENQUEUE, Capability.JOB_CONTROL), name="queue.submit")

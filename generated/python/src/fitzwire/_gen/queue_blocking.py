@@ -24,6 +24,7 @@ from .queue_methods import (
     QueueMessageState,
     QueueParent,
     QueueReceipt,
+    QueueRerunReceipt,
     QueueSignalReceipt,
     QueueStep,
     QueueStepJob,
@@ -262,15 +263,17 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.cancel(route=route, message_id=message_id, force=force, free_slot=free_slot))
 
-    def read_body(self, route: str, message_id: int | str) -> bytes:
+    def read_body(self, route: str, message_id: int | str, *, finished: bool | None = False) -> bytes:
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
         with conn.unsupported if the broker lacks the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        storage.corrupt, attachment.unsupported.
+        storage.corrupt, attachment.unsupported, queue.no_history.
         route: The queue.
         message_id: The ID of the message.
+        finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         """
-        return self._connection.run(lambda _client: _client.queue.read_body(route=route, message_id=message_id))
+        return self._connection.run(lambda _client: _client.queue.read_body(route=route, message_id=message_id, finished=finished))
 
     def key_limits(self, route: str) -> QueueKeyLimits:
         """Returns how long the broker remembers the idempotency keys of a queue, by default and at most. It fails with
@@ -280,7 +283,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.key_limits(route=route))
 
-    def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None, group_rate: int | None = None, group_rate_period: Seconds | timedelta | None = None, hold_on_dead: bool | None = None, endings: str | None = None, group_burst: int | None = None, group_max_waiting: int | None = None) -> None:
+    def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None, group_rate: int | None = None, group_rate_period: Seconds | timedelta | None = None, hold_on_dead: bool | None = None, endings: str | None = None, group_burst: int | None = None, group_max_waiting: int | None = None, keep_history: bool | None = None) -> None:
         """Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero
         resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
         the grant #*. It fails with conn.unsupported if the broker lacks the capability job_control.
@@ -326,8 +329,11 @@ class BlockingQueueMethods(Domain):
         group_max_waiting: The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected,
         unless it sends the children of a job. The default is unset. Setting it fails with conn.unsupported if the
         broker lacks the capability job_states.
+        keep_history: Whether the record of a completed or cancelled job keeps its body, headers, files, failures and
+        steps, so that it can be inspected and run again. Without any keep_finished, the record stays for a day. The
+        default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         """
-        return self._connection.run(lambda _client: _client.queue.configure(route=route, paused=paused, concurrency=concurrency, rate=rate, rate_period=rate_period, burst=burst, group_concurrency=group_concurrency, max_attempts=max_attempts, first_backoff=first_backoff, longest_backoff=longest_backoff, keep_finished=keep_finished, keep_dead=keep_dead, group_rate=group_rate, group_rate_period=group_rate_period, hold_on_dead=hold_on_dead, endings=endings, group_burst=group_burst, group_max_waiting=group_max_waiting))
+        return self._connection.run(lambda _client: _client.queue.configure(route=route, paused=paused, concurrency=concurrency, rate=rate, rate_period=rate_period, burst=burst, group_concurrency=group_concurrency, max_attempts=max_attempts, first_backoff=first_backoff, longest_backoff=longest_backoff, keep_finished=keep_finished, keep_dead=keep_dead, group_rate=group_rate, group_rate_period=group_rate_period, hold_on_dead=hold_on_dead, endings=endings, group_burst=group_burst, group_max_waiting=group_max_waiting, keep_history=keep_history))
 
     def info(self, route: str) -> QueueInfo:
         """Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
@@ -380,15 +386,18 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.wait(route=route, message_id=message_id, wait=wait, known_for=known_for))
 
-    def get_unique(self, route: str, unique: str) -> QueueJobRecord:
+    def get_unique(self, route: str, unique: str, *, finished: bool | None = False) -> QueueJobRecord:
         """Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
         superseded. Without either, the state is unknown. It needs await access, which write access includes. It
         fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
+        finished: Without an unfinished job or a dead letter, return the newest completed or cancelled job with the
+        key that keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability job_history.
         """
-        return self._connection.run(lambda _client: _client.queue.get_unique(route=route, unique=unique))
+        return self._connection.run(lambda _client: _client.queue.get_unique(route=route, unique=unique, finished=finished))
 
     def cancel_unique(self, route: str, unique: str, *, force: bool | None = False, free_slots: bool | None = False) -> int:
         """Cancels the waiting jobs with a unique key, and returns their number once that is durable. Dead letters stay,
@@ -512,32 +521,36 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value))
 
-    def steps(self, route: str, message_id: int | str, *, name: str | None = "") -> Items[QueueStep]:
+    def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False) -> Items[QueueStep]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
         flows.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt.
+        queue.backend_error, storage.corrupt, queue.no_history.
         route: The job's queue.
         message_id: The ID of the job.
         name: Only the step with this name, if the job has it. The limit is 128 bytes (queue_step_name_bytes_max).
         The default is empty.
+        finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         """
-        return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name))
+        return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name, finished=finished))
 
-    def step_jobs(self, route: str, message_id: int | str, name: str) -> Items[QueueStepJob]:
+    def step_jobs(self, route: str, message_id: int | str, name: str, *, finished: bool | None = False) -> Items[QueueStepJob]:
         """Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no
         such step. It needs await access to their queues, which write access includes. Each page is read at another
         moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
         conn.unsupported if the broker lacks the capability flows.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt.
+        queue.backend_error, storage.corrupt, queue.no_history.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
+        finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         """
-        return self._connection.items(lambda _client: _client.queue.step_jobs(route=route, message_id=message_id, name=name))
+        return self._connection.items(lambda _client: _client.queue.step_jobs(route=route, message_id=message_id, name=name, finished=finished))
 
     def signal(self, route: str, message_id: int | str, name: str, value: Data, *, key: str | None = "") -> QueueSignalReceipt:
         """Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in
@@ -595,3 +608,18 @@ class BlockingQueueMethods(Domain):
         message_id: The ID of the job.
         """
         return self._connection.run(lambda _client: _client.queue.failures(route=route, message_id=message_id))
+
+    def rerun(self, route: str, message_id: int | str, *, key: str | None = "") -> QueueRerunReceipt:
+        """Sends a completed or cancelled job again, and returns once that is durable. Its queue must have had
+        keep_history. The new job has its own ID, and the same body, headers, files, group, unique key, priority and
+        limit of attempts. Every step runs again. Without a key, calling again sends a second job. It fails with
+        conn.unsupported if the broker lacks the capability job_history.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
+        attachment.full.
+        route: The queue.
+        message_id: The ID of the finished job.
+        key: An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is
+        stored, and that job's ID is returned. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+        """
+        return self._connection.run(lambda _client: _client.queue.rerun(route=route, message_id=message_id, key=key))

@@ -53,6 +53,7 @@ from .queue import (
     QUEUE_PURGE,
     QUEUE_READ_BODY,
     QUEUE_REMOVE,
+    QUEUE_RERUN,
     QUEUE_RESCHEDULE,
     QUEUE_RETRY_DEAD_LETTER,
     QUEUE_RETRY_NOW,
@@ -99,6 +100,8 @@ from .queue import (
     QueuePurgeRequest as WireQueuePurgeRequest,
     QueueReadBodyRequest as WireQueueReadBodyRequest,
     QueueRemoveRequest as WireQueueRemoveRequest,
+    QueueRerunReply as WireQueueRerunReply,
+    QueueRerunRequest as WireQueueRerunRequest,
     QueueRescheduleRequest as WireQueueRescheduleRequest,
     QueueRetryDeadLetterRequest as WireQueueRetryDeadLetterRequest,
     QueueRetryNowRequest as WireQueueRetryNowRequest,
@@ -692,6 +695,11 @@ class QueueInfo:
     """The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
     children of a job. The broker may leave it unset.
     """
+    keep_history: bool | None
+    """Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
+    can be inspected and run again. Without any keep_finished, the record stays for a day. The broker may leave it
+    unset.
+    """
 
 
 def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
@@ -730,6 +738,7 @@ def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
         room_cause=r.room_cause,
         group_burst=r.group_burst,
         group_max_waiting=r.group_max_waiting,
+        keep_history=r.keep_history,
     )
 
 
@@ -839,6 +848,14 @@ class QueueJobRecord:
     """Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
     fails with conn.unsupported if the broker lacks the capability job_states.
     """
+    history_kept: bool = False
+    """Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting it
+    fails with conn.unsupported if the broker lacks the capability job_history.
+    """
+    history_dropped: bool = False
+    """Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
+    The default is false. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    """
 
 
 def decode_queue_job_record(r: WireQueueJobRecord) -> QueueJobRecord:
@@ -863,6 +880,8 @@ def decode_queue_job_record(r: WireQueueJobRecord) -> QueueJobRecord:
         awaited_step="" if r.awaited_step is None else r.awaited_step,
         waits=() if r.waits is None else tuple(_queue_job_wait_decode(_one) for _one in r.waits),
         superseded=False if r.superseded is None else r.superseded,
+        history_kept=False if r.history_kept is None else r.history_kept,
+        history_dropped=False if r.history_dropped is None else r.history_dropped,
     )
 
 
@@ -1021,6 +1040,15 @@ class QueueStep:
     (queue_any_steps_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
     capability flow_scope.
     """
+    created_at: Instant | None = None
+    """When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
+    The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    """
+    done_at: Instant | None = None
+    """When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
+    milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    job_history.
+    """
 
 
 def decode_queue_step(r: WireQueueStep) -> QueueStep:
@@ -1038,6 +1066,8 @@ def decode_queue_step(r: WireQueueStep) -> QueueStep:
         closed=False if r.closed is None else r.closed,
         failure=None if r.failure is None else _queue_step_failure_decode(r.failure),
         any=() if r.any is None else r.any,
+        created_at=None if r.created_at is None else _decode_instant(r.created_at),
+        done_at=None if r.done_at is None else _decode_instant(r.done_at),
     )
 
 
@@ -1053,7 +1083,9 @@ class QueueStepJob:
     id: int
     """The ID of the job."""
     state: QueueJobState
-    """What has become of it. It is never unknown: a job that was removed counts as cancelled."""
+    """What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
+    step's finished job and left no record.
+    """
     result: bytes
     """The result that it was completed with, or empty. The limit is 16384 bytes (queue_result_bytes_max)."""
     last_error: str
@@ -1170,6 +1202,26 @@ def decode_queue_job_failure(r: WireQueueJobFailure) -> QueueJobFailure:
 
 
 _queue_job_failure_decode = decode_queue_job_failure
+
+
+@_dataclass(frozen=True, slots=True, kw_only=True)
+class QueueRerunReceipt:
+    """The result of queue.rerun."""
+
+    message_id: int
+    """The ID of the new job, or of the one that it duplicates."""
+    duplicate: bool
+    """Whether nothing was stored, because the key was already used or an unfinished job has the unique key."""
+
+
+def decode_queue_rerun_receipt(r: WireQueueRerunReply) -> QueueRerunReceipt:
+    return QueueRerunReceipt(
+        message_id=r.message_id,
+        duplicate=r.duplicate,
+    )
+
+
+_queue_rerun_receipt_decode = decode_queue_rerun_receipt
 
 
 class QueueMethods:
@@ -1500,18 +1552,21 @@ class QueueMethods:
             )
         await self._engine.ask(QUEUE_REMOVE, _request)
 
-    async def read_body(self, route: str, message_id: int | str) -> bytes:
+    async def read_body(self, route: str, message_id: int | str, *, finished: bool | None = False) -> bytes:
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
         with conn.unsupported if the broker lacks the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        storage.corrupt, attachment.unsupported.
+        storage.corrupt, attachment.unsupported, queue.no_history.
         route: The queue.
         message_id: The ID of the message.
+        finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         """
         with _naming(QUEUE_READ_BODY, route):
             _request = WireQueueReadBodyRequest(
                 route=route,
                 message_id=_encode_id("message_id", message_id),
+                finished=finished or None,
             )
         _reply = await _ask_body(self._engine, QUEUE_READ_BODY, _request)
         return _reply.body
@@ -1528,7 +1583,7 @@ class QueueMethods:
             )
         return _queue_key_limits_decode(await self._engine.ask(QUEUE_KEY_LIMITS, _request))
 
-    async def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None, group_rate: int | None = None, group_rate_period: Seconds | timedelta | None = None, hold_on_dead: bool | None = None, endings: str | None = None, group_burst: int | None = None, group_max_waiting: int | None = None) -> None:
+    async def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None, group_rate: int | None = None, group_rate_period: Seconds | timedelta | None = None, hold_on_dead: bool | None = None, endings: str | None = None, group_burst: int | None = None, group_max_waiting: int | None = None, keep_history: bool | None = None) -> None:
         """Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero
         resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
         the grant #*. It fails with conn.unsupported if the broker lacks the capability job_control.
@@ -1574,6 +1629,9 @@ class QueueMethods:
         group_max_waiting: The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected,
         unless it sends the children of a job. The default is unset. Setting it fails with conn.unsupported if the
         broker lacks the capability job_states.
+        keep_history: Whether the record of a completed or cancelled job keeps its body, headers, files, failures and
+        steps, so that it can be inspected and run again. Without any keep_finished, the record stays for a day. The
+        default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         """
         with _naming(QUEUE_CONFIGURE, route):
             _request = WireQueueConfigureRequest(
@@ -1595,6 +1653,7 @@ class QueueMethods:
                 endings=endings,
                 group_burst=group_burst,
                 group_max_waiting=group_max_waiting,
+                keep_history=keep_history,
             )
         await self._engine.ask(QUEUE_CONFIGURE, _request)
 
@@ -1674,18 +1733,22 @@ class QueueMethods:
         _reply = await self._engine.ask(QUEUE_WAIT, _request, wait=_request.wait / 1000)
         return _queue_job_record_decode(_reply.record)
 
-    async def get_unique(self, route: str, unique: str) -> QueueJobRecord:
+    async def get_unique(self, route: str, unique: str, *, finished: bool | None = False) -> QueueJobRecord:
         """Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
         superseded. Without either, the state is unknown. It needs await access, which write access includes. It
         fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
+        finished: Without an unfinished job or a dead letter, return the newest completed or cancelled job with the
+        key that keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability job_history.
         """
         with _naming(QUEUE_GET_UNIQUE, route):
             _request = WireQueueGetUniqueRequest(
                 route=route,
                 unique=unique,
+                finished=finished or None,
             )
         _reply = await self._engine.ask(QUEUE_GET_UNIQUE, _request)
         return _queue_job_record_decode(_reply.record)
@@ -1877,23 +1940,26 @@ class QueueMethods:
             )
         return _queue_step_value_decode(await _ask_resending(self._engine, QUEUE_SET_STEP, _request))
 
-    async def steps(self, route: str, message_id: int | str, *, name: str | None = "") -> AsyncGenerator[QueueStep, None]:
+    async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False) -> AsyncGenerator[QueueStep, None]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
         flows.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt.
+        queue.backend_error, storage.corrupt, queue.no_history.
         route: The job's queue.
         message_id: The ID of the job.
         name: Only the step with this name, if the job has it. The limit is 128 bytes (queue_step_name_bytes_max).
         The default is empty.
+        finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         """
         with _naming(QUEUE_STEPS, route):
             _request = WireQueueStepsRequest(
                 route=route,
                 message_id=_encode_id("message_id", message_id),
                 name=name or None,
+                finished=finished or None,
             )
         async for _page in Pages(
             self._engine,
@@ -1906,22 +1972,25 @@ class QueueMethods:
             for _one in _page.steps:
                 yield _queue_step_decode(_one)
 
-    async def step_jobs(self, route: str, message_id: int | str, name: str) -> AsyncGenerator[QueueStepJob, None]:
+    async def step_jobs(self, route: str, message_id: int | str, name: str, *, finished: bool | None = False) -> AsyncGenerator[QueueStepJob, None]:
         """Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no
         such step. It needs await access to their queues, which write access includes. Each page is read at another
         moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
         conn.unsupported if the broker lacks the capability flows.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt.
+        queue.backend_error, storage.corrupt, queue.no_history.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
+        finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         """
         with _naming(QUEUE_STEP_JOBS, route):
             _request = WireQueueStepJobsRequest(
                 route=route,
                 message_id=_encode_id("message_id", message_id),
                 name=name,
+                finished=finished or None,
             )
         async for _page in Pages(
             self._engine,
@@ -2019,3 +2088,24 @@ class QueueMethods:
             )
         _reply = await self._engine.ask(QUEUE_FAILURES, _request)
         return tuple(_queue_job_failure_decode(_one) for _one in _reply.failures)
+
+    async def rerun(self, route: str, message_id: int | str, *, key: str | None = "") -> QueueRerunReceipt:
+        """Sends a completed or cancelled job again, and returns once that is durable. Its queue must have had
+        keep_history. The new job has its own ID, and the same body, headers, files, group, unique key, priority and
+        limit of attempts. Every step runs again. Without a key, calling again sends a second job. It fails with
+        conn.unsupported if the broker lacks the capability job_history.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
+        attachment.full.
+        route: The queue.
+        message_id: The ID of the finished job.
+        key: An idempotency key. If a send or a rerun has used it in this queue within queue_key_ms, nothing is
+        stored, and that job's ID is returned. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+        """
+        with _naming(QUEUE_RERUN, route):
+            _request = WireQueueRerunRequest(
+                route=route,
+                message_id=_encode_id("message_id", message_id),
+                key=key or None,
+            )
+        return _queue_rerun_receipt_decode(await self._engine.ask(QUEUE_RERUN, _request))

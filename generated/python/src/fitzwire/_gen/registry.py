@@ -89,6 +89,7 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     263: "request",
     264: "request",
     265: "request",
+    266: "request",
     300: "request",
     301: "request",
     302: "push",

@@ -109,7 +109,9 @@ class Capability(IntFlag):
     waiting jobs.
     """
     JOB_HISTORY = 0x40000000000
-    """The failures of a job, with their causes and stack traces."""
+    """The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs, and
+    running one again.
+    """
 
 
 CODED_STATUS: Final = 1

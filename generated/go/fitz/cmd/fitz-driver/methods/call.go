@@ -254,6 +254,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		argRoute := parseAs[string](p, v["route"])
 		argMessageID := scan[uint64](p, v["message_id"])
 		o := &fitz.QueueReadBodyOptions{}
+		if x, ok := v["finished"]; ok {
+			o.Finished = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -323,6 +326,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["group_max_waiting"]; ok {
 			o.GroupMaxWaiting = pointer(scan[uint32](p, x))
 		}
+		if x, ok := v["keep_history"]; ok {
+			o.KeepHistory = pointer(scan[bool](p, x))
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -381,6 +387,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		argRoute := parseAs[string](p, v["route"])
 		argUnique := parseAs[string](p, v["unique"])
 		o := &fitz.QueueGetUniqueOptions{}
+		if x, ok := v["finished"]; ok {
+			o.Finished = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -524,6 +533,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["name"]; ok {
 			o.Name = parseAs[string](p, x)
 		}
+		if x, ok := v["finished"]; ok {
+			o.Finished = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -534,6 +546,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		argMessageID := scan[uint64](p, v["message_id"])
 		argName := parseAs[string](p, v["name"])
 		o := &fitz.QueueStepJobsOptions{}
+		if x, ok := v["finished"]; ok {
+			o.Finished = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -591,6 +606,18 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		var out any
 		out = convert(r, func(one fitz.QueueJobFailure) any { return _showQueueJobFailure(one) })
 		return out, err
+	case "queue.rerun":
+		argRoute := parseAs[string](p, v["route"])
+		argMessageID := scan[uint64](p, v["message_id"])
+		o := &fitz.QueueRerunOptions{}
+		if x, ok := v["key"]; ok {
+			o.Key = parseAs[string](p, x)
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().Rerun(ctx, argRoute, argMessageID, o)
+		return _showQueueRerunReceipt(r), err
 	case "stream.delete":
 		argRoute := parseAs[string](p, v["route"])
 		o := &fitz.StreamDeleteOptions{}
@@ -1155,6 +1182,10 @@ func _showQueueInfo(r fitz.QueueInfo) any {
 	if r.GroupMaxWaiting != nil {
 		out["group_max_waiting"] = fmt.Sprint((*r.GroupMaxWaiting))
 	}
+	out["keep_history"] = nil
+	if r.KeepHistory != nil {
+		out["keep_history"] = fmt.Sprint((*r.KeepHistory))
+	}
 	return out
 }
 
@@ -1212,6 +1243,8 @@ func _showQueueJobRecord(r fitz.QueueJobRecord) any {
 	out["awaited_step"] = r.AwaitedStep
 	out["waits"] = convert(r.Waits, func(one fitz.QueueJobWait) any { return _showQueueJobWait(one) })
 	out["superseded"] = fmt.Sprint(r.Superseded)
+	out["history_kept"] = fmt.Sprint(r.HistoryKept)
+	out["history_dropped"] = fmt.Sprint(r.HistoryDropped)
 	return out
 }
 
@@ -1277,6 +1310,14 @@ func _showQueueStep(r fitz.QueueStep) any {
 		out["failure"] = _showQueueStepFailure((*r.Failure))
 	}
 	out["any"] = convert(r.Any, func(one string) any { return one })
+	out["created_at"] = nil
+	if !r.CreatedAt.IsZero() {
+		out["created_at"] = fmt.Sprint(r.CreatedAt.UnixMilli())
+	}
+	out["done_at"] = nil
+	if !r.DoneAt.IsZero() {
+		out["done_at"] = fmt.Sprint(r.DoneAt.UnixMilli())
+	}
 	return out
 }
 
@@ -1320,6 +1361,13 @@ func _showQueueJobFailure(r fitz.QueueJobFailure) any {
 	out["reason"] = r.Reason
 	out["causes"] = r.Causes
 	out["trace"] = r.Trace
+	return out
+}
+
+func _showQueueRerunReceipt(r fitz.QueueRerunReceipt) any {
+	out := map[string]any{}
+	out["message_id"] = fmt.Sprint(r.MessageID)
+	out["duplicate"] = fmt.Sprint(r.Duplicate)
 	return out
 }
 
