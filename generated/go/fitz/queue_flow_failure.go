@@ -22,10 +22,6 @@ func Final(err error) error {
 	return &finalError{err}
 }
 
-type finalError struct{ error }
-
-func (e *finalError) Unwrap() error { return e.error }
-
 // errorTypeOf returns the name of the outermost type in an error's chain that is more than a message or a wrapper.
 func errorTypeOf(err error) string {
 	for ; err != nil; err = errors.Unwrap(err) {

@@ -158,6 +158,11 @@ func (j *job) withOriginalErrors(err error) error {
 	return &escapedFailure{message, causes}
 }
 
+// finalError is the result of Final.
+type finalError struct{ error }
+
+func (e *finalError) Unwrap() error { return e.error }
+
 // escapedFailure is an error that has left the scope, and also wraps the errors of the steps' functions.
 type escapedFailure struct {
 	message string

@@ -65,6 +65,8 @@ forward! {
     consume.prefetch: u32,
     /// The time limit of a handler, as in [`ConsumeOptions::timeout`]. The default, zero, sets no limit.
     consume.timeout: Duration,
+    /// Sends the causes and the trace of a handler's failure, as in [`ConsumeOptions::traces`]. The default is true.
+    consume.traces: bool,
 }
 
 impl StreamClient {

@@ -38,8 +38,8 @@ struct Details {
     dropped: u64,
     part: Option<usize>,
     cause: Option<Error>,
-    /// The error of a source or sink of the program. It is only ever shown, so a panic cannot leave it half changed.
-    io: Option<Arc<AssertUnwindSafe<std::io::Error>>>,
+    /// The error of the program's source, sink or codec. It is only shown, so a panic cannot leave it half changed.
+    foreign: Option<Arc<AssertUnwindSafe<Box<dyn std::error::Error + Send + Sync>>>>,
 }
 
 impl Error {
@@ -140,7 +140,7 @@ impl Error {
             dropped: 0,
             part: None,
             cause: None,
-            io: None,
+            foreign: None,
         }))
     }
 
@@ -178,7 +178,11 @@ impl Error {
     }
 
     pub(crate) fn because_io(self, cause: std::io::Error) -> Self {
-        self.with(|details| details.io = Some(Arc::new(AssertUnwindSafe(cause))))
+        self.because_of(Box::new(cause))
+    }
+
+    pub(crate) fn because_of(self, cause: Box<dyn std::error::Error + Send + Sync>) -> Self {
+        self.with(|details| details.foreign = Some(Arc::new(AssertUnwindSafe(cause))))
     }
 
     pub(crate) fn but(self, outcome: Outcome) -> Self {
@@ -225,7 +229,7 @@ impl fmt::Debug for Error {
 
 impl std::error::Error for Error {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        self.0.cause.as_ref().map(|cause| cause as _).or_else(|| self.0.io.as_ref().map(|cause| &cause.0 as _))
+        self.0.cause.as_ref().map(|cause| cause as _).or_else(|| self.0.foreign.as_ref().map(|cause| &*cause.0 as _))
     }
 }
 
@@ -318,7 +322,10 @@ const SOURCES_MAX: usize = 16;
 pub(crate) fn chain<'a>(
     error: &'a (dyn std::error::Error + 'static),
 ) -> impl Iterator<Item = &'a (dyn std::error::Error + 'static)> {
-    std::iter::successors(Some(error), |error| error.source()).take(1 + SOURCES_MAX)
+    let chain = std::iter::successors(Some(error), |error| error.source());
+    #[cfg(feature = "opentelemetry")]
+    let chain = chain.map(super::backtraced::Backtraced::unwrapped);
+    chain.take(1 + SOURCES_MAX)
 }
 
 /// Returns the message of a program's error followed by those of its sources, except any that it already contains.

@@ -54,7 +54,7 @@ pub(crate) fn boxed<E: Into<Box<dyn std::error::Error + Send + Sync>> + 'static>
 ) -> Box<dyn std::error::Error + Send + Sync> {
     #[cfg(feature = "opentelemetry")]
     let error = match (Box::new(error) as Box<dyn std::any::Any>).downcast::<anyhow::Error>() {
-        Ok(wrapper) => return wrapper.reallocate_into_boxed_dyn_error_without_backtrace(),
+        Ok(wrapper) => return super::backtraced::Backtraced::boxed(*wrapper),
         Err(other) => *other.downcast::<E>().expect("it was boxed as this type"),
     };
     error.into()

@@ -2,6 +2,8 @@
 
 //! Time, bytes, errors and telemetry. Nothing here knows a connection or a domain.
 
+#[cfg(feature = "opentelemetry")]
+mod backtraced;
 pub(crate) mod channel;
 pub(crate) mod clock;
 pub(crate) mod codec;

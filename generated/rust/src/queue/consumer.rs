@@ -10,6 +10,7 @@ use super::client::{QueueClient, check_terms};
 use super::delivery::take;
 use super::message::QueueMessage;
 use super::outcomes::Outcome;
+use super::panics::record_locations;
 use super::receive::Receive;
 use super::service::Consumers;
 use super::watchdog::Watchdog;
@@ -53,6 +54,7 @@ pub struct ConsumeOptions {
     pub(super) timeout: Duration,
     attachments: bool,
     pub(super) stop_when_stuck: bool,
+    pub(super) traces: bool,
 }
 
 impl Default for ConsumeOptions {
@@ -64,6 +66,7 @@ impl Default for ConsumeOptions {
             timeout: Duration::ZERO,
             attachments: false,
             stop_when_stuck: false,
+            traces: true,
         }
     }
 }
@@ -87,6 +90,13 @@ options!(ConsumeOptions {
     /// its timeout. By default that is logged each minute. A tokio runtime waits for such threads when it shuts down,
     /// so follow the error with [`std::process::exit`].
     stop_when_stuck: bool,
+    /// Sends the sources and the `Debug` text of a handler's error, or the message and location of its panic, which
+    /// [`QueueClient::failures`] returns. The default is true. Turn it off if `Debug` shows data that the queue's other
+    /// workers and operators must not see.
+    ///
+    /// To learn a panic's location, the first such consumer adds a panic hook that also calls the previous one. If the
+    /// program later replaces the hook, traces have only the panic's message.
+    traces: bool,
 });
 
 impl ConsumeOptions {
@@ -166,6 +176,9 @@ pub(crate) async fn start_consumer(
     options: ConsumeOptions,
     watch: Option<SourceWatch>,
 ) -> Result<QueueConsumer, Error> {
+    if options.traces {
+        record_locations();
+    }
     let (engine, (sender, events)) = (client.0.engine(), mpsc::unbounded_channel());
     let consumer = Arc::new(Consumer {
         selector: selector.to_owned(),

@@ -2,7 +2,8 @@
 
 //! Decides what becomes of a job whose handler fails with the failure of a flow's step.
 
-use std::sync::Mutex;
+use std::error::Error;
+use std::sync::{Arc, Mutex};
 
 use crate::base::codec::cut_text;
 use crate::base::mutex::lock;
@@ -20,22 +21,28 @@ pub(super) enum Escape {
     Stored,
 }
 
+/// The error of a step's function.
+pub(super) type Original = Arc<dyn Error + Send + Sync>;
+
 /// The failures that a delivery's flow has returned, by their messages. A handler's reason has the messages of all its
 /// causes, so this also finds a failure whose type a wrapper hides.
 #[derive(Default)]
-pub(super) struct Escapes(Mutex<Vec<(String, Escape)>>);
+pub(super) struct Escapes(Mutex<Vec<(String, Escape, Option<Original>)>>);
 
 impl Escapes {
     #[cfg(feature = "typed")]
-    pub fn add(&self, message: String, escape: Escape) {
-        lock(&self.0).push((message, escape));
+    pub fn add(&self, message: String, escape: Escape, original: Option<Original>) {
+        lock(&self.0).push((message, escape, original));
+    }
+
+    /// Returns the function's error behind the outermost failure in a handler's reason, if it has run in this delivery.
+    pub fn original(&self, reason: &str) -> Option<Original> {
+        self.outermost(reason)?.1
     }
 
     /// Returns the dead letter's reason, if the outermost failure in a handler's reason calls for one.
     pub fn dead_letter(&self, reason: &str) -> Option<String> {
-        let failures = lock(&self.0);
-        let found = failures.iter().filter_map(|(message, escape)| Some((reason.find(message)?, *escape)));
-        match found.min_by_key(|(at, _)| *at)?.1 {
+        match self.outermost(reason)?.0 {
             Escape::Transient => None,
             Escape::Permanent => Some(reason.to_owned()),
             Escape::Stored => {
@@ -43,5 +50,11 @@ impl Escapes {
                 Some(format!("{}{advice}", cut_text(reason, QUEUE_REASON_BYTES_MAX - advice.len() as u64)))
             }
         }
+    }
+
+    fn outermost(&self, reason: &str) -> Option<(Escape, Option<Original>)> {
+        let failures = lock(&self.0);
+        let found = failures.iter().filter_map(|failure| Some((reason.find(&failure.0)?, failure)));
+        found.min_by_key(|(at, _)| *at).map(|(_, (_, escape, original))| (*escape, original.clone()))
     }
 }

@@ -18,10 +18,12 @@ use super::escapes::Escapes;
 use super::interruptions::Interruptions;
 use super::message::{QueueMessage, Reservation, Verdict, already_settled, reservation_ended};
 use super::outcomes::{Answer, Outcome};
+use super::panics::Panic;
 use super::reporter::Failed;
 use super::step_call::warn_of_overdue_step;
 use super::step_history::StepHistory;
 use super::suspension::WaitState;
+use super::traces::Traces;
 use super::watchdog::Stall;
 use crate::base::clock::{Finally, caught_panic};
 use crate::base::error::{Error, closed};
@@ -175,7 +177,7 @@ impl Job {
         let handled = tokio::select! {
             biased;
             () = self.cancelled() => None, // first, so that the handler never resumes without its reservation
-            handled = caught_panic(handle).instrument(traced.span.clone()) => Some(handled),
+            handled = caught_panic(handle).instrument(traced.span.clone()) => Some(handled.map_err(Panic::caught)),
         };
         if handled.is_some() && !self.reservation.waits.steps.is_empty() {
             let succeeded = matches!(handled, Some(Ok(Ok(()))));
@@ -202,8 +204,8 @@ impl Job {
                 self.conclude(Verdict::COMPLETE, &[Stage::Open, Stage::Abandoned], Stage::Settled, None);
                 return;
             }
-            Some(Ok(Err(error))) => Some(Failed::error(&*error)),
-            Some(Err(panic)) => Some(Failed::panic(&*panic)),
+            Some(Ok(Err(error))) => Some(Failed::error(&*error, &self.escapes, self.consumer.options.traces)),
+            Some(Err(panic)) => Some(Failed::panic(&panic, self.consumer.options.traces)),
             None => None,
         };
         if !began {
@@ -222,7 +224,7 @@ impl Job {
                 self.fail(&failed, Verdict::reject, Stage::Settled);
             }
             (None, Some(failed)) => match self.escapes.dead_letter(&failed.reason) {
-                Some(reason) => self.fail(&Failed::new(reason), Verdict::reject, Stage::Settled),
+                Some(reason) => self.fail(&Failed { reason, ..failed }, Verdict::reject, Stage::Settled),
                 None => self.fail(&failed, Verdict::retry, Stage::Settled),
             },
             (None, None) => self.interrupt(LOST),
@@ -250,7 +252,8 @@ impl Job {
     /// whatever the handler has returned, and returns the code of that failure.
     fn conclude_interrupted(&self) -> Option<Code> {
         if let Some(error) = self.interruptions.rejected_call() {
-            self.fail(&Failed::new(error.text().to_owned()), Verdict::reject, Stage::Abandoned);
+            let failed = Failed { reason: error.text().to_owned(), traces: self.traces(&error) };
+            self.fail(&failed, Verdict::reject, Stage::Abandoned);
             return Some(error.code());
         }
         if let Some(cause) = self.interruptions.fixed_by().filter(|_| self.stage() != Stage::Settled) {
@@ -317,10 +320,21 @@ impl Job {
     fn fail(&self, failed: &Failed, verdict: fn(&str) -> Verdict, to: Stage) {
         if lock(&self.state).unfetched.is_some() {
             self.fail_fetch(Verdict::postpone(), &failed.reason);
-        } else if self.conclude(verdict(&failed.reason), &[Stage::Open], to, None) || self.stage() == Stage::Settled {
+            return;
+        }
+        let verdict = verdict(&failed.reason).with(failed.traces.clone());
+        if self.conclude(verdict, &[Stage::Open], to, None) || self.stage() == Stage::Settled {
             let Reservation { route, id, .. } = &*self.reservation;
             self.consumer.log.always(HANDLER_FAILED.of(route).job(*id, self.attempt).error(&failed.reason));
         }
+    }
+
+    /// Describes an error of the SDK, if the consumer sends traces.
+    pub(super) fn traces(&self, error: &Error) -> Traces {
+        if !self.consumer.options.traces {
+            return Traces::default();
+        }
+        Traces::of_error(error, std::error::Error::source(error))
     }
 
     /// Releases the message of a cancelled handler and logs that, unless the message has an outcome.

@@ -12,6 +12,7 @@ use super::client::{QueueClient, check_reservation};
 use super::job::Job;
 use super::stale::StaleMessages;
 use super::suspension::{WaitState, Waits};
+use super::traces::Traces;
 use crate::base::clock::Finally;
 use crate::base::codec::cut_text;
 use crate::base::error::{Error, failure, invalid};
@@ -298,14 +299,30 @@ impl QueueMessage {
     /// `handle.stale` if the reservation has ended or this delivery already has an outcome, `config.invalid` for a
     /// delay above a year, or the error of the request.
     pub async fn retry(&self, reason: impl AsRef<str>, options: RetryOptions) -> Result<(), Error> {
+        self.settle(self.retry_verdict(reason.as_ref(), &options)?).await
+    }
+
+    fn retry_verdict(&self, reason: &str, options: &RetryOptions) -> Result<Verdict, Error> {
         let delay = unless_zero(self.milliseconds(options.delay)?);
         let Reservation { session, attempt, max_attempts, .. } = self.holder.reservation();
         let is_endless = max_attempts.is_none() && !session.can(capability::JOB_ENDINGS);
         if options.undecodable && is_endless && *attempt >= QUEUE_UNDECODABLE_ATTEMPTS {
-            return self.reject(reason).await; // that broker would retry it forever
+            return Ok(Verdict::reject(reason)); // that broker would retry it forever
         }
         let mark = (options.undecodable && session.can(capability::JOB_ENDINGS)).then_some(Mark::Undecodable);
-        self.settle(Verdict { delay, mark, ..Verdict::retry(reason.as_ref()) }).await
+        Ok(Verdict { delay, mark, ..Verdict::retry(reason) })
+    }
+
+    /// Rejects a job whose body or result is invalid, or retries it as undecodable, with the traces of that error.
+    #[cfg(feature = "typed")]
+    pub(crate) async fn fail_payload(&self, error: &Error, reject: bool) -> Result<(), Error> {
+        let reason = format!("{}: {}", error.code(), error.text());
+        let verdict = if reject {
+            Verdict::reject(&reason)
+        } else {
+            self.retry_verdict(&reason, &RetryOptions::default().undecodable(true))?
+        };
+        self.settle(verdict.with(self.holder.job().map(|job| job.traces(error)).unwrap_or_default())).await
     }
 
     /// Makes the message a dead letter with a reason, and returns once that is durable.
@@ -381,6 +398,9 @@ pub(super) const RESULT_BYTES: usize = 3 * size_of::<u32>() + 3 * size_of::<u8>(
 pub(super) const MARK_BYTES: usize = 2 * size_of::<u32>() + 11 * size_of::<u8>();
 /// The most that a pause adds to a SETTLE: its index and fields, and the flags and count that precede the first one.
 pub(super) const PAUSE_BYTES: usize = 2 * size_of::<u32>() + size_of::<u64>() + 7 * size_of::<u8>();
+/// The most that causes and a trace add to a SETTLE besides their bytes: their index, flags and lengths, and the flags
+/// and count that precede the first ones.
+pub(super) const TRACES_BYTES: usize = 4 * size_of::<u32>() + 7 * size_of::<u8>();
 
 /// What a broker with the capability `job_endings` is told besides the outcome.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -406,6 +426,7 @@ pub(crate) struct Verdict {
     mark: Option<Mark>,
     pause: Option<u64>,
     pause_queue: bool,
+    traces: Traces,
 }
 
 impl Verdict {
@@ -419,10 +440,15 @@ impl Verdict {
         mark: Some(Mark::Unstarted),
         pause: None,
         pause_queue: false,
+        traces: Traces::NONE,
     };
 
     const fn plain(outcome: QueueOutcome) -> Self {
-        Self { outcome, delay: None, reason: None, mark: None, pause: None, pause_queue: false }
+        Self { outcome, delay: None, reason: None, mark: None, pause: None, pause_queue: false, traces: Traces::NONE }
+    }
+
+    pub(super) fn with(self, traces: Traces) -> Self {
+        Self { traces, ..self }
     }
 
     pub fn retry(reason: &str) -> Self {
@@ -463,6 +489,8 @@ impl Verdict {
             undecodable: unless_zero(self.mark == Some(Mark::Undecodable)),
             pause: self.pause,
             pause_queue: unless_zero(self.pause_queue),
+            causes: self.traces.causes,
+            trace: self.traces.trace,
             ..Default::default()
         }
     }

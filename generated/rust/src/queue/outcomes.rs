@@ -12,7 +12,7 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::message::{
-    MARK_BYTES, PAUSE_BYTES, RESULT_BYTES, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict,
+    MARK_BYTES, PAUSE_BYTES, RESULT_BYTES, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, TRACES_BYTES, Verdict,
     drop_unsupported_marks, reservation_ended,
 };
 use crate::base::error::{Error, failure};
@@ -51,10 +51,12 @@ impl Outcome {
     }
 
     fn bytes(&self) -> usize {
-        let QueueSettlement { reason, result, unstarted, undecodable, pause, .. } = &self.settlement;
+        let QueueSettlement { reason, result, unstarted, undecodable, pause, causes, trace, .. } = &self.settlement;
         let result = result.as_ref().map_or(0, |result| RESULT_BYTES + result.len());
         let mark = unstarted.or(*undecodable).map_or(0, |_| MARK_BYTES);
-        SETTLEMENT_BYTES + reason.as_ref().map_or(0, String::len) + result + mark + pause.map_or(0, |_| PAUSE_BYTES)
+        let traces = causes.as_ref().or(trace.as_ref()).map_or(0, |_| TRACES_BYTES);
+        let texts: usize = [reason, causes, trace].into_iter().flatten().map(String::len).sum();
+        SETTLEMENT_BYTES + texts + result + mark + traces + pause.map_or(0, |_| PAUSE_BYTES)
     }
 }
 
@@ -117,6 +119,16 @@ impl Batch {
             (one.outcome, one.delay, one.pause_queue) = (QueueOutcome::Snooze, one.pause.take(), None);
             let text = "pause became a snooze: the broker lacks the capability job_steering";
             log.limited(REQUEST_FAILED.of(&self.request.route).error(failure(Code::ConnUnsupported, text)));
+        }
+    }
+
+    /// Drops causes and traces if the session's broker does not know them, or its frames are too small for them. The
+    /// outcomes matter more.
+    fn drop_unsupported_traces(&mut self, session: &Session) {
+        if !session.can(capability::JOB_HISTORY) || self.bytes > session.value_max() {
+            for settlement in &mut self.request.settlements {
+                (settlement.causes, settlement.trace) = (None, None);
+            }
         }
     }
 
@@ -190,6 +202,7 @@ impl Outcomes {
                 batch.drop_unsupported_results(log, session);
                 batch.snooze_for_unsupported_pauses(log, session);
                 drop_unsupported_marks(&mut batch.request, session);
+                batch.drop_unsupported_traces(session);
                 batch.send(session);
             }
         }

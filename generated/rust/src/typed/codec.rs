@@ -29,7 +29,7 @@ pub trait Codec<T>: Send + Sync + 'static {
 
 /// Returns `payload.invalid` for a subject such as "the result" or "offset 3".
 pub(super) fn invalid_payload(subject: impl Display, problem: Failure) -> Error {
-    failure(Code::PayloadInvalid, format_args!("{subject}: {}", with_causes(&*problem)))
+    failure(Code::PayloadInvalid, format_args!("{subject}: {}", with_causes(&*problem))).because_of(problem)
 }
 
 /// A codec with the route of its handle.

@@ -11,7 +11,7 @@ use crate::base::handler::boxed;
 use crate::core::options::Failure;
 use crate::generated::errors::Code;
 use crate::generated::names::operation::QUEUE_PROCESS;
-use crate::queue::message::{QueueMessage, RetryOptions};
+use crate::queue::message::QueueMessage;
 
 type Handling = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>>;
 
@@ -55,8 +55,7 @@ where
             let (jobs, results, handler) = &*shared;
             let job = match jobs.decode(QUEUE_PROCESS, &message.route, "the job", &message.body) {
                 Ok(job) => job,
-                Err(error) if reject_undecodable => return reject(&message, error).await,
-                Err(error) => return retry_undecodable(&message, error).await,
+                Err(error) => return fail(&message, error, reject_undecodable).await,
             };
             let body = std::mem::take(&mut message.body); // so that it is not copied
             let mut given = message.clone();
@@ -70,7 +69,7 @@ where
                     message.complete().await?;
                     Err(error.into())
                 }
-                Err(error) => reject(&message, error).await,
+                Err(error) => fail(&message, error, true).await,
             }
         })
     }
@@ -86,20 +85,10 @@ fn set_result<R: 'static>(message: &QueueMessage, results: &Payload<R>, result: 
     }
 }
 
-/// Makes a job a dead letter, since a retry would fail in the same way. It returns the error for the consumer to log.
-async fn reject(message: &QueueMessage, error: Error) -> Result<(), Failure> {
+/// Makes a job a dead letter, since a retry would fail in the same way, or else leaves it to a newer worker. It returns
+/// the error for the consumer to log.
+async fn fail(message: &QueueMessage, error: Error, reject: bool) -> Result<(), Failure> {
     // If this fails, the message already has an outcome or is redelivered.
-    let _ = message.reject(reason(&error)).await;
+    let _ = message.fail_payload(&error, reject).await;
     Err(error.into())
-}
-
-/// Leaves a job that does not decode to a newer worker. It returns the error for the consumer to log.
-async fn retry_undecodable(message: &QueueMessage, error: Error) -> Result<(), Failure> {
-    // If this fails, the message already has an outcome or is redelivered.
-    let _ = message.retry(reason(&error), RetryOptions::default().undecodable(true)).await;
-    Err(error.into())
-}
-
-fn reason(error: &Error) -> String {
-    format!("{}: {}", error.code(), error.text())
 }

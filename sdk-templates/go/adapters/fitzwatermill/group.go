@@ -11,7 +11,6 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
 var (
@@ -92,7 +91,7 @@ func (s *subscription) handle(subscribed, held context.Context, job *fitz.QueueM
 
 	m, err := s.messageOf(held, job)
 	if errors.Is(err, errUnreadable) {
-		return errors.Join(err, job.Reject(sdk.WithFailure(settling, err), err.Error()))
+		return errors.Join(err, job.Reject(settling, err.Error()))
 	}
 	if err != nil {
 		return err

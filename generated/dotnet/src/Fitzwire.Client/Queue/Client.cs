@@ -60,6 +60,13 @@ public sealed record ConsumeOptions
     /// cancellation for 5 seconds. By default the consumer logs this each minute and waits.
     /// </summary>
     public bool StopWhenStuck { get; init; }
+
+    /// <summary>
+    /// Sends the inner exceptions and the stack trace of a handler's exception, which
+    /// <see cref="QueueClient.FailuresAsync"/> returns. The default is true. Turn it off if they can show data that the
+    /// queue's other workers and operators must not see.
+    /// </summary>
+    public bool Traces { get; init; } = true;
 }
 
 /// <summary>

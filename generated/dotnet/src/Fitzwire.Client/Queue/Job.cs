@@ -18,6 +18,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private TimeSpan _started = started;
     private string? _retryReason; // a timeout or stall has cancelled the handler, which uses an attempt
     private volatile Exception? _resultError; // why SetResult or a step last could not store a value
+    private volatile Traces? _traces; // of the handler's exception
     private bool _awaitsKeep; // the handler starts after the first KEEP
     private bool _watched;
     private bool _held = true; // the reservation is to be renewed
@@ -118,8 +119,11 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
             await FinishStepsAsync();
             thrown = error;
             failure = TimeoutOr(error);
-            string reason = ReasonOf(error);
-            finish = _working.IsCancellationRequested ? () => Interrupted(error) : () => Failed(error, reason);
+            string reason = Traces.ReasonOf(error);
+            bool cancelled = _working.IsCancellationRequested;
+            // Here, because it runs code of the program. A suspension or a release needs none.
+            if (!_decided && (!cancelled || _retryReason is not null)) _traces = TracesOf(failure!);
+            finish = cancelled ? () => Interrupted(error) : () => Failed(error, reason);
         }
         await reservation.Waiting; // a wait that the handler has not awaited decides the outcome
         Telemetry.EndHandler(handling, reservation.IsSuspended ? null : failure);
@@ -146,17 +150,8 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private Exception? TimeoutOr(Exception? error) =>
         _retryReason is { } reason && !_decided ? new TimeoutException(reason, error) : error;
 
-    private static string ReasonOf(Exception error)
-    {
-        try
-        {
-            return $"{error.GetType().Name}: {error.Message}";
-        }
-        catch (Exception) // the message is code of the program
-        {
-            return error.GetType().Name;
-        }
-    }
+    /// <summary>Describes an exception, if the consumer sends traces.</summary>
+    public Traces? TracesOf(Exception error) => consumer.Options.Traces ? Traces.Of(error) : null;
 
     /// <summary>Completes the message, even after an outcome that the SDK has chosen.</summary>
     private void Succeeded()
@@ -178,7 +173,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     {
         if (_settled) return;
         Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, Rejection!);
-        Settle(Verdict.Reject(ReasonOf(Rejection!)));
+        Settle(Verdict.Reject(Traces.ReasonOf(Rejection!)) with { Traces = TracesOf(Rejection!) });
     }
 
     private void Snooze()
@@ -196,8 +191,10 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, error);
         if (_settled) return;
         // A retry after an error of SetResult would repeat the work, and fail in the same way.
-        if (Failures.Within(error).Any(one => one == _resultError)) Settle(Verdict.Reject(reason));
-        else Settle(StepFailedException.VerdictOf(error, reason) ?? Verdict.Retry(reason));
+        Verdict verdict = Failures.Within(error).Any(one => one == _resultError)
+            ? Verdict.Reject(reason)
+            : StepFailedException.VerdictOf(error, reason) ?? Verdict.Retry(reason);
+        Settle(verdict with { Traces = _traces });
     }
 
     private void FetchFailed(Exception error)
@@ -225,7 +222,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         if (_timedOut) FailedByTimeout(error);
         else if (IsUnfetched && _retryReason is not null) FetchFailed(new TimeoutException(_retryReason, error));
         if (_settled) return;
-        Settle(_retryReason is null ? Released : Verdict.Retry(_retryReason));
+        Settle(_retryReason is null ? Released : Verdict.Retry(_retryReason) with { Traces = _traces });
         LogInterruption(error is OperationCanceledException ? null : error);
     }
 

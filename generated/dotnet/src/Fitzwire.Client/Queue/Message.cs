@@ -167,6 +167,14 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
     public virtual Task RejectAsync(string reason, CancellationToken cancellationToken = default) =>
         SettleAsync(() => Verdict.Reject(reason), cancellationToken);
 
+    /// <summary>Rejects a job whose body or result is invalid, or retries it as undecodable.</summary>
+    internal Task FailPayloadAsync(FitzException error, bool reject)
+    {
+        string reason = $"{error.Code}: {error.Text}";
+        Verdict verdict = reject ? Verdict.Reject(reason) : RetryOf(reason, new() { Undecodable = true });
+        return SettleAsync(() => verdict with { Traces = Job?.TracesOf(error) }, CancellationToken.None);
+    }
+
     /// <summary>Has the message redelivered after a delay, without using an attempt.</summary>
     /// <param name="delay">It is rounded up to milliseconds, and must not be negative.</param>
     /// <param name="cancellationToken">Cancels the wait. The outcome may still take effect.</param>

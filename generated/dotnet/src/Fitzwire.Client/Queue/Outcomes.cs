@@ -25,6 +25,9 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
     /// <summary>The most bytes that a pause takes, with the start of their list.</summary>
     private const int PauseBytes = 23;
 
+    /// <summary>The most bytes that causes and a trace take besides their text, with the start of their list.</summary>
+    private const int TracesBytes = 23;
+
     /// <summary>The most bytes that a correlated SETTLE takes besides its route and its settlements.</summary>
     private const int RequestBytes = 37;
 
@@ -92,6 +95,7 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
         foreach (IGrouping<string, Entry> queue in ready.Where(_unanswered.Contains).GroupBy(entry => entry.Route))
         {
             int room = Math.Min(Bounds.RecordValueMax, session.FrameMax) - RequestBytes - Texts.Bytes(queue.Key);
+            foreach (Entry entry in queue) DropUnsupportedTraces(entry, session, room);
             foreach (List<Entry> batch in Batches(queue, room)) _ = SendAsync(session, queue.Key, batch);
         }
     }
@@ -121,17 +125,37 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
             $"queue request failed: the pause of message {asked.MessageId} became a snooze");
     }
 
+    /// <summary>
+    /// Drops causes and a trace if the broker does not know them, or its frames are too small for them. The outcome
+    /// matters more.
+    /// </summary>
+    private static void DropUnsupportedTraces(Entry entry, Session session, int room)
+    {
+        if (entry.Settlement.Trace is null) return;
+        if (session.Capabilities.HasFlag(Capability.JobHistory) && SizeOf(entry) <= room) return;
+        entry.Settlement = entry.Settlement with { Causes = null, Trace = null };
+    }
+
+    private static int SizeOf(Entry entry)
+    {
+        QueueSettlement settlement = entry.Settlement;
+        int size = SettlementBytes + Texts.Bytes(settlement.Reason ?? "");
+        if (entry.IsUnconfirmed) size += sizeof(ulong);
+        if (settlement is { Unstarted: true } or { Undecodable: true }) size += MarkBytes;
+        if (settlement.Pause is not null) size += PauseBytes;
+        if (settlement.Result is { } result) size += ResultBytes + result.Length;
+        if (settlement.Trace is { } trace) size += TracesBytes + Texts.Bytes(trace);
+        if (settlement.Causes is { } causes) size += Texts.Bytes(causes);
+        return size;
+    }
+
     private static IEnumerable<List<Entry>> Batches(IEnumerable<Entry> entries, int room)
     {
         List<Entry> batch = [];
         int used = 0;
         foreach (Entry entry in entries)
         {
-            int size = SettlementBytes + Texts.Bytes(entry.Settlement.Reason ?? "");
-            if (entry.IsUnconfirmed) size += sizeof(ulong);
-            if (entry.Settlement is { Unstarted: true } or { Undecodable: true }) size += MarkBytes;
-            if (entry.Settlement.Pause is not null) size += PauseBytes;
-            if (entry.Settlement.Result is { } result) size += ResultBytes + result.Length;
+            int size = SizeOf(entry);
             if (batch.Count == Bounds.QueueBatchMax || (batch.Count > 0 && used + size > room))
             {
                 yield return batch;

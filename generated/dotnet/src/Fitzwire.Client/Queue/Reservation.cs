@@ -164,6 +164,8 @@ internal sealed class Reservation(
         Undecodable = Conversions.UnlessZero(verdict.IsUndecodable),
         Pause = verdict.PauseMs,
         PauseQueue = Conversions.UnlessZero(verdict.PausesQueue),
+        Causes = verdict.Traces?.Causes,
+        Trace = verdict.Traces?.Trace,
     };
 
     /// <summary>

@@ -39,6 +39,9 @@ public sealed record StreamConsumeOptions
 
     /// <inheritdoc cref="ConsumeOptions.Timeout"/>
     public TimeSpan Timeout { get; init; }
+
+    /// <inheritdoc cref="ConsumeOptions.Traces"/>
+    public bool Traces { get; init; } = true;
 }
 
 // This part of the class is in the layer of queues, whose consumer it starts.
@@ -73,6 +76,7 @@ public partial class StreamClient
             Reservation = options.Reservation,
             Prefetch = options.Prefetch,
             Timeout = options.Timeout,
+            Traces = options.Traces,
             Attachments = true,
         };
         handler = OnlyDeclared(options.Types, handler);

@@ -23,6 +23,9 @@ internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = n
     /// <summary>Whether the pause covers the whole queue.</summary>
     public bool PausesQueue { get; private init; }
 
+    /// <summary>The causes and the trace of a retry or rejection that stems from an exception.</summary>
+    public Traces? Traces { get; init; }
+
     public static Verdict Complete => new(QueueOutcome.Complete);
 
     public static Verdict Release => new(QueueOutcome.Release);

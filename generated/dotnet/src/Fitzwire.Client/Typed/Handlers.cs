@@ -76,8 +76,7 @@ internal static class Handlers
     /// </summary>
     private static async Task FailAsync(QueueMessage message, FitzException error, bool reject)
     {
-        string reason = $"{error.Code}: {error.Text}";
-        Task settled = reject ? message.RejectAsync(reason) : message.RetryAsync(reason, new() { Undecodable = true });
+        Task settled = message.FailPayloadAsync(error, reject);
         await settled.Quietly(); // if the reservation has ended, the next delivery fails instead
         throw error;
     }

@@ -15,6 +15,7 @@ use crate::core::options::Failure;
 use crate::generated::bounds::{QUEUE_ERROR_TYPE_BYTES_MAX, QUEUE_REASON_BYTES_MAX};
 use crate::generated::defaults::FLOW_STILL_RUNNING_MESSAGE;
 use crate::generated::queue::QueueStepFailure;
+use crate::queue::escapes::Original;
 
 /// The error of a [step](crate::Flow::step) whose last try has failed. It holds only what the broker stores, so that
 /// every run of the flow sees the same. The function's own error becomes its source once it has left the scope, unless
@@ -25,7 +26,7 @@ pub struct StepFailed(Arc<Details>);
 struct Details {
     step: String,
     failure: QueueStepFailure,
-    source: OnceLock<Failure>,
+    source: OnceLock<Original>,
 }
 
 impl StepFailed {
@@ -69,7 +70,7 @@ impl StepFailed {
         &self.0.failure
     }
 
-    pub(super) fn attach(&self, source: Failure) {
+    pub(super) fn attach(&self, source: Original) {
         self.0.source.get_or_init(|| source);
     }
 }
@@ -146,7 +147,7 @@ fn with_type<E: Into<Failure> + 'static>(error: E) -> (Failure, &'static str) {
     let erased = [TypeId::of::<Failure>(), TypeId::of::<String>(), TypeId::of::<&str>(), TypeId::of::<FinalError>()];
     let is_erased = erased.contains(&TypeId::of::<E>()) || type_name::<E>() == "anyhow::Error";
     let error = boxed(error);
-    let error_type = match error.downcast_ref::<Error>() {
+    let error_type = match chain(&*error).next().and_then(|outer| outer.downcast_ref::<Error>()) {
         Some(own) => own.code().as_str(),
         None if is_erased => "",
         None => type_name::<E>(),

@@ -186,14 +186,16 @@ impl Scope {
     fn note_escapes(&self) {
         let State { failures, stored, replayed, .. } = self.update(std::mem::take);
         for error in replayed {
-            self.job.escapes.add(error.to_string(), Escape::Stored);
+            self.job.escapes.add(error.to_string(), Escape::Stored, None);
         }
         for (index, NewFailure { error, source, is_permanent, .. }) in failures.into_iter().enumerate() {
+            let source = source.map(Arc::from);
             if index < stored {
-                self.job.escapes.add(error.to_string(), Escape::Stored);
+                self.job.escapes.add(error.to_string(), Escape::Stored, source);
                 continue;
             }
-            self.job.escapes.add(error.to_string(), if is_permanent { Escape::Permanent } else { Escape::Transient });
+            let escape = if is_permanent { Escape::Permanent } else { Escape::Transient };
+            self.job.escapes.add(error.to_string(), escape, source.clone());
             if let Some(source) = source {
                 error.attach(source);
             }
