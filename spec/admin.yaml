@@ -618,7 +618,7 @@ paths:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
       - {name: state, type: string, values: [all, unfinished, ready, delayed, blocked, suspended, running, reserved, dead, finished, completed, cancelled], example: all, doc: "Which jobs to examine: all, which is the default, unfinished, ready, delayed, blocked, suspended, running, dead, finished, completed or cancelled. Unfinished includes dead, blocked includes suspended, and reserved means running."}
-      - {name: text, type: string, example: "k", doc: "What the last error, its causes, the body, group, unique key, awaited step or a header must contain, in any case; or an ID. By default all match."}
+      - {name: text, type: string, example: "k", doc: "What the last error, its causes, the body, group, unique key, awaited step or a header must contain, in any case; or an ID. A finished job has a body, headers and causes only with keep_history. By default all match."}
       - {name: after, type: u64, example: "0", doc: "Examines only jobs with a higher ID."}
       - {name: before, type: u64, example: "900", doc: "Examines only jobs with a lower ID."}
       - {name: cursor, type: string, example: "u0", doc: "The member next of the previous page. The other parameters must stay the same, except limit."}

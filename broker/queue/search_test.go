@@ -112,6 +112,16 @@ func TestSearchMatchesTheLatestCausesAndNoTrace(t *testing.T) {
 	equal(t, w.search("", 0, 1).Messages[0].ErrorPattern, "order # (caused by cause of order #)")
 }
 
+func TestSearchMatchesTheHistoryOfAFinishedJobButNoValue(t *testing.T) {
+	w, s := keeping(t, nil)
+	s.finishOrder()
+	for text, want := range map[string]string{
+		"ORDER": "[1]", "customer": "[1]", "cause of": "[1]", "trace of": "[]", "ch_1": "[]", "shipped": "[]", "invoice": "[]",
+	} {
+		equal(t, w.found(admindispatch.QueueSearch{State: "finished", Text: text}), want+" of 3")
+	}
+}
+
 func TestSearchCountsOnlyJobsOfItsStateTowardsAPage(t *testing.T) {
 	w := inMemory(t, nil)
 	s := w.controlling()

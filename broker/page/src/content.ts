@@ -112,6 +112,11 @@ export abstract class ContentView<T> extends View {
     return {};
   }
 
+  /** Returns an item with what its listing leaves out. */
+  protected async expand(item: T, _signal: AbortSignal): Promise<T> {
+    return item;
+  }
+
   protected async fate(_item: T, _signal: AbortSignal): Promise<Fate> {
     return { text: 'It has left this list. This is how it was last seen.' };
   }
@@ -206,7 +211,7 @@ export abstract class ContentView<T> extends View {
     const signal = this.#signal;
     let whole: T;
     try {
-      whole = await this.#complete(item, signal);
+      whole = await this.expand(await this.#complete(item, signal), signal);
     } catch (error) {
       if (this.#drawn !== json || signal.aborted) return;
       this.#drawn = '';

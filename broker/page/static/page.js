@@ -7185,6 +7185,7 @@ var queueJobPath = "/v1/queues/job";
 var queueMessagesPath = "/v1/queues/messages";
 var queuePausePath = "/v1/queues/pause";
 var queuePurgePath = "/v1/queues/purge";
+var queueRerunPath = "/v1/queues/rerun";
 var queueResumePath = "/v1/queues/resume";
 var queueRunNowPath = "/v1/queues/run";
 var queueSearchPath = "/v1/queues/search";
@@ -8850,6 +8851,10 @@ var ContentView = class extends View {
   async prepare(_family, _signal) {
     return {};
   }
+  /** Returns an item with what its listing leaves out. */
+  async expand(item, _signal) {
+    return item;
+  }
   async fate(_item, _signal) {
     return { text: "It has left this list. This is how it was last seen." };
   }
@@ -8936,7 +8941,7 @@ var ContentView = class extends View {
     const signal = this.#signal;
     let whole;
     try {
-      whole = await this.#complete(item, signal);
+      whole = await this.expand(await this.#complete(item, signal), signal);
     } catch (error) {
       if (this.#drawn !== json || signal.aborted) return;
       this.#drawn = "";
@@ -8959,6 +8964,24 @@ var ContentView = class extends View {
     return found2;
   }
 };
+
+// src/payload.ts
+function isLarge(item) {
+  return item.large_body === true || item.large_value === true;
+}
+function bodyCell(base64, item) {
+  const body = isLarge(item) ? `(${size(item.size)}, too large to show)` : preview(fromBase64(base64), item.size);
+  return item.has_attachment ? `(${size(item.attachment_size ?? 0)} attached) ${body}` : body;
+}
+function payloadFacts(title, item) {
+  const facts = [];
+  if (isLarge(item)) facts.push([title, `${size(item.size)}, too large to show`]);
+  if (item.has_attachment) facts.push(["Attachment", size(item.attachment_size ?? 0)]);
+  return facts;
+}
+function bodyContent(title, base64, item) {
+  return isLarge(item) ? {} : { [title]: base64 };
+}
 
 // src/views/failures.ts
 var failuresKept = 5;
@@ -9038,27 +9061,6 @@ var FailureSection = class {
   }
 };
 
-// src/confirm.ts
-function confirm2({ title, text, verb, destroys, field }) {
-  const dialog = find2("#confirm");
-  const [no, yes] = [find2("[value=no]", dialog), find2("[value=yes]", dialog)];
-  setText(find2("h2", dialog), title);
-  setText(find2("p", dialog), text);
-  setText(yes, verb);
-  yes.className = destroys ? "primary danger" : "primary";
-  find2(".option", dialog).replaceChildren(...field ? [field] : []);
-  dialog.showModal();
-  no.focus();
-  return new Promise((resolve) => {
-    const answer = (confirmed) => () => {
-      dialog.close();
-      resolve(confirmed);
-    };
-    no.onclick = dialog.oncancel = answer(false);
-    yes.onclick = answer(true);
-  });
-}
-
 // src/views/states.ts
 var tones2 = {
   unknown: "plain",
@@ -9090,6 +9092,89 @@ function jobBadge(job) {
   if (isFailing(job))
     return Object.assign(badge(tones2.failing, "failing"), { title: "It waits for its next attempt after a failure." });
   return state === "blocked" && awaited_step ? badge(tones2.suspended, "suspended") : stateBadge(state);
+}
+
+// src/views/flow_parts.ts
+var historyNeeds = "A finished job keeps its body, steps and failures only with the queue's setting keep_history.";
+function flowLink({ family, timeline }, { route, id }, step = "") {
+  return link("flow", { route, id, family, step, show: timeline ? "timeline" : "" });
+}
+function inQueue({ state }) {
+  return state !== "completed" && state !== "cancelled" && state !== "unknown";
+}
+function queueLink({ family }, job) {
+  const { route, id } = job;
+  if (!inQueue(job)) return link("finished", { route, family, before: String(BigInt(id) + 1n) });
+  return link("jobs", { route, family, after: String(BigInt(id) - 1n) });
+}
+function jobAnchor(shown, job) {
+  return element("a", { href: flowLink(shown, job) }, `job ${job.id} in ${queueName(job)}`);
+}
+var errorShown = 160;
+function failedJobLine(shown, job) {
+  const { last_error: error = "" } = job;
+  const why = job.state === "cancelled" ? "It cannot be retried, so the jobs that need it cannot resume." : printable2(error.slice(0, errorShown)) + (error.length > errorShown ? "\u2026" : "");
+  return element("p", {}, jobBadge(job), " ", jobAnchor(shown, job), why && `: ${why}`);
+}
+function queueName({ route }) {
+  return printable2(route.replace("queue://", ""));
+}
+function stepText({
+  state,
+  job_count,
+  completed,
+  failed,
+  allow_failure,
+  deadline,
+  timed_out,
+  has_value,
+  has_failure,
+  any
+}) {
+  if (has_failure) return "has failed";
+  const ends = state === "open" && deadline ? `ends ${relative(Date.parse(deadline))}` : "";
+  if (job_count > 0) {
+    const failures = failed > 0 && `${count(failed)} failed${allow_failure ? " (allowed)" : ""}`;
+    const parts = [`${count(completed)} of ${count(job_count)} done`, failures, timed_out && "timed out", ends];
+    return parts.filter(Boolean).join(", ");
+  }
+  if (state === "open" && any) return [`waits for ${any.map(printable2).join(" or ")}`, ends].filter(Boolean).join(", ");
+  if (state === "open") return ends ? `${ends}, or on a signal` : "waits for a signal";
+  if (timed_out) return "its time has passed";
+  return has_value ? "has a value" : "has no jobs";
+}
+function stepAnchor(shown, job, step) {
+  const [name, text] = [printable2(step.name), stepText(step)];
+  const current = job === shown.chosen && step.name === shown.step;
+  const href = flowLink(shown, job, current ? "" : step.name);
+  const state = step.has_failure ? "broken" : step.state;
+  return element(
+    "a",
+    { class: "flow-step", href, title: `${name}: ${text}`, "data-state": state, "aria-current": String(current) },
+    element(step.name === job.awaited_step ? "b" : "span", {}, name),
+    element("small", {}, text)
+  );
+}
+
+// src/confirm.ts
+function confirm2({ title, text, verb, destroys, field }) {
+  const dialog = find2("#confirm");
+  const [no, yes] = [find2("[value=no]", dialog), find2("[value=yes]", dialog)];
+  setText(find2("h2", dialog), title);
+  setText(find2("p", dialog), text);
+  setText(yes, verb);
+  yes.className = destroys ? "primary danger" : "primary";
+  find2(".option", dialog).replaceChildren(...field ? [field] : []);
+  dialog.showModal();
+  no.focus();
+  return new Promise((resolve) => {
+    const answer = (confirmed) => () => {
+      dialog.close();
+      resolve(confirmed);
+    };
+    no.onclick = dialog.oncancel = answer(false);
+    yes.onclick = answer(true);
+  });
 }
 
 // src/views/changes.ts
@@ -9208,65 +9293,6 @@ function remarks(answer) {
   return found2;
 }
 
-// src/views/flow_parts.ts
-function flowLink({ family, timeline }, { route, id }, step = "") {
-  return link("flow", { route, id, family, step, show: timeline ? "timeline" : "" });
-}
-function inQueue({ state }) {
-  return state !== "completed" && state !== "cancelled" && state !== "unknown";
-}
-function queueLink({ family }, { route, id }) {
-  return link("jobs", { route, family, after: String(BigInt(id) - 1n) });
-}
-function jobAnchor(shown, job) {
-  return element("a", { href: flowLink(shown, job) }, `job ${job.id} in ${queueName(job)}`);
-}
-var errorShown = 160;
-function failedJobLine(shown, job) {
-  const { last_error: error = "" } = job;
-  const why = job.state === "cancelled" ? "It cannot be retried, so the jobs that need it cannot resume." : printable2(error.slice(0, errorShown)) + (error.length > errorShown ? "\u2026" : "");
-  return element("p", {}, jobBadge(job), " ", jobAnchor(shown, job), why && `: ${why}`);
-}
-function queueName({ route }) {
-  return printable2(route.replace("queue://", ""));
-}
-function stepText({
-  state,
-  job_count,
-  completed,
-  failed,
-  allow_failure,
-  deadline,
-  timed_out,
-  has_value,
-  has_failure,
-  any
-}) {
-  if (has_failure) return "has failed";
-  const ends = state === "open" && deadline ? `ends ${relative(Date.parse(deadline))}` : "";
-  if (job_count > 0) {
-    const failures = failed > 0 && `${count(failed)} failed${allow_failure ? " (allowed)" : ""}`;
-    const parts = [`${count(completed)} of ${count(job_count)} done`, failures, timed_out && "timed out", ends];
-    return parts.filter(Boolean).join(", ");
-  }
-  if (state === "open" && any) return [`waits for ${any.map(printable2).join(" or ")}`, ends].filter(Boolean).join(", ");
-  if (state === "open") return ends ? `${ends}, or on a signal` : "waits for a signal";
-  if (timed_out) return "its time has passed";
-  return has_value ? "has a value" : "has no jobs";
-}
-function stepAnchor(shown, job, step) {
-  const [name, text] = [printable2(step.name), stepText(step)];
-  const current = job === shown.chosen && step.name === shown.step;
-  const href = flowLink(shown, job, current ? "" : step.name);
-  const state = step.has_failure ? "broken" : step.state;
-  return element(
-    "a",
-    { class: "flow-step", href, title: `${name}: ${text}`, "data-state": state, "aria-current": String(current) },
-    element(step.name === job.awaited_step ? "b" : "span", {}, name),
-    element("small", {}, text)
-  );
-}
-
 // src/views/flow_actions.ts
 var FlowActions = class {
   #connection;
@@ -9300,6 +9326,20 @@ var FlowActions = class {
   runNowButton() {
     if (!this.shown?.chosen.failing) return "";
     return button("Run job now", () => this.shown && void this.#runNow(this.shown), "primary");
+  }
+  /** Returns the button, or the empty string unless the chosen job has finished and has a history. */
+  rerunButton() {
+    if (!this.shown?.chosen.history_kept) return "";
+    return button("Run again", () => this.shown && void this.#rerun(this.shown));
+  }
+  #rerun(shown) {
+    const { route, id } = shown.chosen;
+    const text = "This sends a new job with the same body and headers. Every step runs again, and repeats its effects.";
+    return this.#change(shown, { verb: `Run job ${id} again`, text }, async () => {
+      const sent = await this.#connection.change(queueRerunPath, { family: shown.family, route, id });
+      const job = element("a", { href: flowLink(shown, { route, id: sent.id ?? "" }) }, `job ${sent.id}`);
+      return sent.count > 0 ? element("span", {}, `Sent job ${id} again, as `, job, ".") : element("span", {}, "Nothing was sent, because ", job, " has its unique key and has not finished.");
+    });
   }
   #runNow(shown) {
     const { route, id } = shown.chosen;
@@ -9343,7 +9383,8 @@ var FlowActions = class {
     const text = `${printable2(chosen.route)}, tenant ${printable2(family)}. ${question.text}`;
     if (!await confirm2({ ...question, title: `${question.verb}?`, text, destroys: false })) return;
     try {
-      toast(`Tenant ${printable2(family)}: ${await make()}`);
+      const result = await make();
+      toast(element("span", {}, `Tenant ${printable2(family)}: `, result), typeof result !== "string");
     } catch (error) {
       toast(`${question.verb} failed: ${explain(error)}.`, true);
     }
@@ -9418,7 +9459,7 @@ var FlowSection = class {
   #draw(shown) {
     const { chosen } = shown;
     this.#actions.shown = shown;
-    this.#element.hidden = shown.flow.job_count === 1 && chosen.step_count === 0;
+    this.#element.hidden = shown.flow.job_count === 1 && chosen.step_count === 0 && !chosen.history_kept;
     if (this.#element.hidden) return this.#element.replaceChildren();
     const picture = element("a", { href: flowLink(shown, chosen) }, "Show the flow");
     const timeline = element("a", { href: flowLink({ ...shown, timeline: true }, chosen) }, "Show the timeline");
@@ -9426,8 +9467,16 @@ var FlowSection = class {
     const earlier = chosen.step_count - stepsListed;
     redraw(
       this.#element,
-      element("h4", {}, "Flow"),
-      element("div", { class: "fields" }, this.#actions.retryButton(), this.#actions.signalButton(), picture, timeline),
+      element("h4", {}, chosen.history_kept ? "History" : "Flow"),
+      element(
+        "div",
+        { class: "fields" },
+        this.#actions.retryButton(),
+        this.#actions.rerunButton(),
+        this.#actions.signalButton(),
+        picture,
+        timeline
+      ),
       ...failing.slice(0, jobsLinked).map((job) => failedJobLine(shown, job)),
       earlier > 0 ? element("p", { class: "note" }, `The flow also shows ${counted(earlier, "earlier step")}.`) : "",
       ...chosen.steps.slice(-stepsListed).map((step) => stepAnchor(shown, chosen, step)),
@@ -9581,13 +9630,23 @@ function finishedDetail(job) {
   if (job.result_dropped) facts.push(["Result", "Not kept, because there was no room."]);
   facts.push(...optionFacts(job));
   if (job.last_error) facts.push(["Earlier error", job.last_error]);
+  const payload = { ...job, size: job.size ?? 0, has_attachment: job.attachment_size !== void 0 };
+  facts.push(...payloadFacts("Body", payload));
   return {
     title: `Job ${job.id}`,
     badge: stateBadge(job.state),
     error: "",
     facts,
-    contents: job.result ? { Result: job.result } : {}
+    ...job.headers && { headers: job.headers.map(({ name, value }) => [name, value]) },
+    contents: {
+      ...job.result && { Result: job.result },
+      ...job.history_kept && bodyContent("Body", job.body ?? "", payload)
+    }
   };
+}
+function historyFacts({ history_kept, history_dropped }) {
+  if (history_kept) return [];
+  return [["History", history_dropped ? "Dropped, because storage was nearly full or corrupt." : historyNeeds]];
 }
 var finished = {
   name: "finished",
@@ -9667,11 +9726,18 @@ var FinishedView = class extends ContentView {
     await Promise.all([this.#failures.update(family, signal), this.#flowSection.update(family, signal)]);
     return {};
   }
+  async expand(job, signal) {
+    if (!job.history_kept) return job;
+    const query = { family: await this.family(signal), route: this.get("route"), id: job.id };
+    const whole = await this.connection.get(queueJobPath, query, signal);
+    if (whole.state === "unknown") throw new Error("it was removed meanwhile");
+    return whole;
+  }
   describe(job) {
     const detail = finishedDetail(job);
     const parts = [this.#flowSection, ...hasFailed(job) ? [this.#failures] : []];
     const sections = parts.map((section) => section.of(this.get("route"), job.id));
-    return { ...detail, sections, facts: [["Outcome", `It ${outcome(job)}.`], ...detail.facts] };
+    return { ...detail, sections, facts: [["Outcome", `It ${outcome(job)}.`], ...detail.facts, ...historyFacts(job)] };
   }
 };
 
@@ -9787,11 +9853,21 @@ function code(base64, size2) {
 function stepJobs(shown, step) {
   const lines = shown.flow.jobs.filter(({ id }) => step.jobs.includes(id)).map((job) => {
     const error = job.failing || job.state === "dead" ? printable2(job.last_error ?? "") : "";
-    return element("p", {}, jobBadge(job), " ", jobAnchor(shown, job), error && `: ${error}`);
+    const { sent_at: from, finished_at: to } = job;
+    const took = from && to ? element("small", {}, `took ${elapsed(Date.parse(to) - Date.parse(from))}`) : "";
+    return element("p", {}, jobBadge(job), " ", jobAnchor(shown, job), error && `: ${error}`, " ", took);
   });
   const hidden2 = step.job_count - lines.length;
   const more = element("a", { href: flowLink(shown, shown.chosen, step.name) }, counted(hidden2, "more job"));
   return hidden2 > 0 ? [...lines, element("p", {}, more)] : lines;
+}
+function endOf({ flow: flow2 }, step) {
+  if (step.state === "open") return Infinity;
+  if (step.done_at) return Date.parse(step.done_at);
+  const ends = flow2.jobs.flatMap(
+    ({ id, finished_at }) => finished_at && step.jobs.includes(id) ? Date.parse(finished_at) : []
+  );
+  return ends.length > 0 && ends.length === step.job_count ? Math.max(...ends, Date.parse(step.created_at ?? "")) : void 0;
 }
 function stepEvent(shown, step, at) {
   const current = step.name === shown.step;
@@ -9799,7 +9875,7 @@ function stepEvent(shown, step, at) {
   const said = step.failure ? printable2(step.failure) : code(step.value, step.value_size) || stepText(step);
   return {
     at,
-    endMs: step.state === "open" ? Infinity : void 0,
+    endMs: endOf(shown, step),
     look: step.has_failure || step.state === "broken" ? "bad" : step.state === "open" ? "wait" : "good",
     title: element("a", { href, "aria-current": String(current) }, printable2(step.name)),
     details: [element("p", {}, said), ...stepJobs(shown, step)]
@@ -9855,10 +9931,10 @@ function drawTimeline(frame, shown, record2, failures) {
 var pollMs5 = 1e3;
 var failingListed = 5;
 function summary({ flow: flow2, chosen, timeline }) {
-  if (chosen.state === "unknown") return "This job has ended without a record, or has never existed.";
-  if (flow2.job_count === 1 && chosen.step_count === 0) {
-    return inQueue(chosen) ? "This job has no steps, and no job waits for it." : "This job has ended, and its steps are deleted.";
-  }
+  if (chosen.state === "unknown") return `This job has ended without a record, or has never existed. ${historyNeeds}`;
+  const forgotten = !inQueue(chosen) && !chosen.history_kept;
+  if (forgotten && (timeline || flow2.job_count === 1)) return `This job has ended. ${historyNeeds}`;
+  if (flow2.job_count === 1 && chosen.step_count === 0) return "This job has no steps, and no job waits for it.";
   if (timeline) return "Choose a step to see all of its value, or a job to see its own timeline.";
   const all = `${flow2.partial ? "at least " : ""}${counted(flow2.job_count, "job")}`;
   const rest = flow2.jobs.length < flow2.job_count ? " Choose a job or a step to see more around it." : "";
@@ -9961,12 +10037,12 @@ var FlowView = class extends View {
     const { chosen, flow: flow2 } = shown;
     const step = chosen.steps.find(({ name }) => name === shown.step);
     const open2 = element("a", { href: queueLink(shown, chosen) }, "Open in its queue");
-    const buttons = [this.#actions.runNowButton(), this.#actions.signalButton()];
+    const actions = inQueue(chosen) ? [this.#actions.runNowButton(), this.#actions.signalButton(), open2] : [this.#actions.rerunButton(), chosen.history_kept ? open2 : ""];
     return {
       title: `Job ${chosen.id}`,
       badge: jobBadge(chosen),
-      actions: inQueue(chosen) ? [...buttons, open2].filter((one) => typeof one !== "string") : [],
-      error: chosen.last_error ?? "",
+      actions: actions.filter((one) => typeof one !== "string"),
+      error: inQueue(chosen) ? chosen.last_error ?? "" : "",
       facts: [
         ["Queue", chosen.route],
         ...relations(shown),
@@ -9977,24 +10053,6 @@ var FlowView = class extends View {
     };
   }
 };
-
-// src/payload.ts
-function isLarge(item) {
-  return item.large_body === true || item.large_value === true;
-}
-function bodyCell(base64, item) {
-  const body = isLarge(item) ? `(${size(item.size)}, too large to show)` : preview(fromBase64(base64), item.size);
-  return item.has_attachment ? `(${size(item.attachment_size ?? 0)} attached) ${body}` : body;
-}
-function payloadFacts(title, item) {
-  const facts = [];
-  if (isLarge(item)) facts.push([title, `${size(item.size)}, too large to show`]);
-  if (item.has_attachment) facts.push(["Attachment", size(item.attachment_size ?? 0)]);
-  return facts;
-}
-function bodyContent(title, base64, item) {
-  return isLarge(item) ? {} : { [title]: base64 };
-}
 
 // src/selection.ts
 var Selection = class {
@@ -10106,6 +10164,7 @@ var settings = {
   first_backoff_ms: ["First backoff", "default"],
   longest_backoff_ms: ["Longest backoff", "default"],
   keep_finished_ms: ["Keep finished jobs", "no record"],
+  keep_history: ["Keep their history", "no"],
   keep_dead_ms: ["Keep dead letters", "forever"],
   hold_on_dead: ["Dead letters hold groups", "no"],
   endings: ["Stream of endings", "none"]
@@ -10125,7 +10184,7 @@ function written(policy, name) {
 function parse(name, text) {
   const [title] = settings[name];
   if (name === "endings") return text || "none";
-  if (name === "hold_on_dead") {
+  if (name === "hold_on_dead" || name === "keep_history") {
     if (!/^(yes|no|)$/i.test(text)) throw new Error(`${title} must be yes or no`);
     return String(text.toLowerCase() === "yes");
   }

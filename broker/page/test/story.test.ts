@@ -148,3 +148,53 @@ test('a timeline has each step with its value, each failed attempt and each chil
   await press(page, 'Lock');
   await eventually(async () => /onerror|no carrier/.test(await page.content()), false);
 });
+
+test('a finished flow is found by its body, shows what it did, and runs again', async (t) => {
+  const world = await startOpen(t);
+  const client = await world.client();
+  const jobs = queue(client);
+  const page = await world.open(browser, `#/jobs?route=${orders}`);
+  await unlock(page);
+  await press(page, 'Limits');
+  await page.getByRole('textbox', { name: 'Keep their history' }).fill('yes');
+  await press(page, 'Save limits');
+  await eventually(text(page, '#jobs .policy'), 'Keep their history: yes');
+  assert.equal(world.changes.splice(0).length, 1);
+  await jobs.configure(payments, { keepFinishedMs: hourMs });
+  const next = async (route: string) => (await jobs.receive(route, taking))[0] ?? assert.fail('no job');
+  await jobs.send(orders, '<i>order 5217');
+  await jobs.setStep(orders, 1n, 'reserve', markup);
+  await failNext(client, orders, '<i>no carrier', 0);
+  const order = await next(orders);
+  await jobs.sendMany(payments, [{ body: 'a' }, { body: 'b' }], { parent: order.asParent('pay') });
+  await assert.rejects(order.wait('pay'), { code: 'job.suspended' });
+  for (const _ of 'ab') await (await next(payments)).complete();
+  await assert.rejects((await next(orders)).wait('approval'), { code: 'job.suspended' });
+  await jobs.setStep(orders, 1n, 'approval', '"yes"');
+  await (await next(orders)).complete();
+
+  await follow(page, 'Finished jobs');
+  await search(page, '5217');
+  await eventually(text(page, '#finished .foot span'), '1 shown. Searched 1 of 1 finished job.');
+  await eventually(text(page, '#finished .viewer pre'), '<i>order 5217');
+  await follow(page, 'Show the timeline');
+  const timeline = text(page, '.timeline');
+  await eventually(timeline, /Sent.*reserve\s+<img src=x.*Attempt 1 failed\s+<i>no carrier.*Completed/s);
+  await eventually(timeline, /pay took.*2 of 2 done\s+completed job 2 in.*completed job 3 in.*approval.*"yes"/s);
+  await eventually(text(page, '#flow details[open]'), /<b>refused.*at <img src=x/s);
+  assert.equal(await markupElements(page), 0);
+  await expectAccessibleTwice(page);
+
+  await change(page, 'Run again', 'Run job 1 again?');
+  await eventually(text(page, '#toast'), /Sent job 1 again, as job 4\./);
+  assert.equal(new TextDecoder().decode((await next(orders)).body), '<i>order 5217');
+  assert.deepEqual(world.changes.splice(0), [`/v1/queues/rerun?family=1&route=${orders}&id=1`]);
+  await follow(page, 'job 4');
+  await eventually(text(page, '#flow .inspector .top'), /Job 4\s+running/);
+
+  await page.evaluate((hash) => location.assign(hash), `#/flow?route=${payments}&id=2&show=timeline`);
+  await eventually(text(page, '#flow .foot'), /only with the queue's setting keep_history/);
+  assert.equal(await page.getByRole('button', { name: 'Run again' }).count(), 0);
+  await page.evaluate((hash) => location.assign(hash), `#/finished?route=${payments}`);
+  await eventually(text(page, '#finished .inspector'), /only with the queue's setting keep_history/);
+});

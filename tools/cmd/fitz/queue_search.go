@@ -26,6 +26,7 @@ func (*queueSearchCmd) Help() string {
 	return `It searches a job's body, headers, group, unique key, awaited step, and last error with its causes. Large bodies are not
 searched, and standard error says how many there were. Unfinished jobs and dead letters come first, oldest first, and then
 finished jobs that have a record, newest first. A job that finishes meanwhile may be listed twice.
+A finished job has a body, headers and causes only if its queue has the setting keep_history.
 
 A job is shown as failing while it waits for its next attempt after a failure. --state and --json call it delayed.
 --json adds times, headers and the first 200 bytes of the body. The exit code is 1 if no job matches.

@@ -5,10 +5,12 @@ import type { Connection, Query } from '../connection.js';
 import { type Content, ContentView, type Loaded } from '../content.js';
 import { find, onTyped } from '../dom.js';
 import { count, counted, instant, moment, printable } from '../format.js';
-import { type Answers, queueFinishedPath } from '../gen/admin.js';
+import { type Answers, queueFinishedPath, queueJobPath } from '../gen/admin.js';
 import type { Detail, Fact } from '../inspector.js';
+import { bodyContent, payloadFacts } from '../payload.js';
 import { link } from '../view.js';
 import { FailureSection, hasFailed } from './failures.js';
+import { historyNeeds } from './flow_parts.js';
 import { FlowSection } from './flow_section.js';
 import { JobSearch, unsearched } from './search.js';
 import { stateBadge } from './states.js';
@@ -41,13 +43,24 @@ export function finishedDetail(job: Job): Detail {
   if (job.result_dropped) facts.push(['Result', 'Not kept, because there was no room.']);
   facts.push(...optionFacts(job));
   if (job.last_error) facts.push(['Earlier error', job.last_error]);
+  const payload = { ...job, size: job.size ?? 0, has_attachment: job.attachment_size !== undefined };
+  facts.push(...payloadFacts('Body', payload));
   return {
     title: `Job ${job.id}`,
     badge: stateBadge(job.state),
     error: '',
     facts,
-    contents: job.result ? { Result: job.result } : {},
+    ...(job.headers && { headers: job.headers.map(({ name, value }): Fact => [name, value]) }),
+    contents: {
+      ...(job.result && { Result: job.result }),
+      ...(job.history_kept && bodyContent('Body', job.body ?? '', payload)),
+    },
   };
+}
+
+function historyFacts({ history_kept, history_dropped }: Job): Fact[] {
+  if (history_kept) return [];
+  return [['History', history_dropped ? 'Dropped, because storage was nearly full or corrupt.' : historyNeeds]];
 }
 
 const finished: Content<Job> = {
@@ -134,10 +147,18 @@ export class FinishedView extends ContentView<Job> {
     return {};
   }
 
+  protected override async expand(job: Job, signal: AbortSignal): Promise<Job> {
+    if (!job.history_kept) return job;
+    const query = { family: await this.family(signal), route: this.get('route'), id: job.id };
+    const whole = await this.connection.get<Job>(queueJobPath, query, signal);
+    if (whole.state === 'unknown') throw new Error('it was removed meanwhile');
+    return whole;
+  }
+
   protected describe(job: Job): Detail {
     const detail = finishedDetail(job);
     const parts = [this.#flowSection, ...(hasFailed(job) ? [this.#failures] : [])];
     const sections = parts.map((section) => section.of(this.get('route'), job.id));
-    return { ...detail, sections, facts: [['Outcome', `It ${outcome(job)}.`], ...detail.facts] };
+    return { ...detail, sections, facts: [['Outcome', `It ${outcome(job)}.`], ...detail.facts, ...historyFacts(job)] };
   }
 }

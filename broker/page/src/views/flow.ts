@@ -7,7 +7,7 @@ import { type Detail, drawDetail } from '../inspector.js';
 import { View } from '../view.js';
 import { FailureSection } from './failures.js';
 import { FlowActions } from './flow_actions.js';
-import { failedJobLine, inQueue, queueLink, type Shown } from './flow_parts.js';
+import { failedJobLine, historyNeeds, inQueue, queueLink, type Shown } from './flow_parts.js';
 import { drawPicture, revealChosen } from './flow_picture.js';
 import { relations } from './flow_section.js';
 import { jobBadge } from './states.js';
@@ -18,12 +18,10 @@ const failingListed = 5;
 
 /** Says what the picture leaves out, and how to read it. */
 function summary({ flow, chosen, timeline }: Shown): string {
-  if (chosen.state === 'unknown') return 'This job has ended without a record, or has never existed.';
-  if (flow.job_count === 1 && chosen.step_count === 0) {
-    return inQueue(chosen)
-      ? 'This job has no steps, and no job waits for it.'
-      : 'This job has ended, and its steps are deleted.';
-  }
+  if (chosen.state === 'unknown') return `This job has ended without a record, or has never existed. ${historyNeeds}`;
+  const forgotten = !inQueue(chosen) && !chosen.history_kept;
+  if (forgotten && (timeline || flow.job_count === 1)) return `This job has ended. ${historyNeeds}`;
+  if (flow.job_count === 1 && chosen.step_count === 0) return 'This job has no steps, and no job waits for it.';
   if (timeline) return 'Choose a step to see all of its value, or a job to see its own timeline.';
   const all = `${flow.partial ? 'at least ' : ''}${counted(flow.job_count, 'job')}`;
   const rest = flow.jobs.length < flow.job_count ? ' Choose a job or a step to see more around it.' : '';
@@ -136,12 +134,14 @@ export class FlowView extends View {
     const { chosen, flow } = shown;
     const step = chosen.steps.find(({ name }) => name === shown.step);
     const open = element('a', { href: queueLink(shown, chosen) }, 'Open in its queue');
-    const buttons = [this.#actions.runNowButton(), this.#actions.signalButton()];
+    const actions = inQueue(chosen)
+      ? [this.#actions.runNowButton(), this.#actions.signalButton(), open]
+      : [this.#actions.rerunButton(), chosen.history_kept ? open : ''];
     return {
       title: `Job ${chosen.id}`,
       badge: jobBadge(chosen),
-      actions: inQueue(chosen) ? [...buttons, open].filter((one) => typeof one !== 'string') : [],
-      error: chosen.last_error ?? '',
+      actions: actions.filter((one) => typeof one !== 'string'),
+      error: inQueue(chosen) ? (chosen.last_error ?? '') : '',
       facts: [
         ['Queue', chosen.route],
         ...relations(shown),

@@ -5,7 +5,7 @@ import { button, element, toast } from '../dom.js';
 import { counted, explain, printable } from '../format.js';
 import * as admin from '../gen/admin.js';
 import { report, retry, runNow } from './changes.js';
-import { inQueue, type Shown } from './flow_parts.js';
+import { flowLink, inQueue, type Shown } from './flow_parts.js';
 
 export class FlowActions {
   readonly #connection: Connection;
@@ -50,6 +50,24 @@ export class FlowActions {
   runNowButton(): HTMLElement | string {
     if (!this.shown?.chosen.failing) return '';
     return button('Run job now', () => this.shown && void this.#runNow(this.shown), 'primary');
+  }
+
+  /** Returns the button, or the empty string unless the chosen job has finished and has a history. */
+  rerunButton(): HTMLElement | string {
+    if (!this.shown?.chosen.history_kept) return '';
+    return button('Run again', () => this.shown && void this.#rerun(this.shown));
+  }
+
+  #rerun(shown: Shown): Promise<void> {
+    const { route, id } = shown.chosen;
+    const text = 'This sends a new job with the same body and headers. Every step runs again, and repeats its effects.';
+    return this.#change(shown, { verb: `Run job ${id} again`, text }, async () => {
+      const sent = await this.#connection.change(admin.queueRerunPath, { family: shown.family, route, id });
+      const job = element('a', { href: flowLink(shown, { route, id: sent.id ?? '' }) }, `job ${sent.id}`);
+      return sent.count > 0
+        ? element('span', {}, `Sent job ${id} again, as `, job, '.')
+        : element('span', {}, 'Nothing was sent, because ', job, ' has its unique key and has not finished.');
+    });
   }
 
   #runNow(shown: Shown): Promise<void> {
@@ -99,12 +117,13 @@ export class FlowActions {
   async #change(
     { family, chosen }: Shown,
     question: Pick<Question, 'verb' | 'text' | 'field'>,
-    make: () => Promise<string>,
+    make: () => Promise<string | Node>,
   ): Promise<void> {
     const text = `${printable(chosen.route)}, tenant ${printable(family)}. ${question.text}`;
     if (!(await confirm({ ...question, title: `${question.verb}?`, text, destroys: false }))) return;
     try {
-      toast(`Tenant ${printable(family)}: ${await make()}`);
+      const result = await make();
+      toast(element('span', {}, `Tenant ${printable(family)}: `, result), typeof result !== 'string'); // a link stays
     } catch (error) {
       toast(`${question.verb} failed: ${explain(error)}.`, true);
     }

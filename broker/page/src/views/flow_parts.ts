@@ -18,7 +18,10 @@ export interface Shown {
   readonly timeline: boolean;
 }
 
-export function flowLink({ family, timeline }: Shown, { route, id }: Job, step = ''): string {
+export const historyNeeds =
+  "A finished job keeps its body, steps and failures only with the queue's setting keep_history.";
+
+export function flowLink({ family, timeline }: Shown, { route, id }: Pick<Job, 'route' | 'id'>, step = ''): string {
   return link('flow', { route, id, family, step, show: timeline ? 'timeline' : '' });
 }
 
@@ -27,7 +30,9 @@ export function inQueue({ state }: Job): boolean {
 }
 
 /** Returns the link to a job's body and changes. */
-export function queueLink({ family }: Shown, { route, id }: Job): string {
+export function queueLink({ family }: Shown, job: Job): string {
+  const { route, id } = job;
+  if (!inQueue(job)) return link('finished', { route, family, before: String(BigInt(id) + 1n) });
   return link('jobs', { route, family, after: String(BigInt(id) - 1n) });
 }
 

@@ -83,7 +83,7 @@ export class FlowSection {
   #draw(shown: Shown): void {
     const { chosen } = shown;
     this.#actions.shown = shown;
-    this.#element.hidden = shown.flow.job_count === 1 && chosen.step_count === 0;
+    this.#element.hidden = shown.flow.job_count === 1 && chosen.step_count === 0 && !chosen.history_kept;
     if (this.#element.hidden) return this.#element.replaceChildren();
     const picture = element('a', { href: flowLink(shown, chosen) }, 'Show the flow');
     const timeline = element('a', { href: flowLink({ ...shown, timeline: true }, chosen) }, 'Show the timeline');
@@ -91,8 +91,16 @@ export class FlowSection {
     const earlier = chosen.step_count - stepsListed;
     redraw(
       this.#element,
-      element('h4', {}, 'Flow'),
-      element('div', { class: 'fields' }, this.#actions.retryButton(), this.#actions.signalButton(), picture, timeline),
+      element('h4', {}, chosen.history_kept ? 'History' : 'Flow'),
+      element(
+        'div',
+        { class: 'fields' },
+        this.#actions.retryButton(),
+        this.#actions.rerunButton(),
+        this.#actions.signalButton(),
+        picture,
+        timeline,
+      ),
       ...failing.slice(0, jobsLinked).map((job) => failedJobLine(shown, job)),
       earlier > 0 ? element('p', { class: 'note' }, `The flow also shows ${counted(earlier, 'earlier step')}.`) : '',
       ...chosen.steps.slice(-stepsListed).map((step) => stepAnchor(shown, chosen, step)),

@@ -22,6 +22,7 @@ const settings: Record<Setting, readonly [title: string, unset: string]> = {
   first_backoff_ms: ['First backoff', 'default'],
   longest_backoff_ms: ['Longest backoff', 'default'],
   keep_finished_ms: ['Keep finished jobs', 'no record'],
+  keep_history: ['Keep their history', 'no'],
   keep_dead_ms: ['Keep dead letters', 'forever'],
   hold_on_dead: ['Dead letters hold groups', 'no'],
   endings: ['Stream of endings', 'none'],
@@ -47,7 +48,7 @@ function written(policy: Policy, name: Setting): string {
 function parse(name: Setting, text: string): string {
   const [title] = settings[name];
   if (name === 'endings') return text || 'none';
-  if (name === 'hold_on_dead') {
+  if (name === 'hold_on_dead' || name === 'keep_history') {
     if (!/^(yes|no|)$/i.test(text)) throw new Error(`${title} must be yes or no`);
     return String(text.toLowerCase() === 'yes');
   }

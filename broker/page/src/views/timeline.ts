@@ -33,11 +33,25 @@ function stepJobs(shown: Shown, step: Step): HTMLElement[] {
     .filter(({ id }) => step.jobs.includes(id))
     .map((job) => {
       const error = job.failing || job.state === 'dead' ? printable(job.last_error ?? '') : '';
-      return element('p', {}, jobBadge(job), ' ', jobAnchor(shown, job), error && `: ${error}`);
+      const { sent_at: from, finished_at: to } = job;
+      const took = from && to ? element('small', {}, `took ${elapsed(Date.parse(to) - Date.parse(from))}`) : '';
+      return element('p', {}, jobBadge(job), ' ', jobAnchor(shown, job), error && `: ${error}`, ' ', took);
     });
   const hidden = step.job_count - lines.length;
   const more = element('a', { href: flowLink(shown, shown.chosen, step.name) }, counted(hidden, 'more job'));
   return hidden > 0 ? [...lines, element('p', {}, more)] : lines;
+}
+
+/** Returns when a step has ended, if that is known and after its creation. A step with jobs ends with the last of them. */
+function endOf({ flow }: Shown, step: Step): number | undefined {
+  if (step.state === 'open') return Infinity;
+  if (step.done_at) return Date.parse(step.done_at);
+  const ends = flow.jobs.flatMap(({ id, finished_at }) =>
+    finished_at && step.jobs.includes(id) ? Date.parse(finished_at) : [],
+  );
+  return ends.length > 0 && ends.length === step.job_count
+    ? Math.max(...ends, Date.parse(step.created_at ?? ''))
+    : undefined;
 }
 
 function stepEvent(shown: Shown, step: Step, at: string): Event {
@@ -46,7 +60,7 @@ function stepEvent(shown: Shown, step: Step, at: string): Event {
   const said = step.failure ? printable(step.failure) : code(step.value, step.value_size) || stepText(step);
   return {
     at,
-    endMs: step.state === 'open' ? Infinity : undefined,
+    endMs: endOf(shown, step),
     look: step.has_failure || step.state === 'broken' ? 'bad' : step.state === 'open' ? 'wait' : 'good',
     title: element('a', { href, 'aria-current': String(current) }, printable(step.name)),
     details: [element('p', {}, said), ...stepJobs(shown, step)],

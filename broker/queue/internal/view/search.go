@@ -2,6 +2,7 @@ package view
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/failures"
 	"github.com/fitzwire/fitz/broker/queue/internal/state"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/admindispatch"
@@ -187,7 +189,7 @@ func (s *search) examineJob(g glimpse) {
 	c, listed := g.complete(excerptBytes)
 	switch job := g.item; {
 	case !listed:
-	case s.text.is(job.ID) || s.text.inContent(c) ||
+	case s.text.is(job.ID) || s.text.inContent(c.Headers, c.Body) ||
 		s.text.in(job.LastError, job.Causes, job.Group, job.Unique, job.AwaitedStep):
 		job.ErrorPattern = errorPattern(withCauses(job.LastError, job.Causes))
 		s.page.Messages = append(s.page.Messages, job)
@@ -197,9 +199,9 @@ func (s *search) examineJob(g glimpse) {
 }
 
 // examineRecords fills the rest of the page from the records of finished jobs.
-func (s *search) examineRecords(ctx context.Context, f *state.Family) error {
+func (s *search) examineRecords(ctx context.Context, f *state.Family) (failed error) {
 	last := s.before
-	return f.Stored.List(ctx, s.path, s.before, func(r wire.QueueJobRecord) bool {
+	err := f.Stored.List(ctx, s.path, s.before, func(r wire.QueueJobRecord) bool {
 		if r.ID <= s.after {
 			return false
 		}
@@ -210,16 +212,40 @@ func (s *search) examineRecords(ctx context.Context, f *state.Family) error {
 		s.page.Examined++
 		last = r.ID
 		if slices.Contains(s.records, r.State) {
-			s.examineRecord(r)
+			failed = s.examineRecord(f, r)
 		}
-		return true
+		return failed == nil
 	})
+	return cmp.Or(failed, err)
 }
 
-func (s *search) examineRecord(r wire.QueueJobRecord) {
-	if job := adminJob(r, excerptBytes); s.text.is(job.ID) || s.text.in(job.LastError, job.Group, job.Unique) {
+// examineRecord reads a job's history only if the record itself does not match.
+func (s *search) examineRecord(f *state.Family, r wire.QueueJobRecord) (err error) {
+	job := adminJob(r, excerptBytes)
+	matches := s.text.is(job.ID) || s.text.in(job.LastError, job.Group, job.Unique)
+	if !matches && r.HistoryKept {
+		matches, err = s.historyMatches(f, r.ID)
+	}
+	if matches {
 		s.page.Finished = append(s.page.Finished, job)
 	}
+	return unlessGone(err)
+}
+
+func (s *search) historyMatches(f *state.Family, id uint64) (bool, error) {
+	kept, err := f.Stored.Kept(s.path, id)
+	if err != nil {
+		return false, err
+	}
+	c, err := kept.Content()
+	if err != nil {
+		return false, err
+	}
+	matches := s.text.inContent(c.Headers, c.Body) || s.text.in(failures.LatestCauses(&f.Base, id, kept.History.Failures))
+	if !matches && c.Files.Body.Present() {
+		s.page.UnsearchedBodies++
+	}
+	return matches, nil
 }
 
 // needle is the text of a search, in lower case. Every job contains the empty one.
@@ -232,7 +258,7 @@ func (n needle) in(texts ...string) bool {
 }
 
 // inContent reports whether a job's headers or inline body contain the text.
-func (n needle) inContent(c state.Content) bool {
-	return slices.ContainsFunc(c.Headers, func(h wire.QueueHeader) bool { return n.in(h.Key, h.Value) }) ||
-		bytes.Contains(bytes.ToLower(c.Body), n)
+func (n needle) inContent(headers []wire.QueueHeader, body []byte) bool {
+	return slices.ContainsFunc(headers, func(h wire.QueueHeader) bool { return n.in(h.Key, h.Value) }) ||
+		bytes.Contains(bytes.ToLower(body), n)
 }
