@@ -410,6 +410,7 @@ var dataPaths = []string{
 	settings.AdminPathQueuePause, settings.AdminPathQueueStoppedGroups, settings.AdminPathQueueResume,
 	settings.AdminPathQueueLargestGroups, settings.AdminPathQueueSearch,
 	settings.AdminPathQueueSignal, settings.AdminPathQueueFlow, settings.AdminPathQueueFlowRetry, settings.AdminPathQueueDemand,
+	settings.AdminPathQueueFailures,
 }
 
 // checkData asks each of them with the examples of its parameters: a broker with one of everything, and one without a store.
@@ -453,6 +454,10 @@ func (d *described) checkData() {
 		method, query := methodOf(path), url.Values{}
 		for _, p := range d.document.Paths[path][method].Parameters {
 			query.Set(p.Name, fmt.Sprint(p.Example))
+		}
+		if path == settings.AdminPathQueueFailures {
+			query.Set("route", "queue://acme/jobs/failing")
+			query.Set("id", fmt.Sprint(storeFailure(t, filled, query.Get("route"))))
 		}
 		d.check(path, ask(filled, method, path, query, http.StatusOK), false)
 		d.check(path, ask(without, method, path, query, http.StatusServiceUnavailable), false)
