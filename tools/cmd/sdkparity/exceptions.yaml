@@ -98,6 +98,11 @@
 - why: Rust drops a cancelled handler, so every return completes its job.
   only: {go typescript python dotnet: [consume_options.complete_on_return]}
 
+- why: The zero value of an option is its default in Go, so an option that is on by default is negated there.
+  only:
+    go: [consume_options.no_traces]
+    typescript python rust dotnet: [consume_options.traces]
+
 - why: Rust's signatures fix a handler's error type and need Fn, so other error types and async closures with state
     need an adapter.
   only: {rust: [handler]}
