@@ -94,6 +94,7 @@ test('the console of fitzd dev shows a dead letter and retries it without a toke
   await eventually(text(page, '#jobs .inspector'), /Last error\s+mailbox full.*for ada/s);
   assert.equal(await page.locator('#lock').isVisible(), false);
   await change(page, 'Retry job', 'Retry job');
+  await eventually(text(page, '#toast'), /Retried 1 job/);
   await eventually(async () => (await jobs.info(mail)).dead, 0n);
   assert.equal(world.changes.splice(0).length, 1);
 });

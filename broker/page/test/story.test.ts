@@ -16,7 +16,7 @@ const orders = 'queue://acme/jobs/orders';
 const payments = 'queue://acme/jobs/payments';
 const taking = { reservationMs: hourMs, waitMs: 60_000 };
 const follow = (page: Page, name: string | RegExp) => page.getByRole('link', { name }).first().press('Enter');
-const search = (page: Page, wanted: string) => page.getByRole('textbox', { name: 'Search' }).fill(wanted);
+const search = (page: Page, view: string, wanted: string) => page.locator(`#${view} [name=search]`).fill(wanted);
 
 const markup = '<img src=x onerror=alert(1)>';
 
@@ -48,7 +48,7 @@ test('a search finds a job beyond the first page, and a finished one by its key'
   await eventually(text(page, '#jobs .foot span'), '100 shown, and more follow');
   await press(page, 'Show more');
   await eventually(text(page, '#jobs .foot span'), '1,000 shown, and more follow');
-  await search(page, '<b>needle');
+  await search(page, 'jobs', '<b>needle');
   await eventually(() => rows(page, '#jobs', 'id', 'body'), ['2503 a <b>Needle']);
   await eventually(text(page, '#jobs .foot span'), '1 shown. Searched 2,501 of 2,501 jobs.');
   await follow(page, 'Finished jobs');
@@ -93,12 +93,13 @@ test('order 5217 is found among 300 suspended flows, and its failing child is re
   const page = await world.open(browser, `#/jobs?route=${payments}&after=516`);
   await unlock(page);
   await eventually(() => rows(page, '#jobs', 'id', 'job-state'), /^517 delayed,518 failing,519 delayed/);
-  await search(page, 'DB:5432');
+  await search(page, 'jobs', 'DB:5432');
   await eventually(() => rows(page, '#jobs', 'id'), ['518']);
   await page.getByRole('gridcell', { name: 'failing', exact: true }).click();
   await eventually(text(page, '#jobs .failures details[open]'), /^Attempt 6 .*at charge \(pay\.js:12\)/s);
   await page.evaluate((hash) => location.assign(hash), `#/jobs?route=${orders}`);
-  await search(page, '5217');
+  await eventually(text(page, '#jobs .subject'), orders);
+  await search(page, 'jobs', '5217');
   await eventually(() => rows(page, '#jobs', 'id', 'job-state', 'why'), ['218 suspended waits for pay']);
   await eventually(text(page, '#jobs .inspector'), /failing job 518 in acme.jobs.payments: <i>charge failed/);
   await follow(page, 'job 518 in');
@@ -115,6 +116,7 @@ test('order 5217 is found among 300 suspended flows, and its failing child is re
   await expectAccessibleTwice(page);
 
   await change(page, 'Run job now', 'Run job 518 now?');
+  await eventually(text(page, '#toast'), /^Tenant 1: /);
   await (await jobs.receive(payments, taking))[0]?.complete();
   assert.equal((await jobs.receive(orders, taking))[0]?.id, 218n);
   assert.deepEqual(world.changes.splice(0), [`/v1/queues/run?ids=518&family=1&route=${payments}`]);
@@ -174,7 +176,7 @@ test('a finished flow is found by its body, shows what it did, and runs again', 
   await (await next(orders)).complete();
 
   await follow(page, 'Finished jobs');
-  await search(page, '5217');
+  await search(page, 'finished', '5217');
   await eventually(text(page, '#finished .foot span'), '1 shown. Searched 1 of 1 finished job.');
   await eventually(text(page, '#finished .viewer pre'), '<i>order 5217');
   await follow(page, 'Show the timeline');
