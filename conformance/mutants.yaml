@@ -6149,6 +6149,80 @@
     put: |-
       case w.bytes+size > limit && !fault("history.failures-unlimited"):
 
+- id: history.record-loses-body
+  side: broker
+  breaks: [Q-205]
+  what: deletes the body of a job whose record has a history
+  killed_by: [HISTORY-KEPT]
+  edits:
+  - file: broker/queue/keephistory.go
+    find: |-
+      r.SetHistory(h)
+    put: |-
+      if fault("history.record-loses-body") { h.Erase(batch, f.Number, j.ID) }
+      r.SetHistory(h)
+
+- id: history.steps-not-copied
+  side: broker
+  breaks: [Q-206]
+  what: deletes a finished job's steps without copying them
+  killed_by: [HISTORY-KEPT]
+  edits:
+  - file: broker/queue/keephistory.go
+    find: |-
+      if n.Spent() || f.Records
+    put: |-
+      if fault("history.steps-not-copied") || n.Spent() || f.Records
+
+- id: history.steps-without-option
+  side: broker
+  breaks: [Q-208]
+  what: lists a finished job's steps without the option finished
+  killed_by: [HISTORY-KEPT]
+  edits:
+  - file: broker/queue/steps.go
+    find: |-
+      if req.Finished && f.hasLeft
+    put: |-
+      if (req.Finished || fault("history.steps-without-option")) && f.hasLeft
+
+- id: history.key-without-option
+  side: broker
+  breaks: [Q-209]
+  what: finds a finished job by its key without the option finished
+  killed_by: [HISTORY-KEPT]
+  edits:
+  - file: broker/queue/byname.go
+    find: |-
+      if finished && err == nil
+    put: |-
+      if (finished || fault("history.key-without-option")) && err == nil
+
+- id: history.step-without-end
+  side: broker
+  breaks: [Q-210]
+  what: does not store when a step got its value
+  killed_by: [HISTORY-KEPT]
+  edits:
+  - file: broker/queue/internal/flow/write.go
+    find: |-
+      && x.jobs.StoresMarks() {
+    put: |-
+      && x.jobs.StoresMarks() && !fault("history.step-without-end") {
+
+- id: history.rerun-loses-unique-key
+  side: broker
+  breaks: [Q-211]
+  what: runs a job again without its unique key
+  killed_by: [HISTORY-KEPT]
+  edits:
+  - file: broker/queue/rerun.go
+    find: |-
+      c, err := kept.Content()
+    put: |-
+      if fault("history.rerun-loses-unique-key") { kept.Unique = "" }
+      c, err := kept.Content()
+
 - id: history.sdk-trace-for-older-broker
   side: sdk
   breaks: [Q-203]

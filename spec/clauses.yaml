@@ -554,13 +554,13 @@ clauses:
   Q-201: {proof: [{scenario: queue/HISTORY-FAILURES}, {test: broker/queue TestJobKeepsItsFirstAndLatestFailures}]}
   Q-202: {proof: [{scenario: queue/HISTORY-LIMIT}, {test: broker/queue TestOutageStaysWithinTheLimitOfFailures}]}
   Q-203: {proof: [{scenario: queue/HISTORY-SDK-FAILURES}, {test: sdk-templates/go/package/tests TestCausesAndTraceOfAHandlersError}, {test: sdk-templates/go/package/tests TestManyLargeTracesAreAllSettled}]}
-  Q-205: {proof: [{test: broker/queue TestRecordKeepsItsJobsHistory}, {test: broker/queue TestNoRowOutlivesItsRecord}, {test: broker/queue TestKeepHistoryAloneKeepsADay}]}
-  Q-206: {proof: [{test: broker/queue TestRecordKeepsItsJobsHistory}, {test: broker/queue TestStepsAreCopiedAfterARestart}, {test: broker/queue TestCancelledFlowKeepsItsStepsAndCancelsItsChildren}]}
+  Q-205: {proof: [{scenario: queue/HISTORY-KEPT}, {test: broker/queue TestRecordKeepsItsJobsHistory}, {test: broker/queue TestNoRowOutlivesItsRecord}, {test: broker/queue TestKeepHistoryAloneKeepsADay}]}
+  Q-206: {proof: [{scenario: queue/HISTORY-KEPT}, {test: broker/queue TestRecordKeepsItsJobsHistory}, {test: broker/queue TestStepsAreCopiedAfterARestart}, {test: broker/queue TestCancelledFlowKeepsItsStepsAndCancelsItsChildren}]}
   Q-207: {proof: [{test: broker/queue TestHistoryIsDroppedNearTheQuota}]}
-  Q-208: {proof: [{test: broker/queue TestRecordKeepsItsJobsHistory}, {test: broker/queue TestOnlyTheOptionFindsAFinishedJob}]}
-  Q-209: {proof: [{test: broker/queue TestUniqueKeyFindsTheNewestKeptJob}]}
-  Q-210: {proof: [{test: broker/queue TestStepsHaveTheirTimes}]}
-  Q-211: {proof: [{test: broker/queue TestRerunSendsACopy}, {test: broker/queue TestRerunNeedsAHistory}]}
+  Q-208: {proof: [{scenario: queue/HISTORY-KEPT}, {scenario: queue/HISTORY-SDK-KEPT}, {test: broker/queue TestRecordKeepsItsJobsHistory}, {test: broker/queue TestOnlyTheOptionFindsAFinishedJob}]}
+  Q-209: {proof: [{scenario: queue/HISTORY-KEPT}, {scenario: queue/HISTORY-SDK-KEPT}, {test: broker/queue TestUniqueKeyFindsTheNewestKeptJob}]}
+  Q-210: {proof: [{scenario: queue/HISTORY-KEPT}, {test: broker/queue TestStepsHaveTheirTimes}]}
+  Q-211: {proof: [{scenario: queue/HISTORY-KEPT}, {scenario: queue/HISTORY-SDK-KEPT}, {test: broker/queue TestRerunSendsACopy}, {test: broker/queue TestRerunNeedsAHistory}]}
   Q-212: {proof: [{test: broker/queue TestCheckAndSalvageOfHistories}]}
   # queue-management.md
   Q-51: {proof: [{test: broker/queue TestPeekPages}, {test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {scenario: queue/QUEUE-PEEK}]}

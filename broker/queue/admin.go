@@ -10,6 +10,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/view"
 	"github.com/fitzwire/fitz/broker/store"
@@ -90,7 +91,7 @@ func (o operator) QueueSend(ctx context.Context, p *admindispatch.QueueSend) (ad
 		return adminapi.Changed{}, errors.New(reason)
 	}
 	var s sent
-	rejection, err := o.domain.act(ctx, p.Family, sending(p.Route, job, &s))
+	rejection, err := o.domain.act(ctx, p.Family, sending(p.Route, job, dedup.Use{}, &s))
 	switch {
 	case err != nil:
 		return adminapi.Changed{}, err

@@ -30,9 +30,24 @@ var states = map[string][]string{
 	"running": {"running"}, "dead": {"dead"}, "finished": {"completed", "cancelled"},
 }
 
-func arrange(t *testing.T, name string, hold bool) *situation {
+// withHistory returns the same situation in a queue with keep_history.
+func (x *situation) withHistory() *situation {
+	kept := arrange(x.t, x.name, x.hold, true)
+	kept.restart()
+	return kept
+}
+
+func (x *situation) rerun() wire.Code {
+	_, code := historian{x.stepper}.rerun(x.id, "")
+	return code
+}
+
+func arrange(t *testing.T, name string, hold, keepHistory bool) *situation {
 	x := &situation{stepper: newWorld(t, nil).stating(), t: t, name: name, hold: hold}
-	x.configure(settings{HoldOnDead: hold, HasHoldOnDead: true, KeepFinished: 9 * hourMs, HasKeepFinished: true})
+	x.configure(settings{
+		HoldOnDead: hold, HasHoldOnDead: true, KeepFinished: 9 * hourMs, HasKeepFinished: true,
+		KeepHistory: keepHistory, HasKeepHistory: true,
+	})
 	job := forOrder(unique("pay", "k"))
 	switch name {
 	case "blocked":
@@ -121,6 +136,7 @@ var requests = map[string]struct {
 	"drop":        {func(x *situation) wire.Code { return x.dropDead(x.id) }, wire.CodeQueueMessageNotDead},
 	"run now":     {func(x *situation) wire.Code { return x.reschedule(x.id, 0) }, wire.CodeQueueMessageNotWaiting},
 	"reschedule":  {func(x *situation) wire.Code { return x.reschedule(x.id, 2*time.Hour) }, wire.CodeQueueMessageNotWaiting},
+	"rerun":       {(*situation).rerun, wire.CodeQueueMessageNotFinished},
 }
 
 // cells check what the table says, by action and text. "rejected" and "not found" are the same for all actions.
@@ -202,6 +218,19 @@ var cells = map[string]func(*situation){
 		x.w.Advance(2 * time.Second)
 		x.runs("pay ship")
 	},
+	"get by key, with `Finished`: found": func(x *situation) { equal(x.t, x.w.historian().byKey("k", true).ID, x.id) },
+	"get by key, with `Finished`: found with `KeepHistory`": func(x *situation) {
+		equal(x.t, x.w.historian().byKey("k", true).State, wire.QueueJobStateUnknown)
+		x = x.withHistory()
+		equal(x.t, x.w.historian().byKey("k", true).ID, x.id)
+	},
+	"rerun: a new job with `KeepHistory`": func(x *situation) {
+		x.does(x.rerun(), wire.CodeQueueNoHistory, x.state)
+		kept := x.withHistory()
+		kept.restarts = x.restarts
+		kept.does(kept.rerun(), 0, x.state)
+		kept.runs("ship pay")
+	},
 	"get by key: found":    func(x *situation) { equal(x.t, x.byKey("k").ID, x.id) },
 	"get by key: unknown":  func(x *situation) { equal(x.t, x.byKey("k").State, wire.QueueJobStateUnknown) },
 	"holds its group: no":  func(x *situation) { x.w.statesFrom(x.id+1, "ready") },
@@ -236,7 +265,7 @@ func checkOfCell(action, text string) func(*situation) {
 // Each cell of the manual's table is true with and without hold_on_dead, and with a crash before or after the action.
 func TestEveryActionInEveryState(t *testing.T) {
 	table := manualTable()
-	equal(t, [2]int{len(table), len(table[0])}, [2]int{11, len(states) + 1})
+	equal(t, [2]int{len(table), len(table[0])}, [2]int{13, len(states) + 1})
 	for _, row := range table[1:] {
 		for i, text := range row[1:] {
 			check, names := checkOfCell(row[0], text), states[table[0][i+1]]
@@ -247,7 +276,7 @@ func TestEveryActionInEveryState(t *testing.T) {
 				for _, crash := range []string{"never", "before", "after"} {
 					for _, hold := range []bool{false, true} {
 						t.Run(fmt.Sprintf("%s/%s/hold=%t/crash=%s", row[0], name, hold, crash), func(t *testing.T) {
-							x := arrange(t, name, hold)
+							x := arrange(t, name, hold, false)
 							if x.restarts = crash == "after"; crash == "before" {
 								x.restart()
 							}

@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -12,7 +11,6 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/queue/internal/history"
-	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/admindispatch"
@@ -103,50 +101,21 @@ func (o operator) QueueRerun(ctx context.Context, p *admindispatch.QueueRerun) (
 	if err != nil {
 		return changed, err
 	}
-	var receipt rows.Receipt
+	var s sent
 	rejection, err := d.act(ctx, p.Family, func(f *family) (change, *domain.Rejection) {
-		v := f.checkIdempotency(p.Route, key)
-		if v.Resent {
-			receipt = v.Receipt
-			return change{}, nil
-		}
-		if unavailable != nil {
+		if unavailable != nil && !f.checkIdempotency(p.Route, key).Resent {
 			return change{}, unavailable
 		}
-		c, x, rejection := f.sendCopy(p.Route, job, key, v)
-		receipt, changed.Count = x.Receipt, x.stored
-		if x.last != nil {
-			changed.Bytes = x.last.BodySize()
-		}
-		return c, rejection
+		return sending(p.Route, job, key, &s)(f)
 	})
 	switch {
 	case err != nil:
-		return adminapi.Changed{}, err
+		return changed, err
 	case rejection == nil:
-		changed.ID = strconv.FormatUint(receipt.OnlyID(), 10)
-		return changed, nil
+		size := uint64(len(job.value)-int(job.options.HeaderBytes)) + job.files.Body.Size
+		return adminapi.Changed{Count: s.stored, Bytes: s.stored * size, ID: strconv.FormatUint(s.OnlyID(), 10)}, nil
 	case rejection.Code == wire.CodeQueueFull:
 		return changed, errors.New(rejection.Text)
 	}
 	return changed, &admindispatch.Rejection{Status: statusConflict, Code: "rerun.rejected", Err: errors.New(rejection.Text)}
-}
-
-// sendCopy checks and writes an operator's rerun. v is about its idempotency key.
-func (f *family) sendCopy(r pattern.Route, job Job, key dedup.Use, v dedup.Verdict) (c change, x sent, _ *domain.Rejection) {
-	var p plan
-	jobs := []Job{job}
-	if rejection := cmp.Or(f.checkSend(&p, r, jobs, v), p.checkGroups(f, r, jobs)); rejection != nil {
-		return c, x, rejection
-	}
-	hold, code, text := domain.HoldItems(f.Store, job.files)
-	if code != 0 {
-		return c, x, reject(code, text)
-	}
-	x = f.writeSend(&c.batch, r, jobs, key)
-	c.publish = func() {
-		hold.Release()
-		x.publish(f)
-	}
-	return c, x, nil
 }

@@ -157,17 +157,29 @@ func (d *Domain) sendValid(
 	})
 }
 
-// sending returns the action that stores one job without files or an idempotency key, and fills in s. The
-// caller asks the store whether it accepts data (store.Adding).
-func sending(r pattern.Route, job Job, s *sent) action {
+// sending returns the action that stores one job, and fills in s. Its idempotency key may be empty. The caller asks the
+// store whether it accepts data (store.Adding).
+func sending(r pattern.Route, job Job, key dedup.Use, s *sent) action {
 	return func(f *family) (c change, _ *domain.Rejection) {
+		v := f.checkIdempotency(r, key)
+		if v.Resent {
+			s.Receipt = v.Receipt
+			return c, nil
+		}
 		var p plan
 		jobs := []Job{job}
-		if rejection := cmp.Or(f.checkSend(&p, r, jobs, dedup.Verdict{}), p.checkGroups(f, r, jobs)); rejection != nil {
+		if rejection := cmp.Or(f.checkSend(&p, r, jobs, v), p.checkGroups(f, r, jobs)); rejection != nil {
 			return c, rejection
 		}
-		*s = f.writeSend(&c.batch, r, jobs, dedup.Use{})
-		c.publish = func() { s.publish(f) }
+		hold, code, text := domain.HoldItems(f.Store, job.files)
+		if code != 0 {
+			return c, reject(code, text)
+		}
+		*s = f.writeSend(&c.batch, r, jobs, key)
+		c.publish = func() {
+			hold.Release()
+			s.publish(f)
+		}
 		return c, nil
 	}
 }

@@ -184,6 +184,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	writeFlowLayouts(t, s)
 	writeScopeLayouts(t, s)
 	writeStateLayouts(t, s)
+	writeHistoryLayouts(t, w, s)
 	writeDeletionLayouts(t, w, s) // last, since it leaves a deletion unfinished
 }
 

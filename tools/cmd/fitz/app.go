@@ -117,6 +117,7 @@ type grammar struct {
 		Signal      signalCmd      `cmd:"" help:"Store the value of a job's step, which ends its wait or sleep."`
 		Cancel      queueCancelCmd `cmd:"" help:"Remove waiting jobs by ID, unique key or group, and with --force running ones."`
 		RunNow      runNowCmd      `cmd:"" name:"run-now" help:"End the delay or backoff of a job, or the backoff of all."`
+		Rerun       rerunCmd       `cmd:"" help:"Send a finished job again, as a new job."`
 		Reschedule  rescheduleCmd  `cmd:"" help:"Change when a waiting job is due."`
 		SetPriority setPriorityCmd `cmd:"" name:"set-priority" help:"Change the priority of a waiting job."`
 		DeadLetter  deadLetterCmd  `cmd:"" name:"dead-letter" help:"Make a waiting job a dead letter."`

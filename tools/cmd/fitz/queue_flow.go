@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
@@ -25,8 +26,10 @@ func stepObject(step fitz.QueueStep) map[string]any {
 	if len(step.Any) > 0 {
 		object["any"] = step.Any
 	}
-	if !step.Deadline.IsZero() {
-		object["deadline"] = timeText(step.Deadline)
+	for name, at := range map[string]time.Time{"deadline": step.Deadline, "created_at": step.CreatedAt, "done_at": step.DoneAt} {
+		if !at.IsZero() {
+			object[name] = timeText(at)
+		}
 	}
 	if step.Value != nil {
 		withBytes(object, "value", step.Value)
@@ -79,10 +82,10 @@ func (j *jobArgs) addFlow(ctx context.Context, a *app, queue *fitz.QueueClient, 
 	}
 	addIfSet(f, "depth", orZero(r.Depth))
 	addIfSet(f, "awaited_step", r.AwaitedStep)
-	if _, finished := finishedCodes[r.State]; finished && r.State != fitz.QueueJobStateDead {
+	if _, finished := finishedCodes[r.State]; finished && r.State != fitz.QueueJobStateDead && !r.HistoryKept {
 		return nil // its steps are gone
 	}
-	switch err := j.addSteps(ctx, queue, f); fitz.CodeOf(err) {
+	switch err := j.addSteps(ctx, queue, f, r.HistoryKept); fitz.CodeOf(err) {
 	case fitz.CodeConnUnsupported, fitz.CodeQueueMessageNotFound: // an older broker, or the job has finished meanwhile
 	case fitz.CodeQueueUnauthorized:
 		if r.AwaitedStep != "" {
@@ -95,10 +98,10 @@ func (j *jobArgs) addFlow(ctx context.Context, a *app, queue *fitz.QueueClient, 
 }
 
 // addSteps adds the steps without their values, which may total megabytes.
-func (j *jobArgs) addSteps(ctx context.Context, queue *fitz.QueueClient, f *facts) error {
+func (j *jobArgs) addSteps(ctx context.Context, queue *fitz.QueueClient, f *facts, finished bool) error {
 	var objects []any
 	var awaited fitz.QueueStep
-	for step, err := range queue.Steps(ctx, j.Route, j.ID, nil) {
+	for step, err := range queue.Steps(ctx, j.Route, j.ID, &fitz.QueueStepsOptions{Finished: finished}) {
 		if err != nil {
 			return err
 		}
@@ -110,7 +113,7 @@ func (j *jobArgs) addSteps(ctx context.Context, queue *fitz.QueueClient, f *fact
 			awaited = step
 		}
 	}
-	if awaited.Jobs == 0 || awaited.State == fitz.QueueStepStateDone {
+	if finished || awaited.Jobs == 0 || awaited.State == fitz.QueueStepStateDone {
 		return nil
 	}
 	return j.addAwaitedJob(ctx, queue, f, awaited)

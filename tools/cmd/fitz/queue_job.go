@@ -31,6 +31,7 @@ for its own or its queue's --keep-finished, and while it is among the family's l
 A waiting job has a line "waiting for" for each cause, with its end if that is known. A dead letter is superseded if
 ` + supersededMeans + `.
 A job in a flow also shows its parent, its steps and the first job that it waits for; see "fitz queue steps".
+A finished job has its steps and failures only if its queue had --keep-history.
 A job that has failed shows its first failure and the latest four, each with its worker, causes and stack trace.
 The command needs await or write permission on the queue, and shows steps and failures only with consume permission.`
 
@@ -64,6 +65,8 @@ func (j *jobArgs) show(ctx context.Context, a *app, queue *fitz.QueueClient, r f
 	addIfSet(&f, "last_error", r.LastError)
 	addIfSet(&f, "progress", r.Progress)
 	addIfSet(&f, "result_dropped", r.ResultDropped)
+	addIfSet(&f, "history_kept", r.HistoryKept)
+	addIfSet(&f, "history_dropped", r.HistoryDropped)
 	if len(r.Result) > 0 {
 		withBytes(f.object, "result", r.Result)
 		f.line("result", j.Output.Encoding.word(string(r.Result)))
@@ -99,10 +102,12 @@ func (j *jobArgs) unknown(a *app) error {
 }
 
 type queueGetCmd struct {
-	Route  string   `arg:"" help:"queue://realm/area/resource"`
-	ID     *uint64  `arg:"" optional:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
-	Unique bytesArg `placeholder:"KEY" help:"Instead of an ID: the newest unfinished job with this unique key, or else the newest dead letter with it that is not superseded."`
-	Output output   `embed:""`
+	Route    string   `arg:"" help:"queue://realm/area/resource"`
+	ID       *uint64  `arg:"" optional:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
+	Unique   bytesArg `placeholder:"KEY" help:"Instead of an ID: the newest unfinished job with this unique key, or else the newest dead letter with it that is not superseded."`
+	Finished bool     `help:"With --unique, and without such a job: the newest completed or cancelled job with the key that --keep-history has kept."`
+	Body     bool     `help:"Print only the job's body. A finished job has one if its queue had --keep-history. It needs consume permission."`
+	Output   output   `embed:""`
 }
 
 // Help is the long help text.
@@ -115,6 +120,9 @@ func (c *queueGetCmd) Run(a *app) error {
 	if err := cmp.Or(checkRoute(&route.Queue, c.Route), choiceErr, err); err != nil {
 		return err
 	}
+	if c.Finished && !c.Unique.given {
+		return usage("--finished needs --unique; an ID finds a finished job without it")
+	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
 		if c.Unique.given {
 			return c.getUnique(ctx, a, client.Queue(), unique)
@@ -124,24 +132,39 @@ func (c *queueGetCmd) Run(a *app) error {
 			return err
 		}
 		job := jobArgs{c.Route, *c.ID, c.Output}
-		if err := job.show(ctx, a, client.Queue(), r); err != nil || r.State != fitz.QueueJobStateUnknown {
+		if err := c.show(ctx, a, client.Queue(), job, r); err != nil || r.State != fitz.QueueJobStateUnknown {
 			return err
 		}
 		return job.unknown(a)
 	})
 }
 
+// show prints a job's record, or with --body its body.
+func (c *queueGetCmd) show(ctx context.Context, a *app, queue *fitz.QueueClient, job jobArgs, r fitz.QueueJobRecord) error {
+	if !c.Body {
+		return job.show(ctx, a, queue, r)
+	}
+	body, err := queue.ReadBody(ctx, c.Route, job.ID, &fitz.QueueReadBodyOptions{Finished: r.HistoryKept || r.HistoryDropped})
+	if err != nil {
+		return withHistoryHint(err, c.Route)
+	}
+	return a.printer(c.Output).show(messageObject(c.Route, job.ID), "body", "", body)
+}
+
 func (c *queueGetCmd) getUnique(ctx context.Context, a *app, queue *fitz.QueueClient, key string) error {
-	r, err := queue.GetUnique(ctx, c.Route, key, nil)
+	r, err := queue.GetUnique(ctx, c.Route, key, &fitz.QueueGetUniqueOptions{Finished: c.Finished})
 	if err != nil {
 		return err
 	}
 	if r.State != fitz.QueueJobStateUnknown {
-		job := jobArgs{c.Route, r.ID, c.Output}
-		return job.show(ctx, a, queue, r)
+		return c.show(ctx, a, queue, jobArgs{c.Route, r.ID, c.Output}, r)
 	}
-	a.note("no unfinished job or dead letter has the unique key %q; a finished job, and a dead letter that is older than "+
-		"a completed job with the key, are known only by their IDs", key)
+	if c.Finished {
+		a.note("no job has the unique key %q; a finished job is found only if its queue had --keep-history, and while its record stays", key)
+	} else {
+		a.note("no unfinished job or dead letter has the unique key %q; a dead letter that is older than a completed job with "+
+			"the key is known only by its ID, and so is a finished job without --finished and its queue's --keep-history", key)
+	}
 	return cmp.Or(a.done(map[string]any{"route": c.Route, "state": r.State, "unique": key}), ended(exitFailure))
 }
 

@@ -57,6 +57,7 @@ type configureCmd struct {
 	FirstBackoff     time.Duration `name:"first-backoff" placeholder:"DURATION" help:"The backoff after a job's first failed attempt (0: queue_backoff_first_ms)."`
 	LongestBackoff   time.Duration `name:"longest-backoff" placeholder:"DURATION" help:"The backoff at which the doubling ends (0: queue_backoff_max_ms)."`
 	KeepFinished     time.Duration `name:"keep-finished" placeholder:"DURATION" help:"Keep the record of a completed or cancelled job this long (0: no record)."`
+	KeepHistory      bool          `name:"keep-history" help:"The record of a finished job keeps its body, failures and steps, for \"queue steps\" and \"queue rerun\". Without any --keep-finished, it stays for a day. --keep-history=false ends that."`
 	KeepDead         time.Duration `name:"keep-dead" placeholder:"DURATION" help:"Delete dead letters after this time, including those that exist (0: never)."`
 }
 
@@ -71,7 +72,7 @@ func (*configureCmd) Help() string {
 func (c *configureCmd) Run(a *app) error {
 	o := fitz.QueueConfigureOptions{
 		Paused: ifGiven(a, "paused", c.Paused), MaxAttempts: ifGiven(a, "max-attempts", c.MaxAttempts),
-		HoldOnDead: ifGiven(a, "hold-on-dead", c.HoldOnDead),
+		HoldOnDead: ifGiven(a, "hold-on-dead", c.HoldOnDead), KeepHistory: ifGiven(a, "keep-history", c.KeepHistory),
 	}
 	var errs [12]error
 	o.Concurrency, errs[0] = a.givenCount("concurrency", c.Concurrency, math.MaxUint32)
@@ -209,6 +210,7 @@ func policyObject(info fitz.QueueInfo) adminapi.QueuePolicy {
 		GroupRate: orZero(info.GroupRate), GroupRatePeriodMs: ms(orZero(info.GroupRatePeriod)),
 		HoldOnDead: orZero(info.HoldOnDead), Endings: orZero(info.Endings),
 		GroupBurst: orZero(info.GroupBurst), GroupMaxWaiting: orZero(info.GroupMaxWaiting),
+		KeepHistory: orZero(info.KeepHistory),
 	}
 }
 
@@ -230,6 +232,7 @@ func policyFlags(info fitz.QueueInfo) string {
 	add(p.FirstBackoff > 0, "--first-backoff=", span(p.FirstBackoff))
 	add(p.LongestBackoff > 0, "--longest-backoff=", span(p.LongestBackoff))
 	add(p.KeepFinished > 0, "--keep-finished=", span(p.KeepFinished))
+	add(orZero(info.KeepHistory), "--keep-history", "")
 	add(p.KeepDead > 0, "--keep-dead=", span(p.KeepDead))
 	groupRate, groupPeriod := orZero(info.GroupRate), cmp.Or(orZero(info.GroupRatePeriod), time.Second)
 	add(groupRate > 0, "--group-rate=", fmt.Sprint(groupRate, "/", span(groupPeriod)))

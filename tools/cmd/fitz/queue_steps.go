@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -22,8 +23,9 @@ func (*stepsCmd) Help() string {
 	return `A step holds a value, from a checkpoint or a signal, a failure, or a list of jobs. Its state is open, done or broken,
 which means that one of its jobs is a dead letter or was cancelled. With a name, --raw prints only the step's value.
 
-Steps are removed with their job. The exit code is 1 if the job has finished or does not exist, if it has no step with
-the name, or with --raw if the step has no value. The command needs consume permission on the queue, and for a
+A finished job has its steps only if its queue had --keep-history, and as long as its record. The exit code is 1 if the job
+has finished without them or does not exist, if it has no step with the name, or with --raw if the step has no value.
+The command needs consume permission on the queue, and for a
 step's jobs also await permission on their queues.`
 }
 
@@ -42,21 +44,30 @@ func (c *stepsCmd) Run(a *app) error {
 		return usage("--raw needs the name of a step")
 	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
-		steps := client.Queue().Steps(ctx, c.Route, c.ID, &fitz.QueueStepsOptions{Name: name})
-		if name == "" {
-			t := stepTable(a)
-			return t.end(upTo(0, steps, func(step fitz.QueueStep) error { return c.addRow(t, step) }))
+		err := c.list(ctx, a, client.Queue(), fitz.QueueStepsOptions{Name: name, Finished: true})
+		if fitz.CodeOf(err) == fitz.CodeConnUnsupported { // an older broker keeps no finished job's steps
+			return c.list(ctx, a, client.Queue(), fitz.QueueStepsOptions{Name: name})
 		}
-		for step, err := range steps {
-			if err != nil {
-				return err
-			}
-			if step.Name == name {
-				return c.printOne(ctx, a, client.Queue(), step)
-			}
-		}
-		return fmt.Errorf("job %d has no step %q", c.ID, name)
+		return withHistoryHint(err, c.Route)
 	})
+}
+
+func (c *stepsCmd) list(ctx context.Context, a *app, queue *fitz.QueueClient, o fitz.QueueStepsOptions) error {
+	steps := queue.Steps(ctx, c.Route, c.ID, &o)
+	if o.Name == "" {
+		t := stepTable(a)
+		return t.end(upTo(0, steps, func(step fitz.QueueStep) error { return c.addRow(t, step) }))
+	}
+	for step, err := range steps {
+		if err != nil {
+			return err
+		}
+		if step.Name == o.Name {
+			jobs := queue.StepJobs(ctx, c.Route, c.ID, step.Name, &fitz.QueueStepJobsOptions{Finished: o.Finished})
+			return c.printOne(a, step, jobs)
+		}
+	}
+	return fmt.Errorf("job %d has no step %q", c.ID, o.Name)
 }
 
 func stepTable(a *app) *table { return a.table("NAME", "STATE", "DETAILS", "VALUE") }
@@ -74,14 +85,13 @@ func (c *stepsCmd) cell(data []byte) string {
 }
 
 // printOne prints a step with its jobs.
-func (c *stepsCmd) printOne(ctx context.Context, a *app, queue *fitz.QueueClient, step fitz.QueueStep) error {
+func (c *stepsCmd) printOne(a *app, step fitz.QueueStep, jobs iter.Seq2[fitz.QueueStepJob, error]) error {
 	if c.Output.Raw {
 		if step.Value == nil {
 			return fmt.Errorf("step %q has no value", step.Name)
 		}
 		return a.printer(c.Output).show(nil, "value", "", step.Value)
 	}
-	jobs := queue.StepJobs(ctx, c.Route, c.ID, step.Name, nil)
 	if a.json {
 		object, results := stepObject(step), []any{}
 		err := upTo(0, jobs, func(job fitz.QueueStepJob) error {
