@@ -76,3 +76,32 @@ func TestFlowMovesWithItsFamily(t *testing.T) {
 		t.Errorf("the check reports %s", summary)
 	}
 }
+
+// ST-43, Q-205: a finished job's history moves with its family.
+func TestHistoryMovesWithItsFamily(t *testing.T) {
+	t.Parallel()
+	source, target, ctx := newSite(t), newSite(t), t.Context()
+	must, q := source.must, source.connect(1).Queue()
+	must(q.Configure(ctx, jobs, &fitz.QueueConfigureOptions{KeepHistory: new(true)}))
+	id, err := q.Send(ctx, jobs, []byte("order"), &fitz.SendOptions{Unique: "o17"})
+	must(err)
+	_, err = q.SetStep(ctx, jobs, id, "charge", []byte("paid"), nil)
+	must(err)
+	must(q.Cancel(ctx, jobs, id, nil))
+	source.hangUp()
+	source.ok(freeze, "number=1", nil)
+	target.ok(importPath, "number=2", source.ok(exportPath, "number=1", nil))
+
+	q = target.connect(2).Queue()
+	record, err := q.GetUnique(ctx, jobs, "o17", &fitz.QueueGetUniqueOptions{Finished: true})
+	must(err)
+	got, err := q.ReadBody(ctx, jobs, record.ID, &fitz.QueueReadBodyOptions{Finished: true})
+	must(err)
+	for step, err := range q.Steps(ctx, jobs, record.ID, &fitz.QueueStepsOptions{Finished: true}) {
+		must(err)
+		got = append(got, step.Value...)
+	}
+	if string(got) != "orderpaid" {
+		t.Errorf("the history has %q", got)
+	}
+}

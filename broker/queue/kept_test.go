@@ -1,6 +1,7 @@
 package queue_test
 
 import (
+	"bytes"
 	"encoding/base64"
 	"fmt"
 	"strings"
@@ -137,6 +138,24 @@ func TestStepsAreCopiedAfterARestart(t *testing.T) {
 		s.restart().hasNoSteps()
 		w.historian().hasOrder(id)
 	}
+}
+
+//
+func TestHistoryOutlastsAFailoverAndARestore(t *testing.T) {
+	w, s := keeping(t, nil)
+	standby := w.follow()
+	id := s.finishOrder()
+	storetest.TakeOver(w.World, standby)
+	w.historian().hasOrder(id)
+	equal(t, w.info().Finished, 3)
+
+	var backup bytes.Buffer
+	equal(t, w.Store.Backup(t.Context(), &backup), nil)
+	w.Restore(backup.Bytes())
+	w.Check()
+	w.historian().hasOrder(id)
+	w.Advance(time.Hour + time.Second)
+	w.hasRowsIn("")
 }
 
 //

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/fitzwire/fitz/codegen/contract"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
@@ -33,8 +34,10 @@ func (p *planner) comparePolicy(ctx context.Context, c *Change, declared *contra
 		switch to.Name {
 		case "keep_dead":
 			d.Shortens = tightens(from.Value, to.Value, unused)
-		case "keep_finished": // zero keeps nothing
-			d.Shortens = to.Value < from.Value
+		case "keep_finished":
+			d.Shortens = recordTime(want) < recordTime(want.From(info))
+		case "keep_history":
+			d.Shortens = to.IsDefault()
 		case "hold_on_dead":
 			if to.IsDefault() && info.Dead > 0 { // DeadHeldGroups omits groups whose next job is yet to be sent
 				d.Risk = "release any groups that dead letters hold"
@@ -55,6 +58,21 @@ func (p *planner) comparePolicy(ctx context.Context, c *Change, declared *contra
 		c.request = func(ctx context.Context) error { return explain(queues.Configure(ctx, route, &options), needed...) }
 	}
 	return nil
+}
+
+// recordTime returns for how many milliseconds a policy keeps the record of a finished job.
+func recordTime(policy *contract.Settings) (ms uint64) {
+	var withHistory bool
+	for _, s := range policy.All {
+		withHistory = withHistory || s.Name == "keep_history" && !s.IsDefault()
+		if s.Name == "keep_finished" {
+			ms = s.Value
+		}
+	}
+	if ms == 0 && withHistory {
+		return bounds.QueueHistoryKeepMs
+	}
+	return ms
 }
 
 // tightens reports whether a limit, for which zero means none, keeps less than before. The first

@@ -42,6 +42,19 @@ func TestSteeringSettingsAreAppliedComparedAndPruned(t *testing.T) {
 	}
 }
 
+func TestPlanWarnsOfAShorterHistory(t *testing.T) {
+	w := start(t)
+	w.converge(mailPolicy(t, "keep_history: true"), Options{})
+	for policy, shortens := range map[string]bool{
+		"keep_history: true, keep_finished: 1h": true, "keep_history: true, keep_finished: 2d": false, "keep_history: false": true,
+	} {
+		got := must(Plan(t.Context(), w.client, mailPolicy(t, policy), PlanOptions{}))[0].Differences
+		if len(got) != 1 || got[0].Shortens != shortens {
+			t.Errorf("%s: planned %+v", policy, got)
+		}
+	}
+}
+
 // A broker that predates a setting would reject even its default. A request that had the defaults
 // would reset the values that are set here between planning and sending.
 func TestSettingsThatNeitherSideHasAreNotSent(t *testing.T) {

@@ -230,7 +230,7 @@ func TestStateOfAStepFollowsItsJobs(t *testing.T) {
 			Jobs: uint32(len(jobs)), Completed: c.completed, Failed: c.failed,
 		}
 		want.Closed = c.state == done && !c.needsClosing
-		want.HasClosed = want.Closed
+		want.HasClosed, want.CreatedAt, want.HasCreatedAt = want.Closed, uint64(s.CreatedMs), true
 		if got := s.Describe(0); !reflect.DeepEqual(got, want) || s.NeedsClosing(0) != c.needsClosing || !s.HasJobs() {
 			t.Errorf("%s: %+v needs closing: %t, want %+v", name, got, s.NeedsClosing(0), want)
 		}

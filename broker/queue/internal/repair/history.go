@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/fitzwire/fitz/broker/domain"
@@ -134,17 +135,20 @@ func (s *salvage) history(batch *store.Batch, k store.Key, r *rows.Record) {
 	}
 }
 
-// keepStep reports whether a step's copy or its original is intact, and notes an intact copy.
+// keepStep reports whether a step's copy or its original is intact, and notes an intact copy. It deletes an outdated
+// original, which would be copied again.
 func (s *salvage) keepStep(family uint32, ref rows.StepRef, step *rows.OutlinedStep) bool {
-	intact := func(key []byte) bool {
-		value, _ := s.Get(key)
-		return isRowOf(step, store.Split(key), value)
+	key, keptKey := ref.Key(family), ref.KeptKey(family)
+	original, found := s.Get(key)
+	copied, _ := s.Get(keptKey)
+	if !isRowOf(step, store.Split(keptKey), copied) {
+		return isRowOf(step, store.Split(key), original)
 	}
-	if key := ref.KeptKey(family); intact(key) {
-		s.keptSteps[string(key)] = true
-		return true
+	s.keptSteps[string(keptKey)] = true
+	if found && !bytes.Equal(original, copied) {
+		s.Delete(store.QueueSteps, store.Split(key))
 	}
-	return intact(ref.Key(family))
+	return true
 }
 
 // dropOrphans deletes the bodies and kept steps that have lost their record. It follows the records.
