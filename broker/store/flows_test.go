@@ -85,6 +85,13 @@ func newFlowLoad(tb testing.TB, seed uint64) *flowLoad {
 		seen: map[string]string{}, expected: map[string]bool{}, finished: map[string]bool{}, spoiled: map[string]bool{},
 	}
 	tb.Cleanup(func() { l.session = nil })
+	for i, route := range flowQueues {
+		if seed>>i&1 == 1 {
+			l.world.Session().Call(wire.TypeQueueConfigure, &wire.QueueConfigureRequest{
+				Route: route, KeepHistory: true, HasKeepHistory: true, KeepFinished: 30_000, HasKeepFinished: true,
+			}, nil)
+		}
+	}
 	return l
 }
 
@@ -195,7 +202,7 @@ func (l *flowLoad) expectNoRowsWithoutDeadLetters() {
 	}
 	l.world.Advance(time.Minute)
 	l.world.Check()
-	for _, t := range []store.Table{store.QueueMessages, store.QueueSteps, store.QueueOutcomes} {
+	for _, t := range []store.Table{store.QueueMessages, store.QueueSteps, store.QueueOutcomes, store.QueueKeptSteps, store.QueueBodies} {
 		for key := range l.world.Store.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false, new(error)) {
 			l.Errorf("seed %d: %s outlives its flow", l.seed, store.Describe(key)) // Fatalf would leave the scan open
 		}
