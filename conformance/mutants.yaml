@@ -3401,11 +3401,11 @@
   what: keeps the file of a removed message
   killed_by: [FILES-OWNERS]
   edits:
-  - file: broker/queue/internal/rows/job.go
+  - file: broker/queue/internal/rows/history.go
     find: |-
-      if j.Payload() != domain.Inline {
+      if o.HasFiles() {
     put: |-
-      if j.Payload() != domain.Inline && !fault("files.reference-stays") {
+      if o.HasFiles() && !fault("files.reference-stays") {
 
 - id: files.large-body-empty
   side: broker
