@@ -9380,11 +9380,11 @@ var FlowActions = class {
     });
   }
   async #change({ family, chosen }, question, make) {
-    const text = `${printable2(chosen.route)}, tenant ${printable2(family)}. ${question.text}`;
+    const text = `${printable2(chosen.route)}, tenant ${tenantText(family)}. ${question.text}`;
     if (!await confirm2({ ...question, title: `${question.verb}?`, text, destroys: false })) return;
     try {
       const result = await make();
-      toast(element("span", {}, `Tenant ${printable2(family)}: `, result), typeof result !== "string");
+      toast(element("span", {}, `Tenant ${tenantText(family)}: `, result), typeof result !== "string");
     } catch (error) {
       toast(`${question.verb} failed: ${explain(error)}.`, true);
     }
@@ -10871,7 +10871,7 @@ var JobsView = class extends ContentView {
     const [route, signal] = [this.get("route"), new AbortController().signal];
     try {
       const family = await this.family(signal);
-      const text = `${printable2(route)}, tenant ${printable2(family)}. ${effect}`;
+      const text = `${printable2(route)}, tenant ${tenantText(family)}. ${effect}`;
       const question = { title: `${verb}?`, text, verb, destroys, field };
       if (!await confirm2(question)) return;
       const duration_ms = time.value.trim() && parseDuration("Duration", time.value.trim());
@@ -10881,7 +10881,7 @@ var JobsView = class extends ContentView {
       if (!change.uncounted && changed2.count > 0) this.#made = { change, route, ids };
       const waits = change === runNow ? await this.#stillWaits({ family, route, id: ids ?? "" }, signal) : "";
       const needsReading = waits !== "" || remarks(changed2).length > 0;
-      toast(`Tenant ${printable2(family)}: ${report(change, what, changed2)}${waits}`, needsReading);
+      toast(`Tenant ${tenantText(family)}: ${report(change, what, changed2)}${waits}`, needsReading);
     } catch (error) {
       toast(`${verb} failed: ${explain(error)}.`, true);
     }

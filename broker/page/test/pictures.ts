@@ -1,7 +1,8 @@
-// Takes the manual's pictures of the overview and of a flow from the demo. The latencies are real, so use an idle machine.
+// Takes the manual's pictures of the overview, a flow and its timeline from the demo. The latencies are real, so use an
+// idle machine.
 import { setTimeout } from 'node:timers/promises';
 import { eventually, figure, launch, text, World } from './harness.js';
-import { change, unlock } from './operator.js';
+import { change, press, unlock } from './operator.js';
 
 /** How long the demo runs first, so that the charts have something to show. */
 const historyMs = 125_000;
@@ -27,6 +28,11 @@ try {
   await page.locator('#flow h2').click(); // takes the focus ring away
   await page.setViewportSize({ width: 1360, height: 680 });
   await page.screenshot({ path: '../../docs/page-flow.png' });
+
+  await press(page, 'Timeline');
+  await page.locator('.timeline').waitFor();
+  await page.locator('#flow h2').click();
+  await page.screenshot({ path: '../../docs/page-timeline.png' });
 } finally {
   await world.end();
   await browser.close();

@@ -4,6 +4,7 @@ import { AdminError, type Connection } from '../connection.js';
 import { button, element, toast } from '../dom.js';
 import { counted, explain, printable } from '../format.js';
 import * as admin from '../gen/admin.js';
+import { tenantText } from '../tenant_names.js';
 import { report, retry, runNow } from './changes.js';
 import { flowLink, inQueue, type Shown } from './flow_parts.js';
 
@@ -119,11 +120,11 @@ export class FlowActions {
     question: Pick<Question, 'verb' | 'text' | 'field'>,
     make: () => Promise<string | Node>,
   ): Promise<void> {
-    const text = `${printable(chosen.route)}, tenant ${printable(family)}. ${question.text}`;
+    const text = `${printable(chosen.route)}, tenant ${tenantText(family)}. ${question.text}`;
     if (!(await confirm({ ...question, title: `${question.verb}?`, text, destroys: false }))) return;
     try {
       const result = await make();
-      toast(element('span', {}, `Tenant ${printable(family)}: `, result), typeof result !== 'string'); // a link stays
+      toast(element('span', {}, `Tenant ${tenantText(family)}: `, result), typeof result !== 'string'); // a link stays
     } catch (error) {
       toast(`${question.verb} failed: ${explain(error)}.`, true);
     }

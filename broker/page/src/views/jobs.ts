@@ -9,6 +9,7 @@ import * as admin from '../gen/admin.js';
 import type { Detail, Fact } from '../inspector.js';
 import { bodyCell, bodyContent, payloadFacts } from '../payload.js';
 import { Selection } from '../selection.js';
+import { tenantText } from '../tenant_names.js';
 import { link } from '../view.js';
 import { Causes, causeOf } from './causes.js';
 import * as changes from './changes.js';
@@ -414,7 +415,7 @@ export class JobsView extends ContentView<Job> {
     const [route, signal] = [this.get('route'), new AbortController().signal];
     try {
       const family = await this.family(signal);
-      const text = `${printable(route)}, tenant ${printable(family)}. ${effect}`;
+      const text = `${printable(route)}, tenant ${tenantText(family)}. ${effect}`;
       const question: Question = { title: `${verb}?`, text, verb, destroys, field };
       if (!(await confirm(question))) return;
       const duration_ms = time.value.trim() && parseDuration('Duration', time.value.trim());
@@ -427,7 +428,7 @@ export class JobsView extends ContentView<Job> {
       if (!change.uncounted && changed.count > 0) this.#made = { change, route, ids };
       const waits = change === changes.runNow ? await this.#stillWaits({ family, route, id: ids ?? '' }, signal) : '';
       const needsReading = waits !== '' || changes.remarks(changed).length > 0;
-      toast(`Tenant ${printable(family)}: ${changes.report(change, what, changed)}${waits}`, needsReading);
+      toast(`Tenant ${tenantText(family)}: ${changes.report(change, what, changed)}${waits}`, needsReading);
     } catch (error) {
       toast(`${verb} failed: ${explain(error)}.`, true);
     }
