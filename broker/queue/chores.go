@@ -171,10 +171,15 @@ func (f *family) staysDead(j *backlog.Job) bool {
 }
 
 // spareForFlow reports whether a dead letter outlasts keep_dead, because only its retry can repair a step
-// . While steps are being loaded, it sets the timer again.
+// or because its flow holds groups for a running correction. While steps are being loaded, it sets the
+// timer again.
 func (f *family) spareForFlow(j *backlog.Job) bool {
 	if f.loading {
 		f.Wheel.Set(j, f.Clock.Now().Add(100*time.Millisecond))
+		return true
+	}
+	if newer := j.Correction(); newer != nil && newer.State() != backlog.Dead && j.Extras().Stored().Corrected {
+		f.Wheel.Set(j, f.Clock.Now().Add(time.Minute)) // nothing reports the end of the correction
 		return true
 	}
 	return slices.ContainsFunc(f.Flows.Node(j.ID).NamedBy(), (*flow.Step).Broken)

@@ -78,6 +78,19 @@ func TestFlowIsRepairedAfterItsCorrectionIsCancelled(t *testing.T) {
 	s.hasNoSteps()
 }
 
+//
+func TestKeepDeadSparesAFlowUntilItsCorrectionHasEnded(t *testing.T) {
+	w, s := declinedFlow(t)
+	s.configure(settings{KeepDead: hourMs, HasKeepDead: true})
+	s.send(replacing("pay2", "k"))
+	w.Advance(2 * time.Hour)
+	w.statesFrom(1, "dead dead unknown blocked ready")
+	s.startWith("pay2", onAccount("card2"))
+	equal(t, s.drain(), "card2 pay2 ship")
+	w.Advance(time.Minute)
+	w.statesFrom(1, "unknown unknown")
+}
+
 func TestCorrectionEndsAFlowWhoseDeathIsNotDurable(t *testing.T) {
 	for operations := range 8 {
 		t.Run(fmt.Sprint("cut after ", operations), func(t *testing.T) {

@@ -25,7 +25,7 @@ func (d *Domain) RetryDeadLetter(
 		}
 		if newer := j.Root().Correction(); newer != nil && newer.State() != backlog.Dead {
 			text := fmt.Sprintf("the unfinished job %d has the unique key of the dead letter's flow; "+
-				"if it does that work, drop the flow's first job %d", newer.ID, j.Root().ID)
+				"to repair the flow of job %d instead, cancel that job first", newer.ID, j.Root().ID)
 			return reject(wire.CodeQueueRetryBlocked, text)
 		}
 		if f.staysDead(j) {

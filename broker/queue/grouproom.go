@@ -84,10 +84,6 @@ func (p *plan) checkGroup(q *backlog.Queue, job *Job) *domain.Rejection {
 	if added <= 0 || q.GroupWaiting(group)+added <= limit {
 		return nil
 	}
-	if added > limit { // no retry can succeed
-		return badRequest("the request adds %d jobs to the group %q, which is more than %s (%d) allows; send fewer at once",
-			added, group, groupLimitName, limit)
-	}
 	return reject(wire.CodeQueueFull, fmt.Sprintf("%s (%d) is reached: the group %q has %d waiting, and the request adds %d",
 		groupLimitName, limit, group, q.GroupWaiting(group), added))
 }

@@ -45,7 +45,7 @@ func TestFullGroupRejectsOnlyWhatGrowsIt(t *testing.T) {
 	s.configure(mostWaiting(2))
 	for range 3 {
 		equal(t, s.trySend(grouped("b1", "a3")...), full)
-		equal(t, s.trySend(grouped("b1", "b2", "b3")...), wire.CodeQueueBadRequest)
+		equal(t, s.trySend(grouped("b1", "b2", "b3")...), full)
 		equal(t, s.trySend(ofGroup("a", replacing("a3", "other"))), full)
 		equal(t, s.Call(wire.TypeQueueEnqueueBatch, original, nil), 0)
 		equal(t, s.trySend(ofGroup("a", unique("duplicate", "x"))), 0)

@@ -309,7 +309,7 @@ func explainSkipped(a *app, changed adminapi.Changed) (counts string) {
 	if taken := changed.Skipped - changed.SkippedBroken - changed.SkippedSuperseded; taken > 0 {
 		counts += fmt.Sprintf(", and skipped %d whose unique key an unfinished job has", taken)
 		a.note(`a dead letter needs no retry if the unfinished job with its unique key does its work; ` +
-			`with hold_on_dead, that job must be sent with --replace to take the dead letter's place; ` +
+			`with hold_on_dead, that job has the dead letter's place if it was sent with --replace; ` +
 			`only to run the dead letter instead, remove that job with "fitz queue cancel --unique" and retry`)
 	}
 	if changed.SkippedBroken > 0 {
