@@ -896,7 +896,7 @@ bounds:
      because: "The first failure often explains the later ones."}
   queue_failure_bytes_max:
     {default: 67108864, least: 0, unit: "bytes of stored failures, 0 for none", scope: "family, and at most an eighth of its quota or share of the disk", chosen_by: peer, operator_may_change: true, reaction: evict,
-     beyond: "the oldest jobs lose their failures, which are counted and logged, and keep their last errors (Q-202)",
+     beyond: "the oldest jobs of the queues with the most lose their failures, which are counted and logged, and keep their last errors (Q-202)",
      because: "An outage that fails every job must fill no quota and no disk."}
   queue_retry_delay_ms_max:
     {default: 31536000000, unit: "ms", scope: "213", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],

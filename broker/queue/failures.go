@@ -56,7 +56,8 @@ func (f *family) storeFailure(batch *store.Batch, x *fate) {
 	if e == nil || j.Erased() || !f.domain.Stores(wire.CapJobHistory) {
 		return
 	}
-	row := rows.Failure{JobID: j.ID, Number: x.Details.Failures.Next(), QueueJobFailure: wire.QueueJobFailure{
+	path := j.Queue.Route.Path()
+	row := rows.Failure{Path: path, JobID: j.ID, Number: x.Details.Failures.Next(), QueueJobFailure: wire.QueueJobFailure{
 		FailedAt: uint64(f.Clock.Wall().UnixMilli()), Attempt: max(j.Attempts+1, j.Attempts),
 		Service: e.worker.Service, Address: e.worker.Address, Reason: e.reason, Causes: e.causes, Trace: e.trace,
 	}}
@@ -75,7 +76,8 @@ func (d *Domain) Failures(s peer.Session, call peer.Call, r pattern.Route, req w
 		case j == nil || j.Erased():
 			f.keptFailures(s, call, r, req.MessageID)
 		case j.MayHaveFailures():
-			f.AfterFlush(s, call, func(call peer.Call) { f.answerFailures(s, call, j.ID) }) // the row of a loss is buffered
+			answer := func(call peer.Call) { f.answerFailures(s, call, j.Queue.Route.Path(), j.ID) }
+			f.AfterFlush(s, call, answer) // the row of a loss is buffered
 		default:
 			s.Reply(call, domain.Encode(&wire.QueueFailuresReply{}))
 		}
@@ -83,8 +85,8 @@ func (d *Domain) Failures(s peer.Session, call peer.Call, r pattern.Route, req w
 }
 
 // answerFailures runs without the lock.
-func (f *family) answerFailures(s peer.Session, call peer.Call, id uint64) {
-	all, err := failures.Read(&f.Base, id)
+func (f *family) answerFailures(s peer.Session, call peer.Call, path string, id uint64) {
+	all, err := failures.Read(&f.Base, path, id)
 	if err != nil {
 		f.ReplyCorrupt(s, call, fmt.Sprintf("a failure of message %d", id))
 		return

@@ -228,6 +228,23 @@ func TestOutageStaysWithinTheLimitOfFailures(t *testing.T) {
 }
 
 //
+func TestOutageLeavesTheFailuresOfOtherQueues(t *testing.T) {
+	const payments = "queue://r/a/payments"
+	w := newWorld(t, func(l *bounds.Limits) { l.QueueFailureBytesMax = 128 << 10 })
+	s := w.worker("mailer")
+	id := s.enqueue(payments, "pay")
+	var taken wire.QueueTakeReply
+	equal(t, s.Call(wire.TypeQueueTake, &wire.QueueTakeRequest{Selector: payments, Reservation: 9, Batch: 1}, &taken), 0)
+	declined := []settlement{traced(taken.Deliveries[0], reject, "declined")}
+	equal(t, s.Call(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: payments, Settlements: declined}, nil), 0)
+
+	w.hasFailed(s.failAll(100))
+	var reply wire.QueueFailuresReply
+	equal(t, s.Call(wire.TypeQueueFailures, &wire.QueueFailuresRequest{Route: payments, MessageID: id}, &reply), 0)
+	equal(t, len(reply.Failures), 1)
+}
+
+//
 func TestLoweredLimitOfFailuresAppliesAtTheNextFailure(t *testing.T) {
 	w := newWorld(t, nil)
 	w.worker("mailer").failAll(10)
@@ -242,7 +259,7 @@ func TestSalvageKeepsTheFailuresOfKeptJobs(t *testing.T) {
 	w := newWorld(t, nil)
 	first := w.worker("mailer").failAll(3)
 	var damage store.Batch
-	damage.Set(append(store.QueueFailures.At(1, "", first), 0), []byte("garbage"))
+	damage.Set(append(store.QueueFailures.At(1, routeOf(jobs).Path(), first), 0), []byte("garbage"))
 	damage.Delete(store.QueueBodies.At(1, "", first+1))
 	equal(t, len(w.Repair(damage)), 2)
 	w.Check()

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"slices"
+	"time"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
@@ -21,10 +22,22 @@ func (f *family) erase(batch *store.Batch, j *backlog.Job, r *rows.Record) {
 			return
 		}
 		r.DropHistory()
-		f.domain.metrics.HistoriesDroppedTotal.Inc()
+		f.reportDroppedHistory()
 	}
 	j.Erase(batch, keepReason)
 	n.MarkSpent()
+}
+
+// reportDroppedHistory counts one, and warns at most once a minute.
+func (f *family) reportDroppedHistory() {
+	f.domain.metrics.HistoriesDroppedTotal.Inc()
+	if now := f.Clock.Now(); now >= f.nextHistoryWarning {
+		f.nextHistoryWarning = now.Add(time.Minute)
+		f.Then(func() {
+			f.Log.Warn("histories of finished jobs are not kept", "family", f.Number, "reason", "storage is nearly full",
+				"remedy", "shorten keep_finished, purge finished jobs, or add storage")
+		})
+	}
 }
 
 func (f *family) keepHistory(batch *store.Batch, j *backlog.Job, r *rows.Record, outline rows.Outline) {

@@ -66,8 +66,9 @@ func (f *family) keptBody(s peer.Session, call peer.Call, r pattern.Route, id ui
 }
 
 func (f *family) keptFailures(s peer.Session, call peer.Call, r pattern.Route, id uint64) {
+	path := r.Clone().Path()
 	f.readKept(s, call, r, id, func(call peer.Call, _ history.Kept) error {
-		f.answerFailures(s, call, id)
+		f.answerFailures(s, call, path, id)
 		return nil
 	})
 }

@@ -123,7 +123,7 @@ const (
 	QueueBodies         Table = 'b' // id: body, headers
 	QueueMessages       Table = 'q' // path, id: due, size, attempts, state, delay, and optional details
 	QueueReasons        Table = 'e' // id: why its last attempt failed
-	QueueFailures       Table = 'A' // id and slot: a failed attempt, with its worker, causes and stack trace
+	QueueFailures       Table = 'A' // path, id and slot: a failed attempt, with its worker, causes and stack trace
 	QueueKeys           Table = 'y' // path, idempotency key: sequence, first id, time with any lifetime, and its duplicates
 	QueuePolicies       Table = 'p' // path: its settings
 	QueueRecords        Table = 'o' // path, id: the record of a finished job

@@ -119,7 +119,7 @@ func Describe(key []byte) string {
 		what = fmt.Sprintf("the last error of message %d", n)
 	case QueueFailures:
 		n, _ = Key{Suffix: k.Suffix[:min(8, len(k.Suffix))]}.Number()
-		what = fmt.Sprintf("a failure of message %d", n)
+		what = fmt.Sprintf("a failure of %q message %d", "queue://"+k.Name, n)
 	case QueueMessages:
 		what = fmt.Sprintf("%q message %d", "queue://"+k.Name, n)
 	case QueueKeys:

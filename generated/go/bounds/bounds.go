@@ -546,8 +546,8 @@ const (
 	// QueueFailuresMax: stored failures, per job. Beyond it: the second oldest is replaced.
 	QueueFailuresMax = 5
 	// QueueFailureBytesMax: bytes of stored failures, 0 for none, per family, and at most an eighth of its quota or share
-	// of the disk. An operator may change it. Beyond it: the oldest jobs lose their failures, which are counted and logged,
-	// and keep their last errors.
+	// of the disk. An operator may change it. Beyond it: the oldest jobs of the queues with the most lose their failures,
+	// which are counted and logged, and keep their last errors.
 	QueueFailureBytesMax = 67108864
 	// QueueRetryDelayMsMax: ms, per 213. Beyond it: 4006.
 	QueueRetryDelayMsMax = 31536000000
@@ -1329,7 +1329,7 @@ var All = []Bound{
 	{Name: "queue_reason_bytes_max", Default: QueueReasonBytesMax, Unit: "bytes", Scope: "reason of a retry or a dead letter", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006; the SDKs shorten a longer reason", Because: "A reason is stored and logged."},
 	{Name: "queue_trace_bytes_max", Default: QueueTraceBytesMax, Unit: "bytes", Scope: "stack trace of a failure", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006; the SDKs and the HTTP API cut the middle of a longer trace", Because: "All failures of a job fit one reply."},
 	{Name: "queue_failures_max", Default: QueueFailuresMax, Unit: "stored failures", Scope: "job", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the second oldest is replaced", Because: "The first failure often explains the later ones."},
-	{Name: "queue_failure_bytes_max", Default: QueueFailureBytesMax, Unit: "bytes of stored failures, 0 for none", Scope: "family, and at most an eighth of its quota or share of the disk", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest jobs lose their failures, which are counted and logged, and keep their last errors (Q-202)", Because: "An outage that fails every job must fill no quota and no disk."},
+	{Name: "queue_failure_bytes_max", Default: QueueFailureBytesMax, Unit: "bytes of stored failures, 0 for none", Scope: "family, and at most an eighth of its quota or share of the disk", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest jobs of the queues with the most lose their failures, which are counted and logged, and keep their last errors (Q-202)", Because: "An outage that fails every job must fill no quota and no disk."},
 	{Name: "queue_retry_delay_ms_max", Default: QueueRetryDelayMsMax, Unit: "ms", Scope: "213", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_key_bytes_max", Default: QueueKeyBytesMax, Unit: "bytes", Scope: "idempotency key", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_key_ms", Default: QueueKeyMs, Least: 1, Unit: "ms", Scope: "idempotency key, from its last message", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the key is forgotten", Because: "It covers a restart and the retries of a producer."},

@@ -13,9 +13,10 @@ import (
 )
 
 // Read returns the stored failures of a job, the oldest first.
-func Read(f *domain.Base, id uint64) (all []wire.QueueJobFailure, err error) {
+func Read(f *domain.Base, path string, id uint64) (all []wire.QueueJobFailure, err error) {
 	var found []rows.Failure
-	for key, value := range f.Store.Scan(rows.FailuresKey(f.Number, id), rows.FailuresKey(f.Number, id+1), false, &err) {
+	low, high := rows.FailuresKey(f.Number, path, id), rows.FailuresKey(f.Number, path, id+1)
+	for key, value := range f.Store.Scan(low, high, false, &err) {
 		row, ok := rows.DecodeFailure(store.Split(key), value)
 		if !ok {
 			return nil, f.Store.Corrupt(key)
@@ -31,11 +32,11 @@ func Read(f *domain.Base, id uint64) (all []wire.QueueJobFailure, err error) {
 
 // LatestCauses returns the causes of the last failure of a job with so many. It is for listings, which show a job even
 // if that row is missing or corrupt.
-func LatestCauses(f *domain.Base, id uint64, count rows.FailureCount) string {
+func LatestCauses(f *domain.Base, path string, id uint64, count rows.FailureCount) string {
 	if count == 0 {
 		return ""
 	}
-	key := count.Key(f.Number, id)
+	key := count.Key(f.Number, path, id)
 	value, _, _ := f.Store.Get(key)
 	if row, ok := rows.DecodeFailure(store.Split(key), value); ok && row.Number == count {
 		return row.Causes

@@ -8,7 +8,6 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 )
 
@@ -18,8 +17,8 @@ const quietTime = time.Minute
 // Writer adds failures to batches. It is a timer.Task, which sweeps.
 //
 // It does not follow deletions, so that neither a start nor a standby node has to read the failures. It has only an
-// upper bound of their bytes. When that nears the limit, a sweep measures the rows from the newest job down, and
-// deletes those beyond three quarters of the limit.
+// upper bound of their bytes. When that nears the limit, a sweep measures the rows, and deletes those beyond
+// three quarters of the limit.
 type Writer struct {
 	timer.Deadline
 	family  *domain.Base
@@ -30,17 +29,6 @@ type Writer struct {
 	bytes    int64  // what the last sweep has left, and all that was added since it began
 	sweep    *sweep // nil unless one runs
 	warnedAt clock.Instant
-}
-
-// sweep is the progress of one pass over the failures.
-type sweep struct {
-	before  int64  // Writer.bytes when it began
-	next    []byte // the rows below this key are still to be read; nil at the beginning
-	read    bool   // no row is left to be read
-	kept    int64  // bytes
-	keptID  uint64 // of the job whose row was kept last
-	cut     []byte // the rows below this key are to be deleted; nil while all are kept
-	dropped int
 }
 
 // NewWriter returns a writer that is idle until Add.
@@ -58,7 +46,7 @@ func charge(key, value []byte) int64 { return int64(len(key) + len(value) + stor
 
 // Add adds a failure to a batch, and reports false if there is no room for it.
 func (w *Writer) Add(batch *store.Batch, failure *rows.Failure, storageFull bool) (added bool) {
-	key, value, limit := failure.Number.Key(w.family.Number, failure.JobID), failure.Encode(), w.limit()
+	key, value, limit := failure.Number.Key(w.family.Number, failure.Path, failure.JobID), failure.Encode(), w.limit()
 	size := charge(key, value)
 	switch {
 	case limit == 0: // the operator wants none
@@ -71,72 +59,38 @@ func (w *Writer) Add(batch *store.Batch, failure *rows.Failure, storageFull bool
 		w.bytes, added = w.bytes+size, true
 	}
 	if w.sweep == nil && !w.Links().Filed() && (!w.measured || w.bytes > limit-limit/8) {
-		w.wheel.Set(w, 0)
+		w.proceed()
 	}
 	return added
 }
 
 // Expire starts a sweep, or continues it with the next slice.
 func (w *Writer) Expire() {
-	f, keep := w.family, w.limit()/4*3
+	f, s := w.family, w.sweep
 	switch {
 	case f.Store.Refusal(store.Removing) != "":
 		w.giveUp()
-	case w.sweep == nil:
-		w.sweep = &sweep{before: w.bytes}
-		f.Submit(nil, store.Buffered, func() { w.wheel.Set(w, 0) }) // then all that it has counted can be read
-	case w.sweep.read:
-		w.finish(w.sweep)
+	case s == nil:
+		w.sweep = newSweep(w.bytes, w.limit()/4*3)
+		f.Submit(nil, store.Buffered, w.proceed) // then all that it has counted can be read
+	case len(s.doomed) > 0:
+		w.reportDropped(len(s.doomed), textLimit)
+		f.Submit(s.doomed, store.Buffered, w.proceed)
+		s.doomed = nil
+	case s.done:
+		w.sweep, w.measured, w.bytes = nil, true, w.bytes-s.before+s.total()
 	default:
-		s := w.sweep
 		f.Then(func() {
-			err := s.readSlice(f, keep)
-			f.Do(func() {
-				if err != nil {
-					w.giveUp()
-				} else {
-					w.wheel.Set(w, 0)
-				}
-			})
+			if err := s.readSlice(f); err != nil {
+				f.Do(w.giveUp)
+			} else {
+				f.Do(w.proceed)
+			}
 		})
 	}
 }
 
-// readSlice measures the next rows, without the lock. A job keeps all its failures or none.
-func (s *sweep) readSlice(f *domain.Base, keep int64) (err error) {
-	if s.next == nil {
-		s.next = store.QueueFailures.End(f.Number, "")
-	}
-	count := 0
-	for key, value := range f.Store.Scan(rows.FailuresKey(f.Number, 0), s.next, true, &err) {
-		id, _ := rows.FailedJob(store.Split(key))
-		if s.cut == nil && s.kept >= keep && id != s.keptID {
-			s.cut = rows.FailuresKey(f.Number, id+1)
-		}
-		if s.cut == nil {
-			s.kept, s.keptID = s.kept+charge(key, value), id
-		} else {
-			s.dropped++
-		}
-		if count++; count == bounds.StorageSliceMax {
-			s.next = append([]byte(nil), key...)
-			return nil
-		}
-	}
-	s.read = true
-	return err
-}
-
-// finish deletes what a sweep has not kept.
-func (w *Writer) finish(s *sweep) {
-	if s.cut != nil {
-		var batch store.Batch
-		batch.DeleteRange(rows.FailuresKey(w.family.Number, 0), s.cut)
-		w.family.Store.Submit(store.Change{Batch: batch, Within: store.Buffered})
-		w.reportDropped(s.dropped, textLimit)
-	}
-	w.sweep, w.measured, w.bytes = nil, true, w.bytes-s.before+s.kept
-}
+func (w *Writer) proceed() { w.wheel.Set(w, 0) }
 
 func (w *Writer) giveUp() {
 	w.sweep = nil

@@ -36,21 +36,23 @@ func (c FailureCount) slot() byte {
 }
 
 // Key returns the key of a job's failure with this number.
-func (c FailureCount) Key(family uint32, id uint64) []byte {
-	return append(FailuresKey(family, id), c.slot())
+func (c FailureCount) Key(family uint32, path string, id uint64) []byte {
+	return append(FailuresKey(family, path, id), c.slot())
 }
 
 // FailuresKey returns the key that directly precedes those of a job's failures.
-func FailuresKey(family uint32, id uint64) []byte { return store.QueueFailures.At(family, "", id) }
+func FailuresKey(family uint32, path string, id uint64) []byte {
+	return store.QueueFailures.At(family, path, id)
+}
 
 // EraseFailures adds the deletion of all failures of a job with so many to a batch. A count that has started again looks
 // like a small one, so a second failure stands for all.
-func EraseFailures(batch *store.Batch, family uint32, id uint64, count FailureCount) {
+func EraseFailures(batch *store.Batch, family uint32, path string, id uint64, count FailureCount) {
 	if count > 1 {
 		count = bounds.QueueFailuresMax
 	}
 	for n := FailureCount(1); n <= count; n++ {
-		batch.Delete(n.Key(family, id))
+		batch.Delete(n.Key(family, path, id))
 	}
 }
 
@@ -60,6 +62,7 @@ func (c FailureCount) Covers(number FailureCount) bool { return c > 1 || c == nu
 // Failure is a row of store.QueueFailures.
 type Failure struct {
 	wire.QueueJobFailure
+	Path   string
 	JobID  uint64
 	Number FailureCount
 }
@@ -81,9 +84,9 @@ func (f *Failure) Encode() []byte {
 	return row
 }
 
-// FailedJob returns the ID in the key of a failure.
-func FailedJob(k store.Key) (id uint64, ok bool) {
-	if k.Name != "" || len(k.Suffix) != 9 {
+// failedJob returns the ID in the key of a failure.
+func failedJob(k store.Key) (id uint64, ok bool) {
+	if !ValidPath(k.Name) || len(k.Suffix) != 9 {
 		return 0, false
 	}
 	return store.Key{Suffix: k.Suffix[:8]}.Number()
@@ -92,9 +95,9 @@ func FailedJob(k store.Key) (id uint64, ok bool) {
 // DecodeFailure undoes Encode.
 func DecodeFailure(k store.Key, value []byte) (f Failure, ok bool) {
 	var number, attempt uint64
-	id, validKey := FailedJob(k)
+	id, validKey := failedJob(k)
 	rest, ok := store.ReadNumbers(value, &number, &f.FailedAt, &attempt)
-	f.JobID, f.Number, f.Attempt = id, FailureCount(number), uint32(attempt)
+	f.Path, f.JobID, f.Number, f.Attempt = k.Name, id, FailureCount(number), uint32(attempt)
 	if !ok || !validKey || number == 0 || number > failureCycle+1 || attempt > math.MaxUint32 || k.Suffix[8] != f.Number.slot() {
 		return Failure{}, false
 	}

@@ -27,12 +27,12 @@ func (o Owned) Details() *Details {
 func (o Owned) HasFiles() bool { return o.LargeBody > 0 || o.Attached }
 
 // Erase adds the deletion of the body, the files and the failures to a batch.
-func (o Owned) Erase(batch *store.Batch, family uint32, id uint64) {
+func (o Owned) Erase(batch *store.Batch, family uint32, path string, id uint64) {
 	batch.DeleteSized(BodyKey(family, id), int(o.Size)+int(o.HeaderBytes))
 	if o.HasFiles() {
 		batch.Delete(store.ReferenceKey(BodyKey(family, id)))
 	}
-	EraseFailures(batch, family, id, o.Failures)
+	EraseFailures(batch, family, path, id, o.Failures)
 }
 
 func (o Owned) append(row []byte) []byte {

@@ -77,7 +77,7 @@ func (j *Job) Save(batch *store.Batch) {
 // Erase adds the deletion of the job's rows to a batch, and with reason also that of its reason.
 func (j *Job) Erase(batch *store.Batch, reason bool) {
 	batch.Delete(j.Key())
-	j.Owned().Erase(batch, j.Family, j.ID)
+	j.Owned().Erase(batch, j.Family, j.Path, j.ID)
 	if reason {
 		batch.Delete(ReasonKey(j.Family, j.ID))
 	}

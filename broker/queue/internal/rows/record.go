@@ -141,7 +141,7 @@ func (e Expiry) Key() []byte {
 func (e Expiry) Erase(batch *store.Batch) {
 	e.EraseRecord(batch)
 	if e.hasHistory {
-		e.owned.Erase(batch, e.Family, e.ID)
+		e.owned.Erase(batch, e.Family, e.Path, e.ID)
 	}
 	if e.unique != "" {
 		batch.Delete(RecordKey(e.Family, e.Path, e.unique, e.ID))

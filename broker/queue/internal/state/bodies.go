@@ -154,7 +154,7 @@ func (x Snapshot) Read(f *Family, ahead bool) (c Content, found bool, err error)
 
 // LatestCauses reads those of the job's latest failure. Only consumers and operators may see them.
 func (x Snapshot) LatestCauses(f *Family) string {
-	return failures.LatestCauses(&f.Base, x.Job.ID, x.Details.Failures)
+	return failures.LatestCauses(&f.Base, x.Job.Queue.Route.Path(), x.Job.ID, x.Details.Failures)
 }
 
 // readFrom fills the cache, until a body is too large for it or corrupt. That fails no request before one needs the body.

@@ -35,7 +35,7 @@ func (v Admin[F]) QueueFailures(_ context.Context, p *admindispatch.QueueFailure
 	if err := v.families.Store.Flush(); err != nil { // the row of a loss is buffered
 		return result, err
 	}
-	stored, err := failures.Read(&f.Base, p.ID)
+	stored, err := failures.Read(&f.Base, p.Route.Path(), p.ID)
 	for _, x := range stored {
 		result.Failures = append(result.Failures, adminapi.JobFailure{
 			FailedAt: domain.FormatMs(int64(x.FailedAt)), Attempt: x.Attempt, Service: x.Service, Address: x.Address,

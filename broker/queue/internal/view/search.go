@@ -241,7 +241,8 @@ func (s *search) historyMatches(f *state.Family, id uint64) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	matches := s.text.inContent(c.Headers, c.Body) || s.text.in(failures.LatestCauses(&f.Base, id, kept.History.Failures))
+	matches := s.text.inContent(c.Headers, c.Body) ||
+		s.text.in(failures.LatestCauses(&f.Base, s.path, id, kept.History.Failures))
 	if !matches && c.Files.Body.Present() {
 		s.page.UnsearchedBodies++
 	}
