@@ -501,7 +501,7 @@ paths:
       - status: 200
         type: flow
         doc: "The flow. A job that belongs to none is listed alone, and one that has left no trace has the state unknown."
-        example: {job_count: 1, completed: 0, suspended: 0, dead: 0, dead_causes: 0, cancelled_causes: 0, partial: false, jobs: [{route: "queue://shop/jobs/mail", id: "3", state: ready, attempts: 0, dependents: 0, step_count: 1, steps: [{name: approval, state: done, has_value: true, job_count: 0, completed: 0, failed: 0, jobs: []}]}]}
+        example: {job_count: 1, completed: 0, suspended: 0, dead: 0, dead_causes: 0, cancelled_causes: 0, partial: false, jobs: [{route: "queue://shop/jobs/mail", id: "3", state: ready, attempts: 0, dependents: 0, step_count: 1, steps: [{name: approval, state: done, created_at: "2026-01-02T03:04:01.000Z", has_value: true, job_count: 0, completed: 0, failed: 0, jobs: []}]}]}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open, or the step's value is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_flow_retry:

@@ -410,7 +410,7 @@ var dataPaths = []string{
 	settings.AdminPathQueuePause, settings.AdminPathQueueStoppedGroups, settings.AdminPathQueueResume,
 	settings.AdminPathQueueLargestGroups, settings.AdminPathQueueSearch,
 	settings.AdminPathQueueSignal, settings.AdminPathQueueFlow, settings.AdminPathQueueFlowRetry, settings.AdminPathQueueDemand,
-	settings.AdminPathQueueFailures,
+	settings.AdminPathQueueFailures, settings.AdminPathQueueRerun,
 }
 
 // checkData asks each of them with the examples of its parameters: a broker with one of everything, and one without a store.
@@ -458,6 +458,12 @@ func (d *described) checkData() {
 		if path == settings.AdminPathQueueFailures {
 			query.Set("route", "queue://acme/jobs/failing")
 			query.Set("id", fmt.Sprint(storeFailure(t, filled, query.Get("route"))))
+		}
+		if path == settings.AdminPathQueueRerun {
+			query.Del("key") // any text is one
+			query.Set("route", "queue://acme/jobs/finished")
+			d.check(path, ask(filled, method, path, query, http.StatusConflict), false)
+			query.Set("id", fmt.Sprint(storeHistory(t, filled, query.Get("route"))))
 		}
 		d.check(path, ask(filled, method, path, query, http.StatusOK), false)
 		d.check(path, ask(without, method, path, query, http.StatusServiceUnavailable), false)
