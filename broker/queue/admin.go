@@ -252,3 +252,32 @@ func heldFrom(q *backlog.Queue, from uint64, chosen func(id uint64) bool) (held 
 	})
 	return held, next
 }
+
+// QueueRerun is Rerun for an operator.
+func (o operator) QueueRerun(ctx context.Context, p *admindispatch.QueueRerun) (changed adminapi.Changed, err error) {
+	d, key := o.domain, dedup.Use{Name: p.Key}
+	if reason := d.Store.For(p.Family).Refusal(store.Adding); reason != "" {
+		return changed, errors.New(reason)
+	}
+	job, unavailable, err := d.Mailbox(p.Family).Family.copyOfFinished(p.Route, p.ID)
+	if err != nil {
+		return changed, err
+	}
+	var s sent
+	rejection, err := d.act(ctx, p.Family, func(f *family) (change, *domain.Rejection) {
+		if unavailable != nil && !f.checkIdempotency(p.Route, key).Resent {
+			return change{}, unavailable
+		}
+		return sending(p.Route, job, key, &s)(f)
+	})
+	switch {
+	case err != nil:
+		return changed, err
+	case rejection == nil:
+		size := uint64(len(job.value)-int(job.options.HeaderBytes)) + job.files.Body.Size
+		return adminapi.Changed{Count: s.stored, Bytes: s.stored * size, ID: strconv.FormatUint(s.OnlyID(), 10)}, nil
+	case rejection.Code == wire.CodeQueueFull:
+		return changed, errors.New(rejection.Text)
+	}
+	return changed, &admindispatch.Rejection{Status: statusConflict, Code: "rerun.rejected", Err: errors.New(rejection.Text)}
+}

@@ -1,10 +1,6 @@
 package queue
 
 import (
-	"context"
-	"errors"
-	"strconv"
-
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -12,8 +8,6 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/queue/internal/history"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/adminapi"
-	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -89,33 +83,4 @@ func copyOf(r pattern.Route, kept history.Kept) (Job, error) {
 		Body: c.Body, Headers: c.Headers, Group: kept.Group, Unique: kept.Unique, Priority: kept.Priority,
 		MaxAttempts: kept.History.MaxAttempts,
 	}, c.Files)
-}
-
-// QueueRerun is Rerun for an operator.
-func (o operator) QueueRerun(ctx context.Context, p *admindispatch.QueueRerun) (changed adminapi.Changed, err error) {
-	d, key := o.domain, dedup.Use{Name: p.Key}
-	if reason := d.Store.For(p.Family).Refusal(store.Adding); reason != "" {
-		return changed, errors.New(reason)
-	}
-	job, unavailable, err := d.Mailbox(p.Family).Family.copyOfFinished(p.Route, p.ID)
-	if err != nil {
-		return changed, err
-	}
-	var s sent
-	rejection, err := d.act(ctx, p.Family, func(f *family) (change, *domain.Rejection) {
-		if unavailable != nil && !f.checkIdempotency(p.Route, key).Resent {
-			return change{}, unavailable
-		}
-		return sending(p.Route, job, key, &s)(f)
-	})
-	switch {
-	case err != nil:
-		return changed, err
-	case rejection == nil:
-		size := uint64(len(job.value)-int(job.options.HeaderBytes)) + job.files.Body.Size
-		return adminapi.Changed{Count: s.stored, Bytes: s.stored * size, ID: strconv.FormatUint(s.OnlyID(), 10)}, nil
-	case rejection.Code == wire.CodeQueueFull:
-		return changed, errors.New(rejection.Text)
-	}
-	return changed, &admindispatch.Rejection{Status: statusConflict, Code: "rerun.rejected", Err: errors.New(rejection.Text)}
 }

@@ -25,7 +25,7 @@ func writeHistoryLayouts(t *testing.T, w *storetest.World, session *storetest.Se
 	m := take()
 	s.call(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: route, Settlements: []wire.QueueSettlement{{
 		MessageID: m.MessageID, Token: m.Token, SentAt: m.SentAt, Outcome: wire.QueueOutcomeRetry, HasDelay: true,
-		Reason: "timeout", HasReason: true,
+		Reason: "timeout", HasReason: true, Causes: "refused", HasCauses: true, Trace: "at pay", HasTrace: true,
 	}}}, nil)
 	m = take()
 	s.call(wire.TypeQueueAwaitStep, &wire.QueueAwaitStepRequest{Route: route, MessageID: m.MessageID, Token: m.Token, Name: "approval"}, nil)

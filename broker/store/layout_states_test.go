@@ -8,7 +8,7 @@ import (
 )
 
 // writeStateLayouts stores the marks of format 14: a superseded dead letter, one that keeps its time, a replaced job
-// that has taken a place, and a policy with a group's burst and limit.
+// that has taken a place, a corrected flow with its correction, and a policy with a group's burst and limit.
 func writeStateLayouts(t *testing.T, session *storetest.Session) {
 	const route = "queue://r/a/states"
 	s := flowScript{t, session}
@@ -43,4 +43,12 @@ func writeStateLayouts(t *testing.T, session *storetest.Session) {
 	send("corrected", 0)
 	take()
 	send("corrected", 0)
+
+	send("flow", 0)
+	m = take()
+	s.call(wire.TypeQueueSetStep, &wire.QueueSetStepRequest{Route: route, MessageID: m.MessageID, Name: "pay"}, nil)
+	s.call(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: route, Settlements: []wire.QueueSettlement{{
+		MessageID: m.MessageID, Token: m.Token, SentAt: m.SentAt, Outcome: wire.QueueOutcomeReject,
+	}}}, nil)
+	send("flow", 0)
 }
