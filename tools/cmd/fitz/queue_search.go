@@ -14,11 +14,11 @@ import (
 )
 
 type queueSearchCmd struct {
-	Route string `arg:"" help:"queue://realm/area/resource"`
-	Text  string `arg:"" optional:"" help:"What a job must contain, in any case, or its ID (default: every job matches)."`
-	State string `enum:"all,unfinished,ready,delayed,blocked,suspended,running,dead,finished,completed,cancelled" default:"all" placeholder:"STATE" help:"Only jobs that are unfinished, ready, delayed, blocked, suspended, running, dead, finished, completed or cancelled (default all)."`
-	Count uint   `placeholder:"N" help:"At most N jobs. Without it, or with 0, all that match."`
-	Admin admin  `embed:""`
+	Route string  `arg:"" help:"queue://realm/area/resource"`
+	Text  string  `arg:"" optional:"" help:"What a job must contain, in any case, or its ID (default: every job matches)."`
+	State *string `enum:"all,unfinished,ready,delayed,blocked,suspended,running,dead,finished,completed,cancelled" placeholder:"STATE" help:"Only jobs that are unfinished, ready, delayed, blocked, suspended, running, dead, finished, completed or cancelled (default all)."`
+	Count uint    `placeholder:"N" help:"At most N jobs. Without it, or with 0, all that match."`
+	Admin admin   `embed:""`
 }
 
 // Help is the long help text.
@@ -72,7 +72,9 @@ func (c *queueSearchCmd) Run(a *app) error {
 // each follows the cursor to the end, and calls take for each match.
 func (c *queueSearchCmd) each(ctx context.Context, k *asker, take func(match) error) (examined, unsearched uint64, _ error) {
 	query := queryOf("route", c.Route)
-	query.Set("state", c.State)
+	if c.State != nil {
+		query.Set("state", *c.State)
+	}
 	if c.Text != "" {
 		query.Set("text", c.Text)
 	}

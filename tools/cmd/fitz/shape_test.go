@@ -70,6 +70,7 @@ var uses = []use{
 	{command: "queue watch", args: "queue://r/a/k", waits: true},
 	{command: "queue ls", args: "queue://** @"},
 	{command: "queue dead ls", args: "queue://r/a/dead @"},
+	{command: "queue search", args: "queue://r/a/dead @"},
 	{command: "queue dead show", args: "queue://r/a/dead @"},
 	{command: "queue dead retry", args: "queue://r/a/dead @"},
 	{command: "queue dead-letter", args: "queue://r/a/dead 1", changes: wire.TypeQueueDeadLetter},
