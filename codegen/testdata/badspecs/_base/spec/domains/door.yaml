@@ -156,6 +156,7 @@ handler: broker/door
 http:
   rename: {route: door}
   cut: [name_max]
+  cut_middle: [message_max]
   closed_enums: [state]
   endpoints:
     turn:
