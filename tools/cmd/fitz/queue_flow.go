@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
@@ -26,10 +25,14 @@ func stepObject(step fitz.QueueStep) map[string]any {
 	if len(step.Any) > 0 {
 		object["any"] = step.Any
 	}
-	for name, at := range map[string]time.Time{"deadline": step.Deadline, "created_at": step.CreatedAt, "done_at": step.DoneAt} {
-		if !at.IsZero() {
-			object[name] = timeText(at)
-		}
+	if !step.Deadline.IsZero() {
+		object["deadline"] = timeText(step.Deadline)
+	}
+	if !step.CreatedAt.IsZero() {
+		object["created_at"] = timeText(step.CreatedAt)
+	}
+	if !step.DoneAt.IsZero() {
+		object["done_at"] = timeText(step.DoneAt)
 	}
 	if step.Value != nil {
 		withBytes(object, "value", step.Value)
