@@ -89,7 +89,7 @@ export function scriptedHandler(call: Call): { handle: QueueHandler; deliveries:
       const finish = ({ fail, crash }: Arguments): void => {
         signal.removeEventListener('abort', cancelled);
         if (deliveries.get(id) === finish) deliveries.delete(id);
-        if (crash) reject(Object.create(null));
+        if (crash) reject(unprintable());
         else if (fail !== undefined) reject(new Error(fail));
         else resolve();
       };
@@ -115,4 +115,9 @@ async function consume(call: Call): Promise<void> {
     signal: call.signal,
   };
   call.keep({ consumer: await queue(call.handle('client')).consume(selector, handle, options), deliveries });
+}
+
+/** Returns a value that cannot be converted to a string, with a stack trace as any crash has. */
+function unprintable(): object {
+  return Object.create(null, { stack: { value: new Error().stack } });
 }
