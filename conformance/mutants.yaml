@@ -6159,7 +6159,7 @@
     find: |-
       r.SetHistory(h)
     put: |-
-      if fault("history.record-loses-body") { h.Erase(batch, f.Number, j.ID) }
+      if fault("history.record-loses-body") { h.Erase(batch, f.Number, j.Queue.Route.Path(), j.ID) }
       r.SetHistory(h)
 
 - id: history.steps-not-copied

@@ -136,7 +136,7 @@ test('outcomes that do not fit one record are split', async (t) => {
       if (id === BigInt(concurrency)) void consumer.drain();
       throw new Error('x'.repeat(2 * queueReasonBytesMax));
     },
-    { concurrency },
+    { concurrency, traces: false }, // the length of a trace depends on the paths of the files
   );
   await consumer.wait();
   assert.deepEqual(sizes, [61, 39]);
