@@ -206,7 +206,8 @@ def test_a_chain_stays_unfinished_while_the_broker_is_full(rig: Rig, monkeypatch
     options = {"outage_timeout": 1 if limit == "outage_timeout" else 3600}
     seconds = 0.001 if limit == "hard" else None
     result = attempt(rig, succeed, {"chain": [NEXT]}, seconds, broker_transport_options=options)
-    assert result == Unfinished("queue.full", permanent=False)
+    assert result == Unfinished("queue.full", permanent=False, diagnosis=result.diagnosis)
+    assert "queue.full" in result.diagnosis.trace
 
 
 @pytest.mark.parametrize("limit", ["hard", "soft"])
