@@ -39,7 +39,7 @@ func salvaged(tb testing.TB, files vfs.FS, keepOlder bool) (pairs, string) {
 
 // Reading the source takes most of a salvage's time. A copy that is abandoned then must not start as an empty broker.
 func TestStartRejectsASalvageThatWasInterruptedWhileReading(t *testing.T) {
-	files, _ := rewritten(t)
+	files, _, _ := rewrite(t)
 	var survivor atomic.Pointer[vfs.MemFS]
 	o := directory(storetest.Watch(files, func(op errorfs.Op) error {
 		if strings.Contains(op.Path, "salvage.tmp") { // where it collects what it reads
