@@ -378,4 +378,10 @@ public sealed record TypedJobRecord<TResult>(QueueJobRecord Raw, bool HasResult,
 
     /// <inheritdoc cref="QueueJobRecord.Superseded"/>
     public bool Superseded => Raw.Superseded;
+
+    /// <inheritdoc cref="QueueJobRecord.HistoryKept"/>
+    public bool HistoryKept => Raw.HistoryKept;
+
+    /// <inheritdoc cref="QueueJobRecord.HistoryDropped"/>
+    public bool HistoryDropped => Raw.HistoryDropped;
 }
