@@ -6234,3 +6234,63 @@
       if o.isDiagnosed() && (
     put: |-
       if o.isDiagnosed() && !fault("history.sdk-trace-for-older-broker") && (
+
+- id: history.step-failure-without-trace
+  side: broker
+  breaks: [Q-204]
+  what: stores no failure of the job for a step that has failed
+  killed_by: [HISTORY-STEP-FAILURE]
+  edits:
+  - file: broker/queue/failstep.go
+    find: |-
+      if !req.Failure.Abandoned {
+    put: |-
+      if !req.Failure.Abandoned && !fault("history.step-failure-without-trace") {
+
+- id: values.unknown-file
+  side: broker
+  breaks: [Q-213]
+  what: gives a step a file that does not exist
+  killed_by: [VALUES-LARGE]
+  edits:
+  - file: broker/queue/setstep.go
+    find: |-
+      if unknown != nil &&
+    put: |-
+      if unknown != nil && !fault("values.unknown-file") &&
+
+- id: values.completes-without-result
+  side: broker
+  breaks: [Q-214]
+  what: completes a job whose result names an unknown file
+  killed_by: [VALUES-LARGE]
+  edits:
+  - file: broker/queue/values.go
+    find: |-
+      if jobRemains {
+    put: |-
+      if jobRemains && !fault("values.completes-without-result") {
+
+- id: values.upload-needs-send
+  side: broker
+  breaks: [Q-215]
+  what: lets a sender upload a value, and no worker
+  killed_by: [VALUES-LARGE]
+  edits:
+  - file: broker/attachment/domain.go
+    find: |-
+      carrier.level = wire.AccessConsume
+    put: |-
+      if !fault("values.upload-needs-send") { carrier.level = wire.AccessConsume }
+
+- id: values.empty-for-older-client
+  side: broker
+  breaks: [Q-216]
+  what: names a value's file to a client that cannot read it
+  killed_by: [VALUES-LARGE]
+  edits:
+  - file: broker/queue/values.go
+    find: |-
+      if !s.Wants(wire.CapJobHistory) ||
+    put: |-
+      if !s.Wants(wire.CapJobHistory) && !fault("values.empty-for-older-client") ||

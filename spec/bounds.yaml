@@ -935,9 +935,14 @@ bounds:
      beyond: "the request's error for a bad value",
      because: "only that request needs to fail"}
   queue_result_bytes_max:
-    {default: 16384, unit: "bytes", scope: "result of a job", chosen_by: peer, reaction: refuse,
-     beyond: "the request's error for a bad value",
-     because: "A record fits one reply. A larger result belongs in KV, in the commit that completes the job."}
+    {default: 16384, unit: "bytes", scope: "value or result within a message", chosen_by: peer, reaction: refuse,
+     beyond: "the request's error for a bad value; the SDKs and the HTTP API store a larger one as a file",
+     because: "A record fits one reply."}
+  queue_value_bytes_max:
+    {default: 16777216, unit: "bytes", scope: "value of a step, signal or result of a job", chosen_by: peer, reaction: refuse,
+     codes: [ATTACHMENT_BAD_REQUEST, ATTACHMENT_TOO_LARGE],
+     beyond: "10005 for the upload. An SDK makes the job a dead letter, and rejects a signal",
+     because: "A worker holds it in memory, and fetches it again whenever its flow resumes."}
   queue_progress_bytes_max:
     {default: 256, unit: "bytes", scope: "progress of a reservation", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
@@ -1143,9 +1148,9 @@ bounds:
      beyond: "the others count for attachments_per_family_max",
      because: "The broker keeps an entry in memory for each."}
   attachment_packed_bytes_min:
-    {default: 32768, unit: "bytes", scope: "file", chosen_by: local, reaction: none,
+    {default: 16384, unit: "bytes", scope: "file", chosen_by: local, reaction: none,
      beyond: "a larger file is packed",
-     because: "Packed files count only as bytes, so their size must limit their number. No SDK makes a smaller body a file."}
+     because: "Packed files count only as bytes, so their size must limit their number. No SDK makes a smaller body or value a file."}
   attachment_packed_bytes_max:
     {default: 1048576, unit: "bytes", scope: "packed file", chosen_by: local, reaction: none,
      beyond: "it is a file of its own",

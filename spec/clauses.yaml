@@ -554,6 +554,7 @@ clauses:
   Q-201: {proof: [{scenario: queue/HISTORY-FAILURES}, {test: broker/queue TestJobKeepsItsFirstAndLatestFailures}]}
   Q-202: {proof: [{scenario: queue/HISTORY-LIMIT}, {test: broker/queue TestOutageStaysWithinTheLimitOfFailures}, {test: broker/queue TestOutageLeavesTheFailuresOfOtherQueues}]}
   Q-203: {proof: [{scenario: queue/HISTORY-SDK-FAILURES}, {test: sdk-templates/go/package/tests TestCausesAndTraceOfAHandlersError}, {test: sdk-templates/go/package/tests TestManyLargeTracesAreAllSettled}]}
+  Q-204: {proof: [{scenario: queue/HISTORY-STEP-FAILURE}, {test: broker/queue TestCaughtStepFailureKeepsItsTrace}]}
   Q-205: {proof: [{scenario: queue/HISTORY-KEPT}, {test: broker/queue TestRecordKeepsItsJobsHistory}, {test: broker/queue TestNoRowOutlivesItsRecord}, {test: broker/queue TestKeepHistoryAloneKeepsADay}]}
   Q-206: {proof: [{scenario: queue/HISTORY-KEPT}, {test: broker/queue TestRecordKeepsItsJobsHistory}, {test: broker/queue TestStepsAreCopiedAfterARestart}, {test: broker/queue TestCancelledFlowKeepsItsStepsAndCancelsItsChildren}]}
   Q-207: {proof: [{test: broker/queue TestHistoryIsDroppedNearTheQuota}]}
@@ -562,6 +563,13 @@ clauses:
   Q-210: {proof: [{scenario: queue/HISTORY-KEPT}, {test: broker/queue TestStepsHaveTheirTimes}]}
   Q-211: {proof: [{scenario: queue/HISTORY-KEPT}, {scenario: queue/HISTORY-SDK-KEPT}, {test: broker/queue TestRerunSendsACopy}, {test: broker/queue TestRerunNeedsAHistory}]}
   Q-212: {proof: [{test: broker/queue TestCheckAndSalvageOfHistories}]}
+  Q-213: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestLargeValuesAreFilesOfTheirRows}, {test: broker/queue TestInvalidFileOfAValueIsRejected}, {test: broker/queue TestLargeValuesDoNotCountForTheQueuesBytes}]}
+  Q-214: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestCompletionWithAnUnknownFileIsARetry}, {test: broker/queue TestDroppedResultIsNeverAnEmptyOne}, {test: broker/queue TestLateCompletionKeepsALargeResult}, {test: broker/queue TestWaitHasALargeResultWithoutARecord}]}
+  Q-215: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestValueMayExceedTheQuotaByHalf}, {test: broker/queue TestLargeValuesNeedFormat14}]}
+  Q-216: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestOlderClientNeverSeesAnEmptyValue}, {test: broker/queue TestOperatorSeesTheStartOfALargeValue}]}
+  Q-217: {proof: [{test: broker/queue TestSalvageOfLargeValues}]}
+  Q-218: {proof: [{scenario: queue/VALUES-SDK}]}
+  Q-219: {proof: [{scenario: queue/VALUES-SDK}]}
   # queue-management.md
   Q-51: {proof: [{test: broker/queue TestPeekPages}, {test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {scenario: queue/QUEUE-PEEK}]}
   Q-102: {proof: [{scenario: queue/STEER-NAMES}, {test: broker/queue TestNamesReachOnlyClientsThatAskAndFitTheReply}]}

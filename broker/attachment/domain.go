@@ -56,6 +56,9 @@ const (
 // Domain implements domain.Domain and dispatch.AttachmentHandler.
 type Domain struct {
 	domain.Env
+	// Format returns the data format of the cluster. It is nil outside a cluster, and set before the first request.
+	Format func() uint64
+
 	metrics  *metrics.Attachment
 	requests *domain.Requests
 	moved    struct{ up, down, piped interface{ Add(float64) } }
@@ -173,12 +176,12 @@ func (d *Domain) Create(s peer.Session, call peer.Call, req wire.AttachmentCreat
 	var reply wire.AttachmentCreateReply
 	_, _ = rand.Read(reply.Key[:]) // it never fails
 	name := nameOf(s.Family(), reply.Key)
-	f := authorize(s, string(req.Route), beyondBound)
+	f := authorize(s, &req, beyondBound)
 	if f.code == 0 && !req.Pipe {
-		f.code, f.text = d.Store.For(name.Family).FileRoom(0)
+		f = d.checkRoom(name.Family, req.Value)
 	}
 	if f.code == 0 {
-		f = d.start(s, name, req.Pipe)
+		f = d.start(s, name, &req)
 	}
 	if f.code != 0 {
 		d.answer(request{s, call}, f)
@@ -199,7 +202,8 @@ var carriers = map[string]struct {
 	route.RPC.Scheme:    {&route.RPC, wire.AccessExchange},
 }
 
-func authorize(s peer.Session, text string, beyondBound error) failure {
+func authorize(s peer.Session, req *wire.AttachmentCreateRequestView, beyondBound error) failure {
+	text := string(req.Route)
 	if beyondBound != nil {
 		return badRequest("%s", codec.AsError(beyondBound).Text())
 	}
@@ -211,6 +215,12 @@ func authorize(s peer.Session, text string, beyondBound error) failure {
 	if !known {
 		return badRequest("only kv, queue, stream and rpc routes have payloads; for a notice, store the payload in KV and publish its key")
 	}
+	if req.Value {
+		if req.Pipe || scheme != route.Queue.Scheme {
+			return badRequest("value needs the route of a queue, and cannot be combined with pipe")
+		}
+		carrier.level = wire.AccessConsume
+	}
 	r, err := carrier.grammar.ParseRoute(text)
 	if err != nil {
 		return badRequest("%v", err)
@@ -221,17 +231,34 @@ func authorize(s peer.Session, text string, beyondBound error) failure {
 	return failure{}
 }
 
+// checkRoom returns why a family cannot begin a file.
+func (d *Domain) checkRoom(family uint32, isValue bool) (f failure) {
+	room := d.Store.For(family).FileRoom
+	if isValue {
+		if d.Format != nil && wire.CapJobHistory.Beyond(d.Format()) != 0 {
+			return failure{wire.CodeAttachmentFull, "large values are unavailable until every node of the cluster is upgraded"}
+		}
+		room = d.Store.For(family).ValueRoom
+	}
+	f.code, f.text = room(0)
+	return f
+}
+
 // start adds a transfer if the limits allow one more.
-func (d *Domain) start(s peer.Session, name filestore.Name, isPipe bool) failure {
+func (d *Domain) start(s peer.Session, name filestore.Name, req *wire.AttachmentCreateRequestView) failure {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if most := d.Limits.AttachmentsPerFamilyMax; d.Store.FileStore().Usage(name.Family).CountedNames() >= most {
+	most, names := d.Limits.AttachmentsPerFamilyMax, d.Store.FileStore().Usage(name.Family).CountedNames()
+	if req.Value {
+		names -= store.ValueExcess(most)
+	}
+	if names >= most {
 		return failure{wire.CodeAttachmentFull, fmt.Sprintf("the family has reached attachments_per_family_max (%d files and pipes)", most)}
 	}
-	if isPipe {
+	if req.Pipe {
 		return d.startPipe(s, name)
 	}
-	return d.startUpload(name)
+	return d.startUpload(name, req.Value)
 }
 
 func (d *Domain) find(name filestore.Name) transfer {

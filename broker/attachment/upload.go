@@ -9,17 +9,19 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/filestore"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // upload is an unfinished file. It belongs to no session, so it goes on after a lost connection. A goroutine runs while it has writes,
 // and answers them in order.
 type upload struct {
-	domain *Domain
-	name   filestore.Name
-	file   *store.Upload // of the goroutine
-	ctx    context.Context
-	cancel context.CancelFunc
+	domain  *Domain
+	name    filestore.Name
+	file    *store.Upload // of the goroutine
+	ctx     context.Context
+	cancel  context.CancelFunc
+	isValue bool // of a step or a job
 
 	mu       sync.Mutex
 	accepted sequence
@@ -42,12 +44,15 @@ type fileWrite struct {
 }
 
 // startUpload is called with the domain's lock.
-func (d *Domain) startUpload(name filestore.Name) failure {
+func (d *Domain) startUpload(name filestore.Name, isValue bool) failure {
 	file, err := d.Store.For(name.Family).Upload(name.ID)
 	if err != nil {
 		return failure{wire.CodeAttachmentBackendError, err.Error()}
 	}
-	u := &upload{domain: d, name: name, file: file, active: d.Clock.Now()}
+	if isValue {
+		file.MarkValue()
+	}
+	u := &upload{domain: d, name: name, file: file, isValue: isValue, active: d.Clock.Now()}
 	u.ctx, u.cancel = context.WithCancel(d.ctx)
 	u.mu.Lock() // nothing else knows it yet, but the timer will
 	defer u.mu.Unlock()
@@ -93,13 +98,16 @@ func (u *upload) enqueue(r request, req wire.AttachmentWriteRequestView) (answer
 
 // check rejects a block. Only one that makes the file too large ends the upload.
 func (u *upload) check(req wire.AttachmentWriteRequestView) failure {
-	f, most := checkBlock(u.accepted, req), u.domain.Limits.AttachmentBytesMax
+	f, limit, most := checkBlock(u.accepted, req), "attachment_bytes_max", u.domain.Limits.AttachmentBytesMax
+	if u.isValue && most > bounds.QueueValueBytesMax {
+		limit, most = "queue_value_bytes_max", bounds.QueueValueBytesMax
+	}
 	switch {
 	case f.code != 0 || uint64(req.Block) < u.accepted.next():
 	case uint64(req.Block) >= u.stored+window:
 		f = badRequest("more than attachment_window_max (%d) blocks are unanswered", window)
 	case u.accepted.size+uint64(len(req.Data)) > uint64(most):
-		f = failure{wire.CodeAttachmentTooLarge, fmt.Sprintf("the file exceeds attachment_bytes_max (%d bytes)", most)}
+		f = failure{wire.CodeAttachmentTooLarge, fmt.Sprintf("the file exceeds %s (%d bytes)", limit, most)}
 		u.end(f)
 	}
 	return f

@@ -30,6 +30,7 @@ type commit struct {
 	deadline clock.Instant // of waiting for routes
 	parts    int
 	files    domain.ItemFiles // by part
+	results  domain.ItemFiles // the large ones, by part up to the last that has one
 	bytes    int
 	rowBytes int // that its puts, inserts and appends add
 	need     store.Need
@@ -103,12 +104,14 @@ func (c *commit) refusal() (busy, full string) {
 
 // holdFiles keeps the files of all parts for one attempt, or rejects the first part that cannot name its own.
 func (c *commit) holdFiles() (holds domain.Holds, rejection *domain.Rejection) {
-	for part, files := range c.files {
-		hold, code, text := domain.HoldItems(c.domain.Store.For(c.session.Family()), files)
-		if code != 0 {
-			return holds, &domain.Rejection{Part: part, Code: code, Text: text}
+	for _, byPart := range [...]domain.ItemFiles{c.files, c.results} {
+		for part, files := range byPart {
+			hold, code, text := domain.HoldItems(c.domain.Store.For(c.session.Family()), files)
+			if code != 0 {
+				return holds, &domain.Rejection{Part: part, Code: code, Text: text}
+			}
+			holds.Add(hold)
 		}
-		holds.Add(hold)
 	}
 	return holds, nil
 }
@@ -167,7 +170,7 @@ type line interface {
 
 // wait parks the commit behind the writer of one route. It holds nothing meanwhile, so commits cannot deadlock.
 func (c *commit) wait(l line, occupied *domain.Rejection) {
-	w := &domain.Writer{Session: c.session, Call: c.call, Deadline: c.deadline, Bytes: c.bytes, Files: c.files}
+	w := &domain.Writer{Session: c.session, Call: c.call, Deadline: c.deadline, Bytes: c.bytes, Files: slices.Concat(c.files, c.results)}
 	w.Start = func() {
 		c.call = w.Call
 		l.Lock().Then(func() { c.session.Resume(c.attempt) })

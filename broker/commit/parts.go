@@ -157,6 +157,10 @@ func (c *commit) addComplete(p *wire.CommitPartCompleteView) *domain.Rejection {
 	if c.files.Of(c.parts).Any() {
 		return &domain.Rejection{Part: c.parts, Code: wire.CodeAttachmentBadRequest, Text: "a completion takes no files"}
 	}
+	if p.HasResultFile {
+		c.results = append(c.results, make(domain.ItemFiles, c.parts+1-len(c.results))...)
+		c.results[c.parts].Body = store.File(p.ResultFile.Owned())
+	}
 	c.count(len(p.Route)+len(p.Result), false)
 	return c.queue.AddComplete(c.parts, r, c.session, p)
 }

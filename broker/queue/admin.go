@@ -128,7 +128,7 @@ func (o operator) signal(ctx context.Context, p *admindispatch.QueueSignal) (sto
 		if j == nil || j.Erased() {
 			return change{}, reject(wire.CodeQueueMessageNotFound, wire.TextMessageNotFound)
 		}
-		c, done, rejection := f.setValue(j, p.Step, p.Body, p.Replace)
+		c, done, rejection := f.setValue(j, p.Step, rows.Value{Inline: p.Body}, p.Replace)
 		stored = done == nil && rejection == nil
 		return c, rejection
 	})

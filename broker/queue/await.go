@@ -109,13 +109,13 @@ func (f *family) await(
 	case state != wire.QueueStepStateDone:
 		changes.suspend(f, j, step, req.ResetAttempts)
 	case step.Winner() != nil:
-		reply = domain.Encode(doneReply(false, []byte(step.Winner().Name)))
+		reply = domain.Encode(doneReply(false, rows.Value{Inline: []byte(step.Winner().Name)}))
 		changes.steps = append(changes.steps, f.Flows.Decide(&changes.batch, step))
 	case step.NeedsClosing(now):
 		changes.steps = append(changes.steps, f.Flows.Close(&changes.batch, step))
-		reply = domain.Encode(doneReply(timedOut, nil))
+		reply = domain.Encode(doneReply(timedOut, rows.Value{}))
 	default:
-		f.answerWithValue(s, call, step, func(value []byte) domain.Message { return doneReply(timedOut, value) })
+		f.answerWithValue(s, call, step, func(value rows.Value) domain.Message { return doneReply(timedOut, value) })
 		return
 	}
 	request := f.Hold(s, call)
@@ -126,11 +126,13 @@ func (f *family) await(
 	f.announce() // a reservation that has ended may have opened the gate
 }
 
-func doneReply(timedOut bool, value []byte) domain.Message {
+func doneReply(timedOut bool, value rows.Value) domain.Message {
 	if timedOut {
 		return &wire.QueueAwaitStepReply{State: wire.QueueAwaitStateTimedOut}
 	}
-	return &wire.QueueAwaitStepReply{State: wire.QueueAwaitStateDone, Value: value}
+	reply := &wire.QueueAwaitStepReply{State: wire.QueueAwaitStateDone}
+	reply.Value, reply.ValueFile, reply.HasValueFile = value.Wire()
+	return reply
 }
 
 // expect returns the awaited step. It adds its row if that is new, or is not done and gets its first deadline.

@@ -32,11 +32,10 @@ func (f *family) streamRemoval(batch *store.Batch, j *backlog.Job, e *ending) {
 	if !streamsEnding(j) || e.state == wire.QueueJobStateCancelled && j.State() == backlog.Dead && !j.Reviving() {
 		return
 	}
-	row := rows.Ending{State: e.state, Attempts: uint64(j.Attempts), ResultDropped: e.noRoom && len(e.result) > 0}
-	if !row.ResultDropped {
-		row.Result = e.result
-	}
-	f.streamEnding(batch, j, &row)
+	result, size := e.result.storable(e.noRoom), e.result.File.Size
+	f.streamEnding(batch, j, &rows.Ending{
+		State: e.state, Attempts: uint64(j.Attempts), Result: result.Inline, ResultDropped: result.dropped || size > 0, ResultSize: size,
+	})
 }
 
 // streamDeath adds the ending of a job to the batch of its fate, if that is death.

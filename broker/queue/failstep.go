@@ -21,7 +21,7 @@ func (d *Domain) FailStep(s peer.Session, call peer.Call, r pattern.Route, req w
 	}
 	failure := domain.Encode(new(req.Failure.Owned()))
 	measureStorage(d, s.Family())
-	d.Execute(s, call, store.Removing, len(req.Route)+len(name)+len(failure), func(f *family, now clock.Instant) {
+	d.Execute(s, call, store.Removing, len(req.Route)+len(name)+len(failure)+len(req.Causes)+len(req.Trace), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		j := f.present(s, call, r, req.MessageID)
 		if j == nil {
@@ -43,6 +43,9 @@ func (d *Domain) FailStep(s peer.Session, call peer.Call, r pattern.Route, req w
 		f.skipOccurrence(j)
 		var c change
 		step := f.Flows.SetFailure(&c.batch, j, name, follows, failure)
+		if !req.Failure.Abandoned {
+			f.storeStepFailure(&c.batch, j, s, &req)
+		}
 		c.publish = func() { f.Flows.Publish(step) }
 		request := f.Hold(s, call)
 		f.submit(c, func() { request.Reply(domain.Encode(&wire.QueueFailStepReply{Stored: true})) })

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -11,6 +12,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -38,8 +40,13 @@ func (f *family) lostAttempt(j *backlog.Job, kind outcome.Kind) *failure {
 	} else if kind != outcome.SessionEnded {
 		return nil
 	}
+	return &failure{worker: f.workerOf(j), reason: cause.String(), noRoom: f.measuredFull()}
+}
+
+// measuredFull reports whether storage was full when it was last measured.
+func (f *family) measuredFull() bool {
 	inQuota, refusal := f.Store.BeyondQuota()
-	return &failure{worker: f.workerOf(j), reason: cause.String(), noRoom: inQuota <= 0 || refusal != ""}
+	return inQuota <= 0 || refusal != ""
 }
 
 // workerOf returns who holds a job, or held it until its session ended.
@@ -52,20 +59,38 @@ func (f *family) workerOf(j *backlog.Job) peer.Origin {
 
 // storeFailure adds the failure of a fate to a batch, if it has one, and counts it in the fate's details.
 func (f *family) storeFailure(batch *store.Batch, x *fate) {
-	j, e := x.job, x.failure
-	if e == nil || j.Erased() || !f.domain.Stores(wire.CapJobHistory) {
-		return
+	if x.failure != nil {
+		x.Details = f.addFailure(batch, x.job, x.Details, x.failure)
+	}
+}
+
+// storeStepFailure adds the failure of a running job's step to a batch. The step's own row has no causes and no trace,
+// because it counts for the quota, and every later run reads it.
+func (f *family) storeStepFailure(batch *store.Batch, j *backlog.Job, s peer.Session, req *wire.QueueFailStepRequestView) {
+	reason := fmt.Sprintf("step %q failed: %s", req.Name, rows.FailureText(req.Failure.Owned()))
+	reason = strings.ToValidUTF8(reason[:min(len(reason), bounds.QueueReasonBytesMax)], "")
+	e := &failure{peer.OriginOf(s), reason, string(req.Causes), string(req.Trace), f.measuredFull()}
+	if d := f.addFailure(batch, j, j.Details, e); d != j.Details {
+		j.SetDetails(batch, d)
+	}
+}
+
+// addFailure adds a failure to a batch if there is room. It returns the job's details, which then count it.
+func (f *family) addFailure(batch *store.Batch, j *backlog.Job, d *rows.Details, e *failure) *rows.Details {
+	if j.Erased() || !f.domain.Stores(wire.CapJobHistory) {
+		return d
 	}
 	path := j.Queue.Route.Path()
-	row := rows.Failure{Path: path, JobID: j.ID, Number: x.Details.Failures.Next(), QueueJobFailure: wire.QueueJobFailure{
+	row := rows.Failure{Path: path, JobID: j.ID, Number: d.Failures.Next(), QueueJobFailure: wire.QueueJobFailure{
 		FailedAt: uint64(f.Clock.Wall().UnixMilli()), Attempt: max(j.Attempts+1, j.Attempts),
 		Service: e.worker.Service, Address: e.worker.Address, Reason: e.reason, Causes: e.causes, Trace: e.trace,
 	}}
-	if f.failures.Add(batch, &row, e.noRoom) {
-		d := *x.Details
-		d.Failures = row.Number
-		x.Details = &d
+	if !f.failures.Add(batch, &row, e.noRoom) {
+		return d
 	}
+	counted := *d
+	counted.Failures = row.Number
+	return &counted
 }
 
 // Failures returns the stored failures of a job.

@@ -52,6 +52,31 @@ func (w world) hasFailed(id uint64, want ...string) {
 	equal(w.t, strings.Join(got, ", "), strings.Join(want, ", "))
 }
 
+// Q-204
+func TestCaughtStepFailureKeepsItsTrace(t *testing.T) {
+	for _, kept := range []bool{false, true} {
+		w, s, d := startFlow(t, nil)
+		if kept {
+			s.keep(d, 30)
+		}
+		equal(t, s.Call(wire.TypeQueueFailStep, &wire.QueueFailStepRequest{
+			Route: jobs, MessageID: d.MessageID, Token: d.Token, Name: "ship", Trace: "at ship", HasTrace: true,
+			Failure: wire.QueueStepFailure{Reason: strings.Repeat("é", bounds.QueueReasonBytesMax/2)},
+		}, nil), 0)
+		w.PowerCut(0)
+		failures, _ := w.failuresOf(d.MessageID)
+		equal(t, len(failures), 1)
+		equal(t, failures[0].Trace, "at ship")
+		equal(t, failures[0].Reason, `step "ship" failed: `+strings.Repeat("é", 502))
+		w.Check()
+
+		s = w.stepper()
+		equal(t, s.record(d.MessageID).Attempts, 0)
+		s.settle(outcome(d, complete, ""))
+		w.hasRowsIn("")
+	}
+}
+
 // storedFailures returns the number and the bytes of the rows.
 func (w world) storedFailures() (count, bytes int) {
 	w.Settle()

@@ -7,6 +7,7 @@ import (
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -59,15 +60,15 @@ func (f *family) answerUnread(s peer.Session, call peer.Call, step *flow.Step, e
 }
 
 // answerWithValue replies with the value of a step that is done for good, once that is durable.
-func (f *family) answerWithValue(s peer.Session, call peer.Call, step *flow.Step, reply func([]byte) domain.Message) {
+func (f *family) answerWithValue(s peer.Session, call peer.Call, step *flow.Step, reply func(rows.Value) domain.Message) {
 	empty := !step.HasValue || step.ValueBytes == 0
 	f.whenDurable(s, call, step.Writing(), func(call peer.Call) {
 		if empty {
-			s.Reply(call, domain.Encode(reply(nil)))
-		} else if row, found, err := f.ReadStep(step); found {
-			s.Reply(call, domain.Encode(reply(row.Value)))
-		} else {
+			s.Reply(call, domain.Encode(reply(rows.Value{})))
+		} else if row, found, err := f.ReadStep(step); !found {
 			f.answerUnread(s, call, step, err)
+		} else if f.offerOrReject(s, call, row.File) {
+			s.Reply(call, domain.Encode(reply(row.Content())))
 		}
 	})
 }

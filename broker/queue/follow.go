@@ -60,6 +60,9 @@ func (f *family) answerRecord(s peer.Session, call peer.Call, r wire.QueueJobRec
 		f.ReplyCorrupt(s, call, fmt.Sprintf("the record of message %d", r.ID))
 		return
 	}
+	if !f.offerFile(s, store.File(r.ResultFile)) {
+		r.ResultFile, r.HasResultFile, r.ResultDropped = wire.QueueValueFile{}, false, true
+	}
 	fieldset.RestrictQueueJobRecord(&r, s.Wants)
 	s.Reply(call, domain.Encode(&wire.QueueGetReply{Record: r}))
 }

@@ -59,7 +59,7 @@ func (f *family) hasRoomForHistory(j *backlog.Job) bool {
 			measureStorage(f.domain, f.Number)
 		})
 	}
-	return !f.Store.NearlyFull(j.Payload() != domain.Inline)
+	return !f.Store.NearlyFull(j.Payload() != domain.Inline || slices.ContainsFunc(f.Flows.Node(j.ID).Steps(), (*flow.Step).Large))
 }
 
 // copiesSteps reports whether the steps of an ended job must stay until the sweeper has copied them to its record, and

@@ -93,7 +93,7 @@ func (f *family) keptSteps(s peer.Session, call peer.Call, r pattern.Route, req 
 		}
 		reply, err := pageOfKeptSteps(kept, outline)
 		if err == nil {
-			s.Reply(call, domain.Encode(reply))
+			f.replySteps(s, call, reply)
 		}
 		return err
 	})
@@ -111,7 +111,7 @@ func pageOfKeptSteps(kept history.Kept, steps rows.Outline) (*wire.QueueStepsRep
 		if row.HasValue || row.Failed {
 			fillResult(&item, &row)
 		}
-		room -= listedBytes(&item, len(row.Value))
+		room -= listedBytes(&item, rows.RowBytes(row.Content().Size()))
 		if room < 0 || i == bounds.QueueBatchMax {
 			reply.Next, reply.HasNext = steps[i-1].Name, true
 			break
@@ -158,15 +158,16 @@ func (f *family) answerKeptStepJobs(
 		if err != nil {
 			return err
 		}
-		room -= stepJobFrame + len(r.Path()) + len(now.Result) + len(now.LastError)
+		room -= stepJobFrame + len(r.Path()) + rows.RowBytes(rows.ResultOf(&now).Size()) + len(now.LastError)
 		if room < 0 || len(reply.Jobs) == bounds.QueueBatchMax {
 			reply.Next, reply.HasNext = i, true
 			break
 		}
 		reply.Jobs = append(reply.Jobs, wire.QueueStepJob{
 			Route: r.Text(), ID: now.ID, State: now.State, Result: now.Result, LastError: now.LastError,
+			ResultFile: now.ResultFile, HasResultFile: now.HasResultFile,
 		})
 	}
-	s.Reply(call, domain.Encode(&reply))
+	f.replyStepJobs(s, call, &reply)
 	return nil
 }

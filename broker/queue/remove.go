@@ -69,7 +69,7 @@ type ending struct {
 	byHolder bool               // it is the outcome of the current reservation
 	forget   bool               // no record is kept
 	freeSlot bool               // it leaves no stub
-	result   []byte
+	result   result
 	noRoom   bool // for the result
 }
 
@@ -95,7 +95,7 @@ func (f *family) remove(batch *store.Batch, j *backlog.Job, e ending) removal {
 	f.noteEnding(j, &e, keepMs > 0)
 	f.streamRemoval(batch, j, &e)
 	if x.completed {
-		f.Flows.Complete(batch, j, e.result) // first, so that a mirror never takes the job for cancelled
+		f.Flows.Complete(batch, j, e.result.Value) // first, so that a mirror never takes the job for cancelled
 		f.Jobs.Supersede(batch, j)
 	} else {
 		f.Jobs.PassPlace(batch, j)
@@ -129,10 +129,9 @@ func finalRecord(c clock.Clock, j *backlog.Job, e ending, keepMs int64) *rows.Re
 	if keepMs == 0 || j.Erased() || repaired || j.State() == backlog.Settling { // its reason is deleted, or is being replaced
 		r.ReasonBytes = 0
 	}
-	r.ResultDropped = keepMs > 0 && e.noRoom && len(e.result) > 0
-	if !r.ResultDropped {
-		r.Result = bytes.Clone(e.result)
-	}
+	kept := e.result.storable(keepMs > 0 && e.noRoom)
+	kept.Inline = bytes.Clone(kept.Inline)
+	r.SetResult(kept.Value, kept.dropped)
 	return r
 }
 

@@ -122,6 +122,18 @@ func TestSearchMatchesTheHistoryOfAFinishedJobButNoValue(t *testing.T) {
 	}
 }
 
+func TestSearchMatchesTextThatJSONHasEscaped(t *testing.T) {
+	w := inMemory(t, nil)
+	s := w.controlling()
+	s.send(plain(`{"total":1e999,"name":"M\u00fcller \"jr\""}`, `{"name":"Miller\n"}`)...)
+	for _, d := range s.take(2, `{"total":1e999,"name":"M\u00fcller \"jr\""} {"name":"Miller\n"}`) {
+		s.settle(outcome(d, reject, "broken"))
+	}
+	found := w.search(`müller "jr"`, 0, 9).Messages
+	equal(t, len(found), 1)
+	equal(t, found[0].ID, "1")
+}
+
 func TestSearchCountsOnlyJobsOfItsStateTowardsAPage(t *testing.T) {
 	w := inMemory(t, nil)
 	s := w.controlling()

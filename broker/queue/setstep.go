@@ -6,6 +6,7 @@ import (
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -18,6 +19,11 @@ func (d *Domain) SetStep(s peer.Session, call peer.Call, r pattern.Route, req wi
 	if d.rejectsEmpty(s, call, "name", name) {
 		return
 	}
+	value, invalid := d.parseValue(req.Value, req.ValueFile.Owned(), req.HasValueFile)
+	if invalid != nil {
+		d.ReplyDispatchError(s, call, invalid.Code, invalid.Text)
+		return
+	}
 	measureStorage(d, s.Family())
 	d.Execute(s, call, store.Removing, len(req.Route)+len(name)+len(req.Value), func(f *family, now clock.Instant) {
 		f.Serve(now)
@@ -25,24 +31,36 @@ func (d *Domain) SetStep(s peer.Session, call peer.Call, r pattern.Route, req wi
 		if j == nil {
 			return
 		}
-		switch c, done, rejection := f.setValue(j, name, req.Value, false); {
+		hold, unknown := f.holdValue(value)
+		defer hold.Release()
+		if unknown != nil && !f.Flows.Node(j.ID).Step(name).Decided() {
+			f.ReplyError(s, call, unknown.Code, unknown.Text)
+			return
+		}
+		switch c, done, rejection := f.setValue(j, name, value, false); {
 		case rejection != nil:
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 		case done != nil:
-			f.answerWithValue(s, call, done, func(value []byte) domain.Message {
-				return &wire.QueueSetStepReply{Value: value, Duplicate: true, TimedOut: done.TimedOut}
+			f.answerWithValue(s, call, done, func(first rows.Value) domain.Message {
+				return setStepReply(first, true, done.TimedOut)
 			})
 		default:
-			request, reply := f.Hold(s, call), domain.Encode(&wire.QueueSetStepReply{Value: req.Value})
+			request, reply := f.Hold(s, call), domain.Encode(setStepReply(value, false, false))
 			f.submit(c, func() { request.Reply(reply) })
 		}
 	})
 }
 
+func setStepReply(value rows.Value, duplicate, timedOut bool) domain.Message {
+	reply := &wire.QueueSetStepReply{Duplicate: duplicate, TimedOut: timedOut}
+	reply.Value, reply.ValueFile, reply.HasValueFile = value.Wire()
+	return reply
+}
+
 // setValue gives a step its value. It returns the step instead if that is already done, unless replace overwrites its
 // value.
 func (f *family) setValue(
-	j *backlog.Job, name string, value []byte, replace bool,
+	j *backlog.Job, name string, value rows.Value, replace bool,
 ) (c change, done *flow.Step, rejection *domain.Rejection) {
 	done, rejection = f.checkValue(j, name, value, f.valueStage(j, name))
 	if replace && rejection == nil {
@@ -59,7 +77,7 @@ func (f *family) setValue(
 
 // checkValue returns the step if it has a value or has timed out, or else why it cannot get this value.
 func (f *family) checkValue(
-	j *backlog.Job, name string, value []byte, s stage,
+	j *backlog.Job, name string, value rows.Value, s stage,
 ) (done *flow.Step, _ *domain.Rejection) {
 	switch step := f.Flows.Node(j.ID).Step(name); {
 	case step == nil:
@@ -67,22 +85,22 @@ func (f *family) checkValue(
 		return nil, badRequest("step %q has jobs, and cannot take a value", name)
 	case len(step.Links().Any) > 0:
 		return nil, badRequest("step %q waits for one of several steps, such as %q; signal that one", name, step.Links().Any[0])
-	case step.HasValue || step.Closed:
+	case step.Decided():
 		return step, nil
 	}
 	if rejection := f.checkNewStep(j, name, 0); rejection != nil {
 		return nil, rejection
 	}
-	return nil, f.claimValueRoom(j, name, s, len(value))
+	return nil, f.claimValueRoom(j, name, s, rows.RowBytes(value.Size()))
 }
 
 // checkCorrection returns why an operator cannot replace the value or the failure of a step.
-func (f *family) checkCorrection(j *backlog.Job, name string, value []byte) *domain.Rejection {
+func (f *family) checkCorrection(j *backlog.Job, name string, value rows.Value) *domain.Rejection {
 	switch step := f.Flows.Node(j.ID).Step(name); {
 	case step == nil || !step.HasValue && !step.Failed:
 		return badRequest("step %q has no value to replace", name)
 	case j.State() == backlog.Reserved:
 		return badRequest("job %d is running, and may be using the value; try again after this attempt", j.ID)
 	}
-	return f.claimValueRoom(j, name, finishedWork, len(value))
+	return f.claimValueRoom(j, name, finishedWork, rows.RowBytes(value.Size()))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
 	"github.com/fitzwire/fitz/broker/queue/internal/history"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -48,9 +49,16 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 		f.Serve(now)
 		q, session := f.Jobs.Queue(r.Path()), s.Number()
 		var reply wire.QueueSettleReply
+		var holds domain.Holds
+		defer holds.Release()
 		amends := false
 		for x := range req.Settlements.All() {
 			j := q.Find(x.MessageID)
+			hold, unknown := f.holdResult(&x)
+			holds.Add(hold)
+			if unknown != nil {
+				withoutFile(&x, accepts(j, session, &x, now), unknown)
+			}
 			if j != nil && x.Outcome == wire.QueueOutcomeRetry && unconfirmed[x.Token] {
 				changes.countUnconfirmed(f, j, &x)
 			}
@@ -71,7 +79,10 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 				reply.Stale = append(reply.Stale, x.MessageID)
 				counts[staleSettlement]++
 				if x.Outcome == wire.QueueOutcomeComplete {
-					late := history.LateCompletion{Path: r.Path(), ID: x.MessageID, SentMs: x.SentAt, Result: x.Result, NoRoom: changes.noRoom}
+					own := resultOf(&x)
+					late := history.LateCompletion{
+						Path: r.Path(), ID: x.MessageID, SentMs: x.SentAt, Result: own.Value, Dropped: own.dropped, NoRoom: changes.noRoom,
+					}
 					amends = f.completeLate(late) || amends
 				}
 			}
@@ -124,11 +135,12 @@ func (c *settlements) measureRoom(d *Domain, family uint32) {
 // losesResult reports whether a step needs the result of a completion, and storage has no room for it.
 // Only the job's holder then ends it, as a dead letter.
 func (c *settlements) losesResult(f *family, j *backlog.Job, x *wire.QueueSettlementView) bool {
-	if !c.noRoom || x.Outcome != wire.QueueOutcomeComplete || len(x.Result) == 0 || !f.isNamed(j) {
+	r := resultOf(x)
+	if !r.storable(c.noRoom).dropped || x.Outcome != wire.QueueOutcomeComplete || !f.isNamed(j) {
 		return false
 	}
-	need := backlog.Need{Path: j.Queue.Route.Path(), Bytes: int64(len(x.Result)), Stores: true}
-	return f.claimRoom(j, "", finishedWork, need) != nil
+	need := backlog.Need{Path: j.Queue.Route.Path(), Bytes: int64(rows.RowBytes(r.Size())), Stores: true}
+	return r.dropped || f.claimRoom(j, "", finishedWork, need) != nil
 }
 
 // write adds a settlement that its job accepts, with its failure or nil.
@@ -138,7 +150,7 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 		return
 	}
 	if x.Outcome == wire.QueueOutcomeComplete {
-		e := ending{state: wire.QueueJobStateCompleted, byHolder: x.Token == j.Token(), result: x.Result, noRoom: c.noRoom}
+		e := ending{state: wire.QueueJobStateCompleted, byHolder: x.Token == j.Token(), result: resultOf(x), noRoom: c.noRoom}
 		c.removed = append(c.removed, f.remove(&c.batch, j, e))
 		return
 	}

@@ -64,7 +64,7 @@ func (s *Share) AddSend(index int, r pattern.Route, e wire.QueueEntry, files sto
 	return nil
 }
 
-// AddComplete adds the completion of a job.
+// AddComplete adds the completion of a job. The commit holds the file of its result.
 func (s *Share) AddComplete(
 	index int, r pattern.Route, from peer.Session, part *wire.CommitPartCompleteView,
 ) *domain.Rejection {
@@ -76,10 +76,17 @@ func (s *Share) AddComplete(
 		MessageID: part.MessageID, Token: part.Token, SentAt: part.SentAt, Outcome: wire.QueueOutcomeComplete,
 		Result: bytes.Clone(part.Result),
 	}}
+	if part.HasResultFile {
+		p.settlement.ResultFile, p.settlement.HasResultFile = wire.QueueValueFileView(part.ResultFile), true
+		if _, rejection := s.domain.parseValue(part.Result, p.settlement.ResultFile.Owned(), true); rejection != nil {
+			rejection.Part = index
+			return rejection
+		}
+	}
 	if !part.HasToken {
 		p.session = from.Number()
 	}
-	if len(part.Result) > 0 {
+	if len(part.Result) > 0 || part.HasResultFile {
 		s.completed.measureRoom(s.domain, from.Family())
 	}
 	s.completions = append(s.completions, p)

@@ -7,6 +7,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -17,6 +18,11 @@ import (
 func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueSignalRequestView) {
 	name, key := string(req.Name), string(req.Key)
 	if d.rejectsEmpty(s, call, "name", name) {
+		return
+	}
+	value, invalid := d.parseValue(req.Value, req.ValueFile.Owned(), req.HasValueFile)
+	if invalid != nil {
+		d.ReplyDispatchError(s, call, invalid.Code, invalid.Text)
 		return
 	}
 	measureStorage(d, s.Family())
@@ -33,13 +39,18 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 			f.whenDurable(s, call, n.Step(next).Writing(), func(call peer.Call) { s.Reply(call, reply) })
 			return
 		}
-		if rejection := f.checkSignal(j, next, req.Value); rejection != nil {
+		hold, rejection := f.holdValue(value)
+		defer hold.Release()
+		if rejection == nil {
+			rejection = f.checkSignal(j, next, value)
+		}
+		if rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
 		}
 		f.skipOccurrence(j)
 		var c change
-		step := f.Flows.SetSignal(&c.batch, j, next, key, req.Value)
+		step := f.Flows.SetSignal(&c.batch, j, next, key, value)
 		c.publish = func() { f.Flows.Publish(step) }
 		request, reply := f.Hold(s, call), domain.Encode(&wire.QueueSignalReply{Step: next})
 		f.submit(c, func() { request.Reply(reply) })
@@ -48,7 +59,7 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 
 // checkSignal returns why a step without a value cannot take a signal. One for which the job already waits needs no
 // new step, so the limit on signals does not apply.
-func (f *family) checkSignal(j *backlog.Job, name string, value []byte) *domain.Rejection {
+func (f *family) checkSignal(j *backlog.Job, name string, value rows.Value) *domain.Rejection {
 	n, limit := f.Flows.Node(j.ID), f.Limits.QueueStepsMax/2
 	switch {
 	case len(name) > bounds.QueueStepNameBytesMax:

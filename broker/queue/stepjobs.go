@@ -64,7 +64,7 @@ func pageOfStepJobs(step *flow.Step, start uint32) (jobs []stepJob, reply *wire.
 		room -= stepJobFrame + len(n.Path())
 		if x.state == wire.QueueJobStateCompleted {
 			x.hasResult = n.ResultBytes() > 0
-			room -= n.ResultBytes()
+			room -= rows.RowBytes(n.ResultBytes())
 		} else if n.Job != nil && n.Job.LastErrorBytes() > 0 {
 			x.failure = n.Job.Record()
 			room -= bounds.QueueReasonBytesMax // a later failure may replace the reason before it is read
@@ -96,6 +96,16 @@ func (f *family) answerStepJobs(
 		}
 		reply.Jobs = append(reply.Jobs, item)
 	}
+	f.replyStepJobs(s, call, reply)
+}
+
+// replyStepJobs replies with a page, unless the session cannot fetch one of its results.
+func (f *family) replyStepJobs(s peer.Session, call peer.Call, reply *wire.QueueStepJobsReply) {
+	for i := range reply.Jobs {
+		if !f.offerOrReject(s, call, store.File(reply.Jobs[i].ResultFile)) {
+			return
+		}
+	}
 	s.Reply(call, domain.Encode(reply))
 }
 
@@ -114,7 +124,7 @@ func (x stepJob) read(f *family, r pattern.Route) (item wire.QueueStepJob, found
 	switch {
 	case x.hasResult:
 		row, found, err := f.ReadOutcome(x.node)
-		item.Result = row.Result
+		item.Result, item.ResultFile, item.HasResultFile = row.Content().Wire()
 		return item, found, err
 	case x.failure != nil:
 		whole, err := f.Stored.WithLastError(x.failure)

@@ -104,7 +104,7 @@ func pageOfSteps(steps []*flow.Step, now clock.Instant) *wire.QueueStepsReply {
 	reply, room := &wire.QueueStepsReply{}, stepsRoom
 	for i, step := range steps {
 		described := step.Describe(now)
-		room -= listedBytes(&described, int(step.ValueBytes))
+		room -= listedBytes(&described, step.RowBytes())
 		if room < 0 || i == bounds.QueueBatchMax {
 			reply.Next, reply.HasNext = steps[i-1].Name, true
 			break
@@ -126,12 +126,22 @@ func (f *family) answerSteps(s peer.Session, call peer.Call, steps []*flow.Step,
 				return
 			}
 			fillResult(item, &row)
-			valueBytes = len(row.Value)
+			valueBytes = rows.RowBytes(row.Content().Size())
 		}
 		room -= listedBytes(item, valueBytes)
 		if room < 0 { // an operator has replaced a value meanwhile
 			reply.Steps, reply.Next, reply.HasNext = reply.Steps[:i], reply.Steps[i-1].Name, true
 			break
+		}
+	}
+	f.replySteps(s, call, reply)
+}
+
+// replySteps replies with a page, unless the session cannot fetch one of its values.
+func (f *family) replySteps(s peer.Session, call peer.Call, reply *wire.QueueStepsReply) {
+	for i := range reply.Steps {
+		if !f.offerOrReject(s, call, store.File(reply.Steps[i].ValueFile)) {
+			return
 		}
 	}
 	s.Reply(call, domain.Encode(reply))
@@ -143,6 +153,6 @@ func fillResult(item *wire.QueueStep, row *rows.Step) {
 	if row.Failed {
 		item.Failure, _ = row.Failure() // reading has checked it
 	} else {
-		item.Value = row.Value
+		item.Value, item.ValueFile, item.HasValueFile = row.Content().Wire()
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 
 	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/internal/poison"
@@ -119,6 +120,10 @@ func (r *FileReceiver) Close() (err error) {
 	return err
 }
 
+// valueOwners are the tables whose rows lose only their reference with their file. The queue's repair then tells which
+// job needs the value.
+var valueOwners = []Table{QueueSteps, QueueKeptSteps, QueueOutcomes, QueueRecords}
+
 // SalvageFiles copies the intact files that references name. It removes the owners of the others, so it precedes the repairs of the
 // domains (ST-16).
 func SalvageFiles(r *Repair, from, to *filestore.Store) {
@@ -142,7 +147,11 @@ func SalvageFiles(r *Repair, from, to *filestore.Store) {
 			size, _ := to.Size(name)
 			ok = ok && results[name] == nil && size == file.Size
 		}
-		if !ok {
+		switch {
+		case ok:
+		case slices.Contains(valueOwners, Table(owner[0])):
+			r.Delete(FileReferences, k)
+		default:
 			r.lost(Describe(owner) + ", because its large body or attachment is corrupt or missing")
 			r.Change(Op{Verb: Delete, Key: owner})
 		}

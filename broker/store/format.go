@@ -42,7 +42,7 @@ func Formats() History {
 		{LeadsPrevious: true}, // 11, whose latest writes are in the logs of package overlay
 		{Adds: []Table{QueueThrottles, QueueEndings, QueueEndingGaps, DomainRows}, LeadsPrevious: true}, // 12, which also appends fields to QueuePolicies, and has intervals in the tables of schedules
 		{Adds: []Table{QueueSteps, QueueOutcomes}, LeadsPrevious: true},                                 // 13, which also appends fields to QueueMessages
-		{Adds: []Table{QueueFailures, QueueKeptSteps, QueueRecordKeys}, LeadsPrevious: true},            // 14, in which QueueSteps has failures, signals and waits for one of several steps
+		{Adds: []Table{QueueFailures, QueueKeptSteps, QueueRecordKeys}, LeadsPrevious: true},            // 14, in which QueueSteps has failures, signals and waits for one of several steps, and values may be files
 	}
 }
 
@@ -91,6 +91,9 @@ const FirstFormatWithDomainRows = 12
 // FirstFormatWithFlows is the first format with steps and outcomes, and with a job's depth, parent
 // and awaited step.
 const FirstFormatWithFlows = 13
+
+// FirstFormatWithSmallRecords is the first format whose packs have files of 32 KiB or less.
+const FirstFormatWithSmallRecords = 14
 
 // Latest returns the number of the last format.
 func (h History) Latest() int { return len(h) }

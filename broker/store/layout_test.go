@@ -185,6 +185,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	writeScopeLayouts(t, s)
 	writeStateLayouts(t, s)
 	writeHistoryLayouts(t, w, s)
+	writeValueLayouts(t, w, s)
 	writeDeletionLayouts(t, w, s) // last, since it leaves a deletion unfinished
 }
 

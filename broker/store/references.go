@@ -138,8 +138,12 @@ func (t Tenant) SetFiles(b *Batch, owner []byte, f Files) {
 		return
 	}
 	t.noteOwner(Table(owner[0]))
-	b.Set(ReferenceKey(owner), f.encode())
+	b.SetReference(owner, f)
 }
+
+// SetReference is SetFiles for an owner whose own row names its files. HasFiles may not learn of it, so its reference is
+// read and deleted by its key.
+func (b *Batch) SetReference(owner []byte, f Files) { b.Set(ReferenceKey(owner), f.encode()) }
 
 // DeleteFiles removes the reference of an owner, if it may have one. It is called in the turn that submits the batch.
 func (t Tenant) DeleteFiles(b *Batch, owner []byte) {

@@ -175,10 +175,10 @@ func (t Tenant) measuredRoom() (inQuota, onDisk int64) {
 
 // Full returns why the family's quota or share of the disk allows no more data, or the empty string. The store must be open.
 // It may read the disk, so the caller holds no lock.
-func (t Tenant) Full() string { return t.fullWith(0) }
+func (t Tenant) Full() string { return t.fullWith(0, 0) }
 
-// fullWith is Full as it would be with that many bytes more.
-func (t Tenant) fullWith(bytes int64) string {
+// fullWith is Full as it would be with that many bytes more, and a quota that is larger by excess.
+func (t Tenant) fullWith(bytes, excess int64) string {
 	quota := t.Quota()
 	if quota == 0 && t.tenants.families <= 1 {
 		return ""
@@ -192,7 +192,7 @@ func (t Tenant) fullWith(bytes int64) string {
 	r.quota.Store(added + inQuota)
 	r.disk.Store(added + onDisk)
 	t.engine.Shrink(t.family, min(inQuota, onDisk)-pending)
-	return t.usedUp(inQuota-pending-bytes, onDisk-pending-bytes)
+	return t.usedUp(inQuota+excess-pending-bytes, onDisk-pending-bytes)
 }
 
 // usedUp returns the reason of a rejection for the bytes that are left of the quota and of the share of the disk, or the empty string.

@@ -16,7 +16,11 @@ type Upload struct {
 	writer      *filestore.Writer
 	replication Replication // nil in a single broker, and before the first block
 	blocks      uint32
+	isValue     bool
 }
+
+// MarkValue gives the file the room of ValueRoom.
+func (u *Upload) MarkValue() { u.isValue = true }
 
 // Upload begins a file with a new ID. It does not wait.
 func (t Tenant) Upload(id [16]byte) (*Upload, error) {
@@ -28,17 +32,30 @@ func (t Tenant) Upload(id [16]byte) (*Upload, error) {
 }
 
 // FileRoom returns why the family's files cannot grow by that many bytes, or 0 (T-14). It may read the disk.
-func (t Tenant) FileRoom(bytes int64) (wire.Code, string) {
+func (t Tenant) FileRoom(bytes int64) (wire.Code, string) { return t.fileRoom(bytes, false) }
+
+// ValueRoom is FileRoom for the large value of a step or a job. Its work is done, and its flow frees room only by
+// finishing, so it may exceed the family's own limits.
+func (t Tenant) ValueRoom(bytes int64) (wire.Code, string) { return t.fileRoom(bytes, true) }
+
+// ValueExcess returns how far large values may exceed such a limit.
+func ValueExcess(limit int64) int64 { return limit / 2 }
+
+func (t Tenant) fileRoom(bytes int64, isValue bool) (wire.Code, string) {
+	var inFiles, inQuota int64
+	if isValue {
+		inFiles, inQuota = ValueExcess(t.limits.AttachmentFamilyBytesMax), ValueExcess(min(t.Quota(), plenty))
+	}
 	if reason := t.Store.Refusal(Reading); reason != "" {
 		return wire.CodeAttachmentBusy, reason
 	}
-	if reason := t.beyondFamilyBytes(bytes); reason != "" {
+	if reason := t.beyondFamilyBytes(bytes - inFiles); reason != "" {
 		return wire.CodeAttachmentFull, reason
 	}
 	if t.full() || t.free.Load() < t.reserve.Load()+uint64(bytes) || t.engine.Exhausted() {
 		return wire.CodeAttachmentFull, textReserve
 	}
-	if reason := t.fullWith(bytes); reason != "" {
+	if reason := t.fullWith(bytes, inQuota); reason != "" {
 		return wire.CodeAttachmentFull, reason
 	}
 	return 0, ""
@@ -57,7 +74,7 @@ func (t Tenant) beyondFamilyBytes(bytes int64) string {
 // for other nodes. No error ends the process (T-15).
 func (u *Upload) Append(ctx context.Context, block filestore.Block) (wire.Code, string) {
 	t, bytes := u.tenant, int64(len(block.Data()))
-	if code, text := t.FileRoom(bytes); code != 0 {
+	if code, text := t.fileRoom(bytes, u.isValue); code != 0 {
 		return code, text
 	}
 	err := u.write(ctx, block)

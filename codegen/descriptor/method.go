@@ -120,7 +120,7 @@ func (f *Field) NamesFiles() bool { return f.Format == "files" }
 func (f *Field) NamesUpload() bool { return f.Format == "upload" }
 
 // filledBySDK reports whether a generated method hides a field of its request from programs.
-func (f *Field) filledBySDK() bool { return f.NamesFiles() || f.NamesUpload() }
+func (f *Field) filledBySDK() bool { return f.NamesFiles() || f.NamesUpload() || f.NamesLargeValue() }
 
 // Attaches reports whether the method sends one body, and so has the option attachment after its Options.
 func (m *Method) Attaches() bool {

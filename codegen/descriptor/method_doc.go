@@ -91,6 +91,9 @@ func (v *Value) limitDoc() (sentences []string) {
 	case v.Bound == nil || v.Kind == Route || v.Kind == Structure:
 	case v.mayTravelInBlocks():
 		add("The limit is the client's body_max (sdk_body_max by default).")
+	case v.MayBeLarge():
+		add("The limit is queue_value_bytes_max, or %d bytes (%s) with a broker that lacks the capability job_history.",
+			v.Bound.Default, v.Bound.Name)
 	case v.Kind == List:
 		add("It holds at most %d items (%s).", v.Bound.Default, v.Bound.Name)
 	case v.Above == "cut":

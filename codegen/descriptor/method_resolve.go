@@ -261,6 +261,12 @@ func flagged(f *Field) bool {
 
 func valuesOf(fields []*Field, dir direction) (values []*Value, err error) {
 	for _, f := range fields {
+		if f.NamesLargeValue() {
+			if f.inlineValue() == nil {
+				return nil, Errorf(f.Where("format"), "%s: a large value is named NAME_file, after a field NAME of bytes", f.Name)
+			}
+			continue
+		}
 		if f.FractionOf != "" {
 			if err := addFraction(values, f, dir); err != nil {
 				return nil, err

@@ -359,6 +359,7 @@ var formats = map[string][]string{
 	"json":          {"string", "bytes"},
 	"files":         {"list<file>"},
 	"upload":        {"uuid"},
+	"large_value":   {"value_file"},
 }
 
 func (c *checker) formatKeyword(p *place, bad func(key, why, mend string)) {

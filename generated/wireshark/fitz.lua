@@ -1171,6 +1171,12 @@ layouts["queue.file"] = {
   {name = "size", kind = "number", size = 8, unit = "bytes",
     doc = "Its length, or 0 for an attachment in a pipe."},
 }
+layouts["queue.value_file"] = {
+  {name = "id", kind = "uuid",
+    doc = "The ID from CREATE."},
+  {name = "size", kind = "number", size = 8, unit = "bytes",
+    doc = "Its length, above queue_result_bytes_max and at most queue_value_bytes_max."},
+}
 layouts["queue.duplicate"] = {
   {name = "entry", kind = "number", size = 4,
     doc = "Its index in the batch, from 0."},
@@ -1239,7 +1245,7 @@ layouts["queue.job_record"] = {
   {name = "result", kind = "bytes",
     doc = "The result that its handler has set, or empty."},
   {name = "result_dropped", kind = "bool",
-    doc = "Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."},
+    doc = "Whether it had a result that is missing here: storage was full, it has no record and ended too long before the wait, or the client is too old for a large result."},
   {name = "parent", kind = "struct", of = "queue.parent", presence = "tail_flag",
     doc = "The step that it is a child of, if any."},
   {name = "depth", kind = "number", size = 4, presence = "tail_flag",
@@ -1254,6 +1260,8 @@ layouts["queue.job_record"] = {
     doc = "Whether it has finished, and keep_history has kept its body, failures and steps."},
   {name = "history_dropped", kind = "bool", presence = "tail_flag",
     doc = "Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body."},
+  {name = "result_file", kind = "struct", of = "queue.value_file", presence = "tail_flag",
+    doc = "A result above queue_result_bytes_max, in place of result."},
 }
 layouts["queue.job_wait"] = {
   {name = "cause", kind = "string",
@@ -1440,6 +1448,10 @@ layouts["queue.settlement_job_history"] = {
     doc = "For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators can read them."},
   {name = "trace", kind = "string", presence = "flag",
     doc = "For retry and reject. The stack trace. Only consumers and operators can read it."},
+  {name = "result_file", kind = "struct", of = "queue.value_file", presence = "flag",
+    doc = "For complete. A result above queue_result_bytes_max, in place of result."},
+  {name = "result_dropped", kind = "bool", presence = "flag",
+    doc = "For complete. The handler had a result, and storage had no room for its file."},
 }
 layouts["queue.message_info_job_steering"] = {
   {name = "index", kind = "number", size = 4,
@@ -1476,6 +1488,14 @@ layouts["queue.step_job_history"] = {
     doc = "When it was first stored. For a checkpoint, that is when its function returned."},
   {name = "done_at", kind = "number", size = 8, presence = "flag",
     doc = "When a value, a failure or its deadline ended it, if that came after its creation."},
+  {name = "value_file", kind = "struct", of = "queue.value_file", presence = "flag",
+    doc = "A value above queue_result_bytes_max, in place of value."},
+}
+layouts["queue.step_job_job_history"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "result_file", kind = "struct", of = "queue.value_file", presence = "flag",
+    doc = "A result above queue_result_bytes_max, in place of result."},
 }
 layouts["queue.enqueue.request"] = {
   {name = "route", kind = "route",
@@ -2038,6 +2058,8 @@ layouts["queue.set_step.request"] = {
     doc = "The name of the step. It is not empty."},
   {name = "value", kind = "bytes",
     doc = "The value. It may be empty."},
+  {name = "value_file", kind = "struct", of = "queue.value_file", presence = "tail_flag",
+    doc = "A value above queue_result_bytes_max, in place of value."},
 }
 layouts["queue.set_step.reply"] = {
   {name = "value", kind = "bytes",
@@ -2046,6 +2068,8 @@ layouts["queue.set_step.reply"] = {
     doc = "Whether nothing was stored, because the step already had a value or had timed out."},
   {name = "timed_out", kind = "bool",
     doc = "Whether the value came too late, because the job's handler has already seen the step time out."},
+  {name = "value_file", kind = "struct", of = "queue.value_file", presence = "tail_flag",
+    doc = "A value above queue_result_bytes_max, in place of value."},
 }
 layouts["queue.await_step.request"] = {
   {name = "route", kind = "route",
@@ -2068,6 +2092,8 @@ layouts["queue.await_step.reply"] = {
     doc = "Whether the handler continues."},
   {name = "value", kind = "bytes",
     doc = "The step's value, or empty."},
+  {name = "value_file", kind = "struct", of = "queue.value_file", presence = "tail_flag",
+    doc = "A value above queue_result_bytes_max, in place of value."},
 }
 layouts["queue.steps.request"] = {
   {name = "route", kind = "route",
@@ -2108,6 +2134,8 @@ layouts["queue.step_jobs.reply"] = {
     doc = "Where the next page starts, if there is one."},
   {name = "jobs", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_job"},
     doc = "The jobs."},
+  {name = "jobs_job_history", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_job_job_history"}, presence = "tail_flag",
+    doc = "The later fields of jobs, for each item that has any, by rising index."},
 }
 layouts["queue.closing.request"] = {
 }
@@ -2126,6 +2154,10 @@ layouts["queue.fail_step.request"] = {
     doc = "Why its function has failed."},
   {name = "follows", kind = "string", presence = "flag",
     doc = "The step whose result the handler got last before this failure. The failure is listed directly after it, or else first."},
+  {name = "causes", kind = "string", presence = "tail_flag",
+    doc = "The errors that the failure wraps or groups, one on each line. They are stored among the job's failures."},
+  {name = "trace", kind = "string", presence = "tail_flag",
+    doc = "The stack trace. It is stored among the job's failures."},
 }
 layouts["queue.fail_step.reply"] = {
   {name = "stored", kind = "bool",
@@ -2142,6 +2174,8 @@ layouts["queue.signal.request"] = {
     doc = "The value, as JSON or plain text. It may be empty."},
   {name = "key", kind = "string", presence = "flag",
     doc = "An idempotency key. If the job has a signal with this name and key, nothing is stored."},
+  {name = "value_file", kind = "struct", of = "queue.value_file", presence = "tail_flag",
+    doc = "A value above queue_result_bytes_max, in place of value."},
 }
 layouts["queue.signal.reply"] = {
   {name = "step", kind = "string",
@@ -3031,6 +3065,12 @@ layouts["commit.file"] = {
   {name = "size", kind = "number", size = 8, unit = "bytes",
     doc = "Its length, or 0 for an attachment in a pipe."},
 }
+layouts["commit.value_file"] = {
+  {name = "id", kind = "uuid",
+    doc = "The ID from CREATE."},
+  {name = "size", kind = "number", size = 8, unit = "bytes",
+    doc = "Its length, above queue_result_bytes_max and at most queue_value_bytes_max."},
+}
 layouts["commit.parent"] = {
   {name = "route", kind = "string",
     doc = "The job's queue."},
@@ -3084,6 +3124,12 @@ layouts["commit.part_flows"] = {
     doc = "The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs are returned. It needs consume access to the parent's queue, and excludes key and unique."},
   {name = "allow_failure", kind = "bool", presence = "flag",
     doc = "Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter."},
+}
+layouts["commit.part_job_history"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "result_file", kind = "struct", of = "commit.value_file", presence = "flag",
+    doc = "A result above queue_result_bytes_max, in place of result."},
 }
 layouts["commit.part.put"] = {
   {name = "route", kind = "string",
@@ -3212,6 +3258,8 @@ layouts["commit.apply.request"] = {
     doc = "The later fields of parts, for each item that has any, by rising index."},
   {name = "parts_flows", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.part_flows"}, presence = "tail_flag",
     doc = "The later fields of parts, for each item that has any, by rising index."},
+  {name = "parts_job_history", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.part_job_history"}, presence = "tail_flag",
+    doc = "The later fields of parts, for each item that has any, by rising index."},
 }
 layouts["commit.apply.reply"] = {
   {name = "verdict", kind = "union", of = "commit.verdict", size = 1,
@@ -3228,6 +3276,8 @@ layouts["attachment.create.request"] = {
     doc = "The queue, keyspace, stream or call that the payload is for."},
   {name = "pipe", kind = "bool",
     doc = "Hand each block to one reader instead of storing it."},
+  {name = "value", kind = "bool", presence = "tail_flag",
+    doc = "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the family's limits by half."},
 }
 layouts["attachment.create.reply"] = {
   {name = "id", kind = "uuid",

@@ -12,6 +12,11 @@ field_sets:
       - {name: is_body, type: bool, doc: "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."}
       - {name: id, type: uuid, role: opaque, doc: The ID from CREATE.}
       - {name: size, type: u64, unit: bytes, doc: "Its length, or 0 for an attachment in a pipe."}
+  value_file:
+    doc: Names the file of a large value in the messages of other domains.
+    fields:
+      - {name: id, type: uuid, role: opaque, doc: The ID from CREATE.}
+      - {name: size, type: u64, unit: bytes, doc: "Its length, above queue_result_bytes_max and at most queue_value_bytes_max."}
 
 operations:
   create:
@@ -23,6 +28,7 @@ operations:
       also:
         - {level: write, scheme: kv, of: the payload's keyspace, optional: true}
         - {level: send, scheme: queue, of: the payload's queue, optional: true}
+        - {level: consume, scheme: queue, of: the queue of a value, optional: true, with: value}
         - {level: write, scheme: stream, of: the payload's stream, optional: true}
         - {level: exchange, scheme: rpc, of: the payload's RPC route, optional: true}
     audit: none
@@ -30,6 +36,7 @@ operations:
     request:
       - {name: route, type: string, bound: route_bytes_max, doc: "The queue, keyspace, stream or call that the payload is for."}
       - {name: pipe, type: bool, doc: Hand each block to one reader instead of storing it.}
+      - {name: value, type: bool, needs: job_history, presence: tail_flag, doc: "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the family's limits by half."}
     reply:
       - {name: id, type: uuid, role: capability, doc: "Names the payload and permits reading it, within the family."}
       - {name: key, type: uuid, role: capability, doc: Permits writing it.}

@@ -29,6 +29,9 @@ structs:
   file:
     doc: A payload that travels in blocks and belongs to an item of this message.
     fields: [{include: file}]
+  value_file:
+    doc: A file that holds a result above queue_result_bytes_max.
+    fields: [{include: value_file}]
   parent:
     doc: A step of a job that has other jobs as its children.
     fields: [{include: step_address}]
@@ -102,6 +105,7 @@ unions:
           - {name: sent_at, type: u64, format: unix_ms, doc: From its delivery.}
           - {name: token, type: u64, role: capability, needs: job_control, presence: flag, doc: "The reservation. Without it, the session tells whether the commit comes from the holder."}
           - {name: result, type: bytes, bound: queue_result_bytes_max, needs: job_control, presence: flag, doc: "It becomes part of the job's record."}
+          - {name: result_file, type: value_file, format: large_value, needs: job_history, presence: flag, doc: "A result above queue_result_bytes_max, in place of result."}
       increment:
         value: 7
         needs: kv_control

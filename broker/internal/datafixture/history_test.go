@@ -21,5 +21,7 @@ func readHistory(s site) []string {
 	c.call(wire.TypeQueueSteps, &wire.QueueStepsRequest{Route: historyQueue, MessageID: id, Finished: true, HasFinished: true}, &page)
 	c.call(wire.TypeQueueFailures, &wire.QueueFailuresRequest{Route: historyQueue, MessageID: id}, &failed)
 	out.addHistory(id, string(body.Body), page.Steps[0].Name, string(page.Steps[0].Value), failed.Failures[0].Reason)
+	draft := page.Steps[1].ValueFile
+	out.add("large value %s", show(c.download(draft.ID, draft.Size).content))
 	return out.lines
 }

@@ -72,7 +72,7 @@ func newDurable(s *Setup, registry *prometheus.Registry, leases *lease.Domain, t
 	d.revocations = revocation.New(d.store, s.Clock, term.Format)
 	d.attachment = attachment.New(env, metrics.NewAttachment(registry))
 	d.kv = kv.New(env, metrics.NewKV(registry), tokenSeed)
-	d.kv.Format = term.Format
+	d.kv.Format, d.attachment.Format = term.Format, term.Format
 	d.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
 	d.queue.ResumeLimitsAll = c.QueueResumeSet
 	d.queue.OlderNodes, d.queue.Format = term.OlderNodes, term.Format

@@ -1116,8 +1116,8 @@ var Capability = {
    */
   jobStates: 2199023255552n,
   /**
-   * The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs, and
-   * running one again.
+   * The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs,
+   * running one again, and large values of steps, signals and results.
    */
   jobHistory: 4398046511104n
 };
@@ -1596,7 +1596,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x99cf1a46259bc131n;
+var specFingerprint = 0x1fce61754de8ac8fn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -6022,11 +6022,17 @@ var Sequence = class extends Channel {
 function writeAttachmentCreateRequest(w, v) {
   w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
   w.bool(v.pipe);
+  if (v.value !== void 0) {
+    if (w.flag(v.value)) {
+      w.bool(v.value);
+    }
+  }
 }
 function readAttachmentCreateRequest(r) {
   const $route = r.text(routeBytesMax);
   const $pipe = r.bool();
-  return { route: $route, pipe: $pipe };
+  const $value = r.more && r.bool() ? r.bool() : void 0;
+  return { route: $route, pipe: $pipe, value: $value };
 }
 function writeAttachmentCreateReply(w, v) {
   w.u8(0);

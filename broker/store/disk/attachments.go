@@ -23,8 +23,8 @@ func (o *Options) attachmentsDir() string { return o.FS.PathJoin(o.Dir, "attachm
 type attachments struct {
 	*Options
 	space    func() (free, total uint64)
-	readOnly bool        // it is only checked or salvaged
-	mayPack  atomic.Bool // the directory has a format with packs, and is open for writing
+	readOnly bool         // it is only checked or salvaged
+	format   atomic.Int64 // of the directory, once it is open for writing
 
 	mu     sync.Mutex
 	handle vfs.File // of the directory, once it is known to be durable

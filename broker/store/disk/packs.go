@@ -24,9 +24,13 @@ func (a *attachments) Packs() filestore.Packs { return packs{a} }
 
 // allowPacks lets files share packs if the directory's format has them. A cluster's node keeps an
 // older format until all members can follow, and an older program must find its files until then.
-func (e *engine) allowPacks() { e.attachments.mayPack.Store(e.format >= store.FirstFormatWithPacks) }
+func (e *engine) allowPacks() { e.attachments.format.Store(int64(e.format)) }
 
-func (p packs) Writable() bool { return p.of.mayPack.Load() }
+func (p packs) Writable() bool { return p.of.format.Load() >= store.FirstFormatWithPacks }
+
+func (p packs) TakesSmallRecords() bool {
+	return p.of.format.Load() >= store.FirstFormatWithSmallRecords
+}
 
 func (p packs) Space() (free, reserve uint64) {
 	free, total := p.of.space()

@@ -44,6 +44,15 @@ type Packs interface {
 	Path(number uint32, sealed bool) string
 }
 
+// OlderPacks are Packs that a program of data format 13 or older may have to read. It takes a record of up to
+// olderPackedBytesMin for corruption.
+type OlderPacks interface {
+	// TakesSmallRecords reports whether no such program will. Once it is true, it stays so.
+	TakesSmallRecords() bool
+}
+
+const olderPackedBytesMin = 32 << 10
+
 // PackInfo describes a pack in a directory.
 type PackInfo struct {
 	Number uint32

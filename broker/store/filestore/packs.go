@@ -50,6 +50,15 @@ type addition struct {
 
 func (s *Store) mayPack() bool { return s.packDir != nil && s.packDir.Writable() }
 
+// takesRecord reports whether a payload of that size may become a record now.
+func (s *Store) takesRecord(size uint64) bool {
+	if !isMedium(size) || !s.mayPack() {
+		return false
+	}
+	older, limited := s.packDir.(OlderPacks)
+	return !limited || size > olderPackedBytesMin || older.TakesSmallRecords()
+}
+
 // space is Packs.Space. The lock is held, and released meanwhile.
 func (s *Store) space() (free, reserve uint64) {
 	s.mu.Unlock()

@@ -52,7 +52,7 @@ func (w *Writer) Append(block Block) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	size := f.size + uint64(len(block.Data()))
-	if !f.created && isMedium(size) && s.buffered+BlockBytes <= s.limits.AttachmentBufferBytesMax && s.mayPack() {
+	if !f.created && s.buffered+BlockBytes <= s.limits.AttachmentBufferBytesMax && s.takesRecord(size) {
 		w.buffer(block)
 	} else if err := w.write(block); err != nil {
 		return err
@@ -142,7 +142,7 @@ func (w *Writer) Finish() error {
 	s, f := w.store, w.file
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if isMedium(f.size) && s.mayPack() {
+	if s.takesRecord(f.size) {
 		err = w.finishInPack()
 	} else {
 		err = w.finishAlone()

@@ -570,8 +570,12 @@ const (
 	QueueGroupBytesMax = 4096
 	// QueueUniqueBytesMax: bytes, per unique key of a job. Beyond it: the request's error for a bad value.
 	QueueUniqueBytesMax = 128
-	// QueueResultBytesMax: bytes, per result of a job. Beyond it: the request's error for a bad value.
+	// QueueResultBytesMax: bytes, per value or result within a message. Beyond it: the request's error for a bad value; the
+	// SDKs and the HTTP API store a larger one as a file.
 	QueueResultBytesMax = 16384
+	// QueueValueBytesMax: bytes, per value of a step, signal or result of a job. Beyond it: 10005 for the upload. An SDK
+	// makes the job a dead letter, and rejects a signal.
+	QueueValueBytesMax = 16777216
 	// QueueProgressBytesMax: bytes, per progress of a reservation. Beyond it: 4006.
 	QueueProgressBytesMax = 256
 	// QueueHistoryKeepMs: ms, per record in a queue with keep_history, if neither its job nor the policy has keep_finished.
@@ -704,7 +708,7 @@ const (
 	// Beyond it: the others count for attachments_per_family_max.
 	AttachmentsReleasedMax = 1000000
 	// AttachmentPackedBytesMin: bytes, per file. Beyond it: a larger file is packed.
-	AttachmentPackedBytesMin = 32768
+	AttachmentPackedBytesMin = 16384
 	// AttachmentPackedBytesMax: bytes, per packed file. Beyond it: it is a file of its own.
 	AttachmentPackedBytesMax = 1048576
 	// AttachmentPackBytes: bytes, per pack. Beyond it: the next file begins a new pack.
@@ -1339,7 +1343,8 @@ var All = []Bound{
 	{Name: "queue_priority_max", Default: QueuePriorityMax, Unit: "levels", Scope: "priority of a job, above or below 0", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "Stored priorities have this number added, so it is a part of the data format."},
 	{Name: "queue_group_bytes_max", Default: QueueGroupBytesMax, Unit: "bytes", Scope: "group of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "A route can name a group."},
 	{Name: "queue_unique_bytes_max", Default: QueueUniqueBytesMax, Unit: "bytes", Scope: "unique key of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
-	{Name: "queue_result_bytes_max", Default: QueueResultBytesMax, Unit: "bytes", Scope: "result of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "A record fits one reply. A larger result belongs in KV, in the commit that completes the job."},
+	{Name: "queue_result_bytes_max", Default: QueueResultBytesMax, Unit: "bytes", Scope: "value or result within a message", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value; the SDKs and the HTTP API store a larger one as a file", Because: "A record fits one reply."},
+	{Name: "queue_value_bytes_max", Default: QueueValueBytesMax, Unit: "bytes", Scope: "value of a step, signal or result of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10005 for the upload. An SDK makes the job a dead letter, and rejects a signal", Because: "A worker holds it in memory, and fetches it again whenever its flow resumes."},
 	{Name: "queue_progress_bytes_max", Default: QueueProgressBytesMax, Unit: "bytes", Scope: "progress of a reservation", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "Progress is in memory."},
 	{Name: "queue_history_keep_ms", Default: QueueHistoryKeepMs, Unit: "ms", Scope: "record in a queue with keep_history, if neither its job nor the policy has keep_finished", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "the record is deleted with its history (Q-205)", Because: "keep_history alone must keep something, and typed queues keep their results as long."},
 	{Name: "queue_keep_ms_max", Default: QueueKeepMsMax, Unit: "ms", Scope: "keep_finished, keep_dead and the expires_after of a schedule", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
@@ -1391,7 +1396,7 @@ var All = []Bound{
 	{Name: "attachment_family_bytes_max", Default: AttachmentFamilyBytesMax, Least: 1, Unit: "bytes of files", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "One family must not take the whole disk."},
 	{Name: "attachments_per_family_max", Default: AttachmentsPerFamilyMax, Least: 1, Unit: "pipes, uploads, and files that are not packed", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "The broker keeps an entry in memory for each."},
 	{Name: "attachments_released_max", Default: AttachmentsReleasedMax, Unit: "files that are not packed, have lost their last owner and wait for the sweep", Scope: "family", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the others count for attachments_per_family_max", Because: "The broker keeps an entry in memory for each."},
-	{Name: "attachment_packed_bytes_min", Default: AttachmentPackedBytesMin, Unit: "bytes", Scope: "file", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "a larger file is packed", Because: "Packed files count only as bytes, so their size must limit their number. No SDK makes a smaller body a file."},
+	{Name: "attachment_packed_bytes_min", Default: AttachmentPackedBytesMin, Unit: "bytes", Scope: "file", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "a larger file is packed", Because: "Packed files count only as bytes, so their size must limit their number. No SDK makes a smaller body or value a file."},
 	{Name: "attachment_packed_bytes_max", Default: AttachmentPackedBytesMax, Unit: "bytes", Scope: "packed file", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "it is a file of its own", Because: "A packed file waits in memory for its last block, and a compaction may copy it."},
 	{Name: "attachment_pack_bytes", Default: AttachmentPackBytes, Unit: "bytes", Scope: "pack", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the next file begins a new pack", Because: "A compaction needs space for most of one pack."},
 	{Name: "attachment_buffer_bytes_max", Default: AttachmentBufferBytesMax, Least: 1, Unit: "bytes of unfinished files that may be packed", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "their blocks wait on the disk, which is slower", Because: "An upload can stall."},

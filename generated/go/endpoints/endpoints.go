@@ -300,6 +300,10 @@ var All = []httpshape.Endpoint{
 			{Name: "suspended", Number: 2},
 		}},
 		{Name: "value", Kind: "bytes", Path: "Value", Required: true},
+		{Name: "value_file", Kind: "object", Path: "ValueFile?", Members: []httpshape.Member{
+			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+			{Name: "size", Kind: "long", Path: "Size", Required: true},
+		}},
 	}},
 	{Name: "queue.fail_step", Type: 260, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -314,6 +318,8 @@ var All = []httpshape.Endpoint{
 			{Name: "ran_for", Kind: "duration", Path: "RanFor", Max: 31536000000, Limit: "queue_retry_delay_ms_max", Unit: 1},
 		}},
 		{Name: "follows", Kind: "string", Path: "Follows?", Max: 128, Limit: "queue_step_name_bytes_max"},
+		{Name: "causes", Kind: "string", Path: "Causes?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
+		{Name: "trace", Kind: "string", Path: "Trace?", Cut: true, KeepsEnd: true, Max: 8192, Limit: "queue_trace_bytes_max"},
 	}, Reply: []httpshape.Member{
 		{Name: "stored", Kind: "bool", Path: "Stored", Required: true},
 	}},
@@ -323,6 +329,10 @@ var All = []httpshape.Endpoint{
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "value", Kind: "bytes", Path: "Value", Required: true, Max: 16384, Limit: "queue_result_bytes_max"},
 		{Name: "key", Kind: "string", Path: "Key?", Max: 128, Limit: "queue_key_bytes_max"},
+		{Name: "value_file", Kind: "object", Path: "ValueFile?", Members: []httpshape.Member{
+			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+			{Name: "size", Kind: "long", Path: "Size", Required: true, Max: 18446744073709551615},
+		}},
 	}, Reply: []httpshape.Member{
 		{Name: "step", Kind: "string", Path: "Step", Required: true},
 		{Name: "duplicate", Kind: "bool", Path: "Duplicate", Required: true},
@@ -346,6 +356,10 @@ var All = []httpshape.Endpoint{
 			{Name: "release", Number: 4},
 		}},
 		{Name: "result", Kind: "bytes", Path: "Settlements*.Result?", Max: 16384, Limit: "queue_result_bytes_max"},
+		{Name: "result_file", Kind: "object", Path: "Settlements*.ResultFile?", Members: []httpshape.Member{
+			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+			{Name: "size", Kind: "long", Path: "Size", Required: true, Max: 18446744073709551615},
+		}},
 	}},
 	{Name: "queue.retry", Type: 213, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -452,6 +466,10 @@ var All = []httpshape.Endpoint{
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
 		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
+		{Name: "result_file", Kind: "object", Path: "Record.ResultFile?", Members: []httpshape.Member{
+			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+			{Name: "size", Kind: "long", Path: "Size", Required: true},
+		}},
 	}},
 	{Name: "queue.get_unique", Type: 225, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -499,6 +517,10 @@ var All = []httpshape.Endpoint{
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
 		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
+		{Name: "result_file", Kind: "object", Path: "Record.ResultFile?", Members: []httpshape.Member{
+			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+			{Name: "size", Kind: "long", Path: "Size", Required: true},
+		}},
 	}},
 	{Name: "queue.wait", Type: 222, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -547,6 +569,10 @@ var All = []httpshape.Endpoint{
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
 		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
+		{Name: "result_file", Kind: "object", Path: "Record.ResultFile?", Members: []httpshape.Member{
+			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+			{Name: "size", Kind: "long", Path: "Size", Required: true},
+		}},
 	}},
 	{Name: "queue.follow", Streamed: true},
 	{Name: "queue.peek", Type: 214, ReadOnly: true, Request: []httpshape.Member{
@@ -809,10 +835,18 @@ var All = []httpshape.Endpoint{
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "value", Kind: "bytes", Path: "Value", Required: true, Max: 16384, Limit: "queue_result_bytes_max"},
+		{Name: "value_file", Kind: "object", Path: "ValueFile?", Members: []httpshape.Member{
+			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+			{Name: "size", Kind: "long", Path: "Size", Required: true, Max: 18446744073709551615},
+		}},
 	}, Reply: []httpshape.Member{
 		{Name: "value", Kind: "bytes", Path: "Value", Required: true},
 		{Name: "duplicate", Kind: "bool", Path: "Duplicate", Required: true},
 		{Name: "timed_out", Kind: "bool", Path: "TimedOut", Required: true},
+		{Name: "value_file", Kind: "object", Path: "ValueFile?", Members: []httpshape.Member{
+			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+			{Name: "size", Kind: "long", Path: "Size", Required: true},
+		}},
 	}},
 	{Name: "queue.steps", Type: 237, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -852,6 +886,10 @@ var All = []httpshape.Endpoint{
 				}},
 				{Name: "created_at", Kind: "time", Path: "CreatedAt?"},
 				{Name: "done_at", Kind: "time", Path: "DoneAt?"},
+				{Name: "value_file", Kind: "object", Path: "ValueFile?", Members: []httpshape.Member{
+					{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+					{Name: "size", Kind: "long", Path: "Size", Required: true},
+				}},
 			}},
 		}},
 	}},
@@ -879,6 +917,10 @@ var All = []httpshape.Endpoint{
 				}},
 				{Name: "result", Kind: "bytes", Path: "Result", Required: true},
 				{Name: "last_error", Kind: "string", Path: "LastError", Required: true},
+				{Name: "result_file", Kind: "object", Path: "ResultFile?", Members: []httpshape.Member{
+					{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+					{Name: "size", Kind: "long", Path: "Size", Required: true},
+				}},
 			}},
 		}},
 	}},
@@ -1242,6 +1284,10 @@ var All = []httpshape.Endpoint{
 					{Name: "route", Kind: "string", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max"},
 					{Name: "receipt", Kind: "receipt", Required: true},
 					{Name: "result", Kind: "bytes", Path: "Result?", Max: 16384, Limit: "queue_result_bytes_max"},
+					{Name: "result_file", Kind: "object", Path: "ResultFile?", Members: []httpshape.Member{
+						{Name: "id", Kind: "uuid", Path: "ID", Required: true},
+						{Name: "size", Kind: "long", Path: "Size", Required: true, Max: 18446744073709551615},
+					}},
 				}},
 				{Name: "increment", Kind: "object", Path: "Increment", Number: 7, Members: []httpshape.Member{
 					{Name: "route", Kind: "string", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max"},

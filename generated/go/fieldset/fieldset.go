@@ -134,6 +134,7 @@ func RestrictQueueJobRecord(m *wire.QueueJobRecord, wants func(wire.Capabilities
 	m.HasSuperseded = m.HasSuperseded && wants(wire.CapJobStates)
 	m.HasHistoryKept = m.HasHistoryKept && wants(wire.CapJobHistory)
 	m.HasHistoryDropped = m.HasHistoryDropped && wants(wire.CapJobHistory)
+	m.HasResultFile = m.HasResultFile && wants(wire.CapJobHistory)
 }
 
 // FromQueueEnqueueRequest copies the fields that m has.

@@ -736,9 +736,11 @@ type QueueJobRecord struct {
 	LastError string
 	// What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).
 	Progress string
-	// The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max).
+	// The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes
+	// (queue_result_bytes_max) with a broker that lacks the capability job_history.
 	Result []byte
-	// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+	// Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
+	// wait, or the client is too old for a large result.
 	ResultDropped bool
 	// When the broker accepted it. It is truncated to milliseconds. The default is unset.
 	SentAt time.Time
@@ -2629,7 +2631,8 @@ type QueueSetStepOptions struct {
 // with conn.unsupported if the broker lacks the capability flows.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.backend_error, storage.corrupt.
+// queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
+// attachment.unsupported.
 //
 // route: The job's queue.
 //
@@ -2637,7 +2640,8 @@ type QueueSetStepOptions struct {
 //
 // name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
 //
-// value: The value. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
+// value: The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max)
+// with a broker that lacks the capability job_history.
 func (c *QueueClient) SetStep(ctx context.Context, route string, messageID uint64, name string, value []byte, o *QueueSetStepOptions) (v QueueStepValue, err error) {
 	e := encoder{op: &sdk.QueueSetStepOperation, route: route}
 	var request wire.QueueSetStepRequest
@@ -2667,7 +2671,7 @@ type QueueStepsOptions struct {
 // it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability flows.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.backend_error, storage.corrupt, queue.no_history.
+// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
 //
 // route: The job's queue.
 //
@@ -2709,7 +2713,7 @@ type QueueStepJobsOptions struct {
 // conn.unsupported if the broker lacks the capability flows.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.backend_error, storage.corrupt, queue.no_history.
+// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
 //
 // route: The job's queue.
 //
@@ -2750,7 +2754,7 @@ type QueueSignalOptions struct {
 // conn.unsupported if the broker lacks the capability flow_scope.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.backend_error.
+// queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
 //
 // route: The job's queue.
 //
@@ -2758,7 +2762,8 @@ type QueueSignalOptions struct {
 //
 // name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
 //
-// value: The value, as JSON or plain text. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
+// value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+// (queue_result_bytes_max) with a broker that lacks the capability job_history.
 func (c *QueueClient) Signal(ctx context.Context, route string, messageID uint64, name string, value []byte, o *QueueSignalOptions) (v QueueSignalReceipt, err error) {
 	o = cmp.Or(o, &QueueSignalOptions{})
 	e := encoder{op: &sdk.QueueSignalOperation, route: route}

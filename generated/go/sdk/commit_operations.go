@@ -64,6 +64,9 @@ var CommitApplyOperation = Operation{
 			if item.Kind == wire.CommitPartKindComplete && item.Complete.HasResult {
 				needs |= wire.CapJobControl
 			}
+			if item.Kind == wire.CommitPartKindComplete && item.Complete.HasResultFile {
+				needs |= wire.CapJobHistory
+			}
 			if item.Kind == wire.CommitPartKindIncrement {
 				needs |= wire.CapKVControl
 			}

@@ -309,25 +309,25 @@ func PlainOperations() []PlainOperation {
 		},
 		{
 			Operation: &QueueSetStepOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full, attachment.unsupported.",
 			Reply:     new(wire.QueueSetStepReply),
 			Request:   &wire.QueueSetStepRequest{},
 		},
 		{
 			Operation: &QueueAwaitStepOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.inflight_expired, queue.backend_error, storage.corrupt.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.",
 			Reply:     new(wire.QueueAwaitStepReply),
 			Request:   &wire.QueueAwaitStepRequest{},
 		},
 		{
 			Operation: &QueueStepsOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.",
 			Reply:     new(wire.QueueStepsReply),
 			Request:   &wire.QueueStepsRequest{},
 		},
 		{
 			Operation: &QueueStepJobsOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.",
 			Reply:     new(wire.QueueStepJobsReply),
 			Request:   &wire.QueueStepJobsRequest{},
 		},
@@ -345,7 +345,7 @@ func PlainOperations() []PlainOperation {
 		},
 		{
 			Operation: &QueueSignalOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.",
 			Reply:     new(wire.QueueSignalReply),
 			Request:   &wire.QueueSignalRequest{},
 		},

@@ -317,6 +317,12 @@ var QueueSettleOperation = Operation{
 			if item.HasTrace {
 				needs |= wire.CapJobHistory
 			}
+			if item.HasResultFile {
+				needs |= wire.CapJobHistory
+			}
+			if item.HasResultDropped {
+				needs |= wire.CapJobHistory
+			}
 		}
 		return needs
 	},
@@ -789,7 +795,8 @@ var QueueSetStepOperation = Operation{
 }
 
 // QueueSetStep: give a step of a job its value, unless it has one. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt.
+// queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt,
+// attachment.bad_request, attachment.not_found, attachment.full, attachment.unsupported.
 func QueueSetStep(ctx context.Context, c Caller, request *wire.QueueSetStepRequest) (reply wire.QueueSetStepReply, err error) {
 	err = c.Exchange(ctx, &QueueSetStepOperation, request.Route, request, &reply)
 	return reply, err
@@ -809,7 +816,8 @@ var QueueAwaitStepOperation = Operation{
 
 // QueueAwaitStep: return a step that is done, or else end the reservation and suspend the job until it is. The broker
 // may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.inflight_expired, queue.backend_error, storage.corrupt.
+// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported. (Q-132, Q-133, Q-137, Q-139,
+//
 func QueueAwaitStep(ctx context.Context, c Caller, request *wire.QueueAwaitStepRequest) (reply wire.QueueAwaitStepReply, err error) {
 	err = c.Exchange(ctx, &QueueAwaitStepOperation, request.Route, request, &reply)
 	return reply, err
@@ -832,8 +840,8 @@ var QueueStepsOperation = Operation{
 }
 
 // QueueSteps: read one page of a job's steps. The broker may reject it with queue.bad_request, queue.unauthorized,
-// queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history. (Q-130, Q-134, Q-165,
-//
+// queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
+//
 func QueueSteps(ctx context.Context, c Caller, request *wire.QueueStepsRequest) (reply wire.QueueStepsReply, err error) {
 	err = c.Exchange(ctx, &QueueStepsOperation, request.Route, request, &reply)
 	return reply, err
@@ -856,8 +864,8 @@ var QueueStepJobsOperation = Operation{
 }
 
 // QueueStepJobs: read one page of the jobs of a step. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history.
-//
+// queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history,
+// attachment.unsupported.
 func QueueStepJobs(ctx context.Context, c Caller, request *wire.QueueStepJobsRequest) (reply wire.QueueStepJobsReply, err error) {
 	err = c.Exchange(ctx, &QueueStepJobsOperation, request.Route, request, &reply)
 	return reply, err
@@ -917,7 +925,8 @@ var QueueSignalOperation = Operation{
 }
 
 // QueueSignal: give a value to a job's next wait with a name. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error.
+// queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, attachment.bad_request,
+// attachment.not_found, attachment.full.
 func QueueSignal(ctx context.Context, c Caller, request *wire.QueueSignalRequest) (reply wire.QueueSignalReply, err error) {
 	err = c.Exchange(ctx, &QueueSignalOperation, request.Route, request, &reply)
 	return reply, err

@@ -16,12 +16,16 @@ type AttachmentCreateRequest struct {
 	Route string
 	// Hand each block to one reader instead of storing it.
 	Pipe bool
+	// The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the
+	// family's limits by half; on the wire only with HasValue.
+	Value    bool
+	HasValue bool
 }
 
 // Sizes of an AttachmentCreateRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	AttachmentCreateRequestMinSize = 5
-	AttachmentCreateRequestMaxSize = 4101
+	AttachmentCreateRequestMaxSize = 4103
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -44,13 +48,21 @@ func (m *AttachmentCreateRequest) DecodeValue(value []byte) error {
 func (m *AttachmentCreateRequest) write(w *codec.Writer) {
 	w.String(&fieldAttachmentCreateRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.Bool(m.Pipe)
+	if m.HasValue {
+		w.Bool(m.HasValue)
+	}
+	if m.HasValue {
+		w.Bool(m.Value)
+	}
 }
 
 // AttachmentCreateRequestView is an AttachmentCreateRequest whose text, bytes and lists alias the value that it was
 // read from.
 type AttachmentCreateRequestView struct {
-	Route []byte
-	Pipe  bool
+	Route    []byte
+	Pipe     bool
+	Value    bool
+	HasValue bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -65,14 +77,22 @@ func (v *AttachmentCreateRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *AttachmentCreateRequestView) Owned() AttachmentCreateRequest {
 	return AttachmentCreateRequest{
-		Route: string(v.Route),
-		Pipe:  v.Pipe,
+		Route:    string(v.Route),
+		Pipe:     v.Pipe,
+		Value:    v.Value,
+		HasValue: v.HasValue,
 	}
 }
 
 func (v *AttachmentCreateRequestView) read(r *codec.Reader) {
 	v.Route = r.String(&fieldAttachmentCreateRequest_Route, bounds.RouteBytesMax)
 	v.Pipe = r.Bool(&fieldAttachmentCreateRequest_Pipe)
+	if r.More() {
+		v.HasValue = r.Bool(&fieldAttachmentCreateRequest_Value)
+	}
+	if v.HasValue {
+		v.Value = r.Bool(&fieldAttachmentCreateRequest_Value)
+	}
 }
 
 // AttachmentCreateReply is the success of attachment.create (message 950).

@@ -11,6 +11,7 @@ var (
 	valueAttachmentCreateRequest       = codec.Field{Name: "attachment.create", Clause: rulesAttachmentCreateRequest}
 	fieldAttachmentCreateRequest_Route = codec.Field{Name: "attachment.create.route", Bound: "route_bytes_max", Clause: rulesAttachmentCreateRequest}
 	fieldAttachmentCreateRequest_Pipe  = codec.Field{Name: "attachment.create.pipe", Clause: rulesAttachmentCreateRequest}
+	fieldAttachmentCreateRequest_Value = codec.Field{Name: "attachment.create.value", Clause: rulesAttachmentCreateRequest}
 )
 
 const rulesAttachmentCreateReply = "T-01"

@@ -26,6 +26,13 @@ var layoutAttachmentCreateRequest = codec.Layout{
 			Type:  codec.TypeBool,
 			Doc:   "Hand each block to one reader instead of storing it.",
 		},
+		{
+			Name:     "value",
+			Field:    &fieldAttachmentCreateRequest_Value,
+			Type:     codec.TypeBool,
+			Doc:      "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the family's limits by half.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 

@@ -82,7 +82,7 @@ const (
 	// limit of waiting jobs.
 	CapJobStates Capabilities = 1 << 41
 	// CapJobHistory: the failures of a job, with their causes and stack traces, the times of steps, the history of finished
-	// jobs, and running one again.
+	// jobs, running one again, and large values of steps, signals and results.
 	CapJobHistory Capabilities = 1 << 42
 )
 
@@ -616,6 +616,7 @@ var Actions = []Action{
 	{TypeAttachmentCreate, []string{"attachment.create"}, []Need{
 		{"kv", AccessWrite, "the payload's keyspace", false, true, "", ""},
 		{"queue", AccessSend, "the payload's queue", false, true, "", ""},
+		{"queue", AccessConsume, "the queue of a value", false, true, "value", ""},
 		{"stream", AccessWrite, "the payload's stream", false, true, "", ""},
 		{"rpc", AccessExchange, "the payload's RPC route", false, true, "", ""}}},
 	{TypeAttachmentWrite, []string{"attachment.write"}, []Need{}},

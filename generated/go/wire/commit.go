@@ -252,6 +252,70 @@ func (v *CommitFileView) read(r *codec.Reader) {
 	v.Size = r.U64(&fieldCommitFile_Size)
 }
 
+// CommitValueFile is a part of other values. A file that holds a result above queue_result_bytes_max.
+type CommitValueFile struct {
+	// The ID from CREATE.
+	ID [16]byte
+	// Its length, above queue_result_bytes_max and at most queue_value_bytes_max; in bytes.
+	Size uint64
+}
+
+// Sizes of a CommitValueFile on the wire, in bytes. The largest is derived from the bounds.
+const (
+	CommitValueFileMinSize = 24
+	CommitValueFileMaxSize = 24
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *CommitValueFile) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueCommitValueFile)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *CommitValueFile) DecodeValue(value []byte) error {
+	var v CommitValueFileView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *CommitValueFile) write(w *codec.Writer) {
+	w.UUID(m.ID)
+	w.U64(m.Size)
+}
+
+// CommitValueFileView is a CommitValueFile whose text, bytes and lists alias the value that it was read from.
+type CommitValueFileView struct {
+	ID   [16]byte
+	Size uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *CommitValueFileView) DecodeValue(value []byte) error {
+	*v = CommitValueFileView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueCommitValueFile)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *CommitValueFileView) Owned() CommitValueFile {
+	return CommitValueFile{
+		ID:   v.ID,
+		Size: v.Size,
+	}
+}
+
+func (v *CommitValueFileView) read(r *codec.Reader) {
+	v.ID = r.UUID(&fieldCommitValueFile_ID)
+	v.Size = r.U64(&fieldCommitValueFile_Size)
+}
+
 // CommitParent is a part of other values. A step of a job that has other jobs as its children.
 type CommitParent struct {
 	// The job's queue; at most route_bytes_max bytes.
@@ -784,6 +848,78 @@ func (v *CommitPartFlowsView) read(r *codec.Reader) {
 	}
 	if v.HasAllowFailure = r.Bool(&fieldCommitPartFlows_AllowFailure); v.HasAllowFailure {
 		v.AllowFailure = r.Bool(&fieldCommitPartFlows_AllowFailure)
+	}
+}
+
+// CommitPartJobHistory is a part of other values. The fields of one part that need job_history.
+type CommitPartJobHistory struct {
+	// The item, from 0.
+	Index uint32
+	// A result above queue_result_bytes_max, in place of result; on the wire only with HasResultFile.
+	ResultFile    CommitValueFile
+	HasResultFile bool
+}
+
+// Sizes of a CommitPartJobHistory on the wire, in bytes. The largest is derived from the bounds.
+const (
+	CommitPartJobHistoryMinSize = 5
+	CommitPartJobHistoryMaxSize = 29
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *CommitPartJobHistory) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueCommitPartJobHistory)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *CommitPartJobHistory) DecodeValue(value []byte) error {
+	var v CommitPartJobHistoryView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *CommitPartJobHistory) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasResultFile)
+	if m.HasResultFile {
+		m.ResultFile.write(w)
+	}
+}
+
+// CommitPartJobHistoryView is a CommitPartJobHistory whose text, bytes and lists alias the value that it was read from.
+type CommitPartJobHistoryView struct {
+	Index         uint32
+	ResultFile    CommitValueFileView
+	HasResultFile bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *CommitPartJobHistoryView) DecodeValue(value []byte) error {
+	*v = CommitPartJobHistoryView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueCommitPartJobHistory)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *CommitPartJobHistoryView) Owned() CommitPartJobHistory {
+	return CommitPartJobHistory{
+		Index:         v.Index,
+		ResultFile:    v.ResultFile.Owned(),
+		HasResultFile: v.HasResultFile,
+	}
+}
+
+func (v *CommitPartJobHistoryView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldCommitPartJobHistory_Index)
+	if v.HasResultFile = r.Bool(&fieldCommitPartJobHistory_ResultFile); v.HasResultFile {
+		v.ResultFile.read(r)
 	}
 }
 
@@ -1460,6 +1596,10 @@ type CommitPartComplete struct {
 	// in the carrier of a list.
 	Result    []byte
 	HasResult bool
+	// A result above queue_result_bytes_max, in place of result; on the wire only with HasResultFile and only in the
+	// carrier of a list.
+	ResultFile    CommitValueFile
+	HasResultFile bool
 }
 
 // Sizes of a CommitPartComplete on the wire, in bytes. The largest is derived from the bounds.
@@ -1493,13 +1633,15 @@ func (m *CommitPartComplete) write(w *codec.Writer) {
 
 // CommitPartCompleteView is a CommitPartComplete whose text, bytes and lists alias the value that it was read from.
 type CommitPartCompleteView struct {
-	Route     []byte
-	MessageID uint64
-	SentAt    uint64
-	Token     uint64
-	HasToken  bool
-	Result    []byte
-	HasResult bool
+	Route         []byte
+	MessageID     uint64
+	SentAt        uint64
+	Token         uint64
+	HasToken      bool
+	Result        []byte
+	HasResult     bool
+	ResultFile    CommitValueFileView
+	HasResultFile bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1514,13 +1656,15 @@ func (v *CommitPartCompleteView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *CommitPartCompleteView) Owned() CommitPartComplete {
 	return CommitPartComplete{
-		Route:     string(v.Route),
-		MessageID: v.MessageID,
-		SentAt:    v.SentAt,
-		Token:     v.Token,
-		HasToken:  v.HasToken,
-		Result:    append([]byte(nil), v.Result...),
-		HasResult: v.HasResult,
+		Route:         string(v.Route),
+		MessageID:     v.MessageID,
+		SentAt:        v.SentAt,
+		Token:         v.Token,
+		HasToken:      v.HasToken,
+		Result:        append([]byte(nil), v.Result...),
+		HasResult:     v.HasResult,
+		ResultFile:    v.ResultFile.Owned(),
+		HasResultFile: v.HasResultFile,
 	}
 }
 
@@ -2078,47 +2222,54 @@ func (m *CommitApplyRequest) write(w *codec.Writer) {
 	carrierPartsStreamControl := countCommitPartStreamControl(m.Parts)
 	carrierPartsJobEndings := countCommitPartJobEndings(m.Parts)
 	carrierPartsFlows := countCommitPartFlows(m.Parts)
+	carrierPartsJobHistory := countCommitPartJobHistory(m.Parts)
 	writeCommitPartList(w, &fieldCommitApplyRequest_Parts, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts)
 	w.Bool(m.HasFence)
 	if m.HasFence {
 		m.Fence.write(w)
 	}
 	w.U32(m.Wait)
-	if m.HasFiles || m.HasUpload || carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 || carrierPartsFlows != 0 {
+	if m.HasFiles || m.HasUpload || carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 || carrierPartsFlows != 0 || carrierPartsJobHistory != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeCommitFileList(w, &fieldCommitApplyRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if m.HasUpload || carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 || carrierPartsFlows != 0 {
+	if m.HasUpload || carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 || carrierPartsFlows != 0 || carrierPartsJobHistory != 0 {
 		w.Bool(m.HasUpload)
 	}
 	if m.HasUpload {
 		w.UUID(m.Upload)
 	}
-	if carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 || carrierPartsFlows != 0 {
+	if carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 || carrierPartsFlows != 0 || carrierPartsJobHistory != 0 {
 		w.Bool(carrierPartsJobControl != 0)
 	}
 	if carrierPartsJobControl != 0 {
 		writeCommitPartJobControlList(w, &fieldCommitApplyRequest_PartsJobControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsJobControl)
 	}
-	if carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 || carrierPartsFlows != 0 {
+	if carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 || carrierPartsFlows != 0 || carrierPartsJobHistory != 0 {
 		w.Bool(carrierPartsStreamControl != 0)
 	}
 	if carrierPartsStreamControl != 0 {
 		writeCommitPartStreamControlList(w, &fieldCommitApplyRequest_PartsStreamControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsStreamControl)
 	}
-	if carrierPartsJobEndings != 0 || carrierPartsFlows != 0 {
+	if carrierPartsJobEndings != 0 || carrierPartsFlows != 0 || carrierPartsJobHistory != 0 {
 		w.Bool(carrierPartsJobEndings != 0)
 	}
 	if carrierPartsJobEndings != 0 {
 		writeCommitPartJobEndingsList(w, &fieldCommitApplyRequest_PartsJobEndings, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsJobEndings)
 	}
-	if carrierPartsFlows != 0 {
+	if carrierPartsFlows != 0 || carrierPartsJobHistory != 0 {
 		w.Bool(carrierPartsFlows != 0)
 	}
 	if carrierPartsFlows != 0 {
 		writeCommitPartFlowsList(w, &fieldCommitApplyRequest_PartsFlows, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsFlows)
+	}
+	if carrierPartsJobHistory != 0 {
+		w.Bool(carrierPartsJobHistory != 0)
+	}
+	if carrierPartsJobHistory != 0 {
+		writeCommitPartJobHistoryList(w, &fieldCommitApplyRequest_PartsJobHistory, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsJobHistory)
 	}
 }
 
@@ -2202,6 +2353,13 @@ func (v *CommitApplyRequestView) read(r *codec.Reader) {
 		carrier.read(r, &fieldCommitApplyRequest_PartsFlows, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax})
 		v.Parts.laterFlows = carrier.list
 		r.Carrier(&fieldCommitApplyRequest_PartsFlows, start, v.Parts.fitsFlows())
+	}
+	if r.More() && r.Bool(&fieldCommitApplyRequest_PartsJobHistory) {
+		start := r.Offset()
+		var carrier CommitPartJobHistoryList
+		carrier.read(r, &fieldCommitApplyRequest_PartsJobHistory, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax})
+		v.Parts.laterJobHistory = carrier.list
+		r.Carrier(&fieldCommitApplyRequest_PartsJobHistory, start, v.Parts.fitsJobHistory())
 	}
 }
 
@@ -2687,6 +2845,51 @@ func (l *CommitPartFlowsList) read(r *codec.Reader, f *codec.Field, shape codec.
 	l.list = walk.End(r)
 }
 
+// CommitPartJobHistoryList is a list inside a received value. It was checked when it was read.
+type CommitPartJobHistoryList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l CommitPartJobHistoryList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l CommitPartJobHistoryList) All() iter.Seq[CommitPartJobHistoryView] {
+	return func(yield func(CommitPartJobHistoryView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item CommitPartJobHistoryView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l CommitPartJobHistoryList) Owned() []CommitPartJobHistory {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]CommitPartJobHistory, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *CommitPartJobHistoryList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, CommitPartJobHistoryMinSize, shape)
+	for walk.Next(r) {
+		var item CommitPartJobHistoryView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
 // CommitPartList is a list inside a received value. It was checked when it was read.
 type CommitPartList struct {
 	list               codec.List
@@ -2694,6 +2897,7 @@ type CommitPartList struct {
 	laterStreamControl codec.List
 	laterJobEndings    codec.List
 	laterFlows         codec.List
+	laterJobHistory    codec.List
 }
 
 // Len returns the number of elements.
@@ -2709,6 +2913,7 @@ func (l CommitPartList) All() iter.Seq[CommitPartView] {
 		laterStreamControl := l.laterStreamControl.Elements()
 		laterJobEndings := l.laterJobEndings.Elements()
 		laterFlows := l.laterFlows.Elements()
+		laterJobHistory := l.laterJobHistory.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item CommitPartView
 			item.read(&r)
@@ -2723,6 +2928,9 @@ func (l CommitPartList) All() iter.Seq[CommitPartView] {
 			}
 			if laterFlows.AtIndex(index) {
 				item.mergeFlows(&laterFlows)
+			}
+			if laterJobHistory.AtIndex(index) {
+				item.mergeJobHistory(&laterJobHistory)
 			}
 			if !yield(item) {
 				return
@@ -3028,6 +3236,68 @@ func (l *CommitPartList) fitsFlows() bool {
 		}
 	}
 	return !laterFlows.More()
+}
+
+// countCommitPartJobHistory returns the number of items that have any of the carrier's fields.
+func countCommitPartJobHistory(items []CommitPart) (count int) {
+	for i := range items {
+		var carried bool
+		switch items[i].Kind {
+		case CommitPartKindComplete:
+			from := &items[i].Complete
+			carried = from.HasResultFile
+		}
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeCommitPartJobHistoryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPart, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := CommitPartJobHistory{Index: uint32(i)}
+		switch items[i].Kind {
+		case CommitPartKindComplete:
+			from := &items[i].Complete
+			element.ResultFile, element.HasResultFile = from.ResultFile, from.HasResultFile
+		}
+		if element.HasResultFile {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeJobHistory reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *CommitPartView) mergeJobHistory(r *codec.Reader) bool {
+	var item CommitPartJobHistoryView
+	item.read(r)
+	switch v.Kind {
+	case CommitPartKindComplete:
+		v.Complete.ResultFile, v.Complete.HasResultFile = item.ResultFile, item.HasResultFile
+		return true
+	}
+	return !(item.HasResultFile)
+}
+
+// fitsJobHistory reports whether every element of the carrier finds an item that has its fields.
+func (l *CommitPartList) fitsJobHistory() bool {
+	r, walk := l.list.Walk()
+	laterJobHistory := l.laterJobHistory.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item CommitPartView
+		item.read(&r)
+		if laterJobHistory.AtIndex(index) && !item.mergeJobHistory(&laterJobHistory) {
+			return false
+		}
+	}
+	return !laterJobHistory.More()
 }
 
 func writeCommitPartList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPart) {

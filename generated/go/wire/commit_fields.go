@@ -28,6 +28,13 @@ var (
 	fieldCommitFile_Size   = codec.Field{Name: "commit.file.size"}
 )
 
+// Fields of CommitValueFile as errors name them.
+var (
+	valueCommitValueFile      = codec.Field{Name: "commit.value_file"}
+	fieldCommitValueFile_ID   = codec.Field{Name: "commit.value_file.id"}
+	fieldCommitValueFile_Size = codec.Field{Name: "commit.value_file.size"}
+)
+
 // Fields of CommitParent as errors name them.
 var (
 	valueCommitParent       = codec.Field{Name: "commit.parent"}
@@ -73,6 +80,13 @@ var (
 	fieldCommitPartFlows_After        = codec.Field{Name: "commit.part_flows.after", Bound: "commit_parts_max"}
 	fieldCommitPartFlows_Parent       = codec.Field{Name: "commit.part_flows.parent"}
 	fieldCommitPartFlows_AllowFailure = codec.Field{Name: "commit.part_flows.allow_failure"}
+)
+
+// Fields of CommitPartJobHistory as errors name them.
+var (
+	valueCommitPartJobHistory            = codec.Field{Name: "commit.part_job_history"}
+	fieldCommitPartJobHistory_Index      = codec.Field{Name: "commit.part_job_history.index"}
+	fieldCommitPartJobHistory_ResultFile = codec.Field{Name: "commit.part_job_history.result_file"}
 )
 
 // Fields of CommitPartPut as errors name them.
@@ -186,6 +200,7 @@ var (
 	fieldCommitApplyRequest_PartsStreamControl = codec.Field{Name: "commit.apply.parts_stream_control", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
 	fieldCommitApplyRequest_PartsJobEndings    = codec.Field{Name: "commit.apply.parts_job_endings", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
 	fieldCommitApplyRequest_PartsFlows         = codec.Field{Name: "commit.apply.parts_flows", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_PartsJobHistory    = codec.Field{Name: "commit.apply.parts_job_history", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
 )
 
 const rulesCommitApplyReply = "X-01, X-02, X-03, X-04, X-05, X-06, Q-136"

@@ -91,6 +91,27 @@ var layoutCommitFile = codec.Layout{
 	},
 }
 
+var layoutCommitValueFile = codec.Layout{
+	Name:  "commit.value_file",
+	Doc:   "A file that holds a result above queue_result_bytes_max.",
+	Value: &valueCommitValueFile,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "id",
+			Field: &fieldCommitValueFile_ID,
+			Type:  codec.TypeUUID,
+			Doc:   "The ID from CREATE.",
+		},
+		{
+			Name:  "size",
+			Field: &fieldCommitValueFile_Size,
+			Type:  codec.TypeU64,
+			Doc:   "Its length, above queue_result_bytes_max and at most queue_value_bytes_max.",
+			Unit:  "bytes",
+		},
+	},
+}
+
 var layoutCommitParent = codec.Layout{
 	Name:  "commit.parent",
 	Doc:   "A step of a job that has other jobs as its children.",
@@ -302,6 +323,28 @@ var layoutCommitPartFlows = codec.Layout{
 			Field:    &fieldCommitPartFlows_AllowFailure,
 			Type:     codec.TypeBool,
 			Doc:      "Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutCommitPartJobHistory = codec.Layout{
+	Name:  "commit.part_job_history",
+	Doc:   "The fields of one part that need job_history.",
+	Value: &valueCommitPartJobHistory,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldCommitPartJobHistory_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "result_file",
+			Field:    &fieldCommitPartJobHistory_ResultFile,
+			Type:     codec.TypePart,
+			Doc:      "A result above queue_result_bytes_max, in place of result.",
+			Part:     &layoutCommitValueFile,
 			Presence: codec.Flagged,
 		},
 	},
@@ -677,7 +720,7 @@ var layoutCommitApplyRequest = codec.Layout{
 			Type:  codec.TypeList,
 			Doc:   "The parts, at least one.",
 			List:  codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
-			Elem:  &codec.LayoutField{Name: "parts", Field: &fieldCommitApplyRequest_Parts, Type: codec.TypeChoice, Doc: "The parts, at least one.", Width: 1, Choice: &valueCommitPart, Forms: []codec.Form{{Number: uint64(CommitPartKindPut), Layout: &layoutCommitPartPut}, {Number: uint64(CommitPartKindInsert), Layout: &layoutCommitPartInsert}, {Number: uint64(CommitPartKindRemove), Layout: &layoutCommitPartRemove}, {Number: uint64(CommitPartKindCheck), Layout: &layoutCommitPartCheck}, {Number: uint64(CommitPartKindAppend), Layout: &layoutCommitPartAppend, Later: []string{"headers"}}, {Number: uint64(CommitPartKindSend), Layout: &layoutCommitPartSend, Later: []string{"priority", "group", "unique", "replace", "keep_finished", "run_at", "delay_fraction", "expires_after_fraction", "default_keep_finished", "after", "parent", "allow_failure"}}, {Number: uint64(CommitPartKindComplete), Layout: &layoutCommitPartComplete, Later: []string{"token", "result"}}, {Number: uint64(CommitPartKindIncrement), Layout: &layoutCommitPartIncrement}}},
+			Elem:  &codec.LayoutField{Name: "parts", Field: &fieldCommitApplyRequest_Parts, Type: codec.TypeChoice, Doc: "The parts, at least one.", Width: 1, Choice: &valueCommitPart, Forms: []codec.Form{{Number: uint64(CommitPartKindPut), Layout: &layoutCommitPartPut}, {Number: uint64(CommitPartKindInsert), Layout: &layoutCommitPartInsert}, {Number: uint64(CommitPartKindRemove), Layout: &layoutCommitPartRemove}, {Number: uint64(CommitPartKindCheck), Layout: &layoutCommitPartCheck}, {Number: uint64(CommitPartKindAppend), Layout: &layoutCommitPartAppend, Later: []string{"headers"}}, {Number: uint64(CommitPartKindSend), Layout: &layoutCommitPartSend, Later: []string{"priority", "group", "unique", "replace", "keep_finished", "run_at", "delay_fraction", "expires_after_fraction", "default_keep_finished", "after", "parent", "allow_failure"}}, {Number: uint64(CommitPartKindComplete), Layout: &layoutCommitPartComplete, Later: []string{"token", "result", "result_file"}}, {Number: uint64(CommitPartKindIncrement), Layout: &layoutCommitPartIncrement}}},
 		},
 		{
 			Name:     "fence",
@@ -750,6 +793,17 @@ var layoutCommitApplyRequest = codec.Layout{
 			Doc:      "The later fields of parts, for each item that has any, by rising index.",
 			List:     codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
 			Elem:     &codec.LayoutField{Name: "parts_flows", Field: &fieldCommitApplyRequest_PartsFlows, Type: codec.TypePart, Doc: "The later fields of parts, for each item that has any, by rising index.", Part: &layoutCommitPartFlows},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  0,
+		},
+		{
+			Name:     "parts_job_history",
+			Field:    &fieldCommitApplyRequest_PartsJobHistory,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of parts, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "parts_job_history", Field: &fieldCommitApplyRequest_PartsJobHistory, Type: codec.TypePart, Doc: "The later fields of parts, for each item that has any, by rising index.", Part: &layoutCommitPartJobHistory},
 			Presence: codec.TailFlagged,
 			Carrier:  true,
 			Extends:  0,

@@ -964,6 +964,14 @@ type QueueSettlement struct {
 	// on the wire only with HasTrace and only in the carrier of a list.
 	Trace    string
 	HasTrace bool
+	// For complete. A result above queue_result_bytes_max, in place of result; on the wire only with HasResultFile and only
+	// in the carrier of a list.
+	ResultFile    QueueValueFile
+	HasResultFile bool
+	// For complete. The handler had a result, and storage had no room for its file; on the wire only with HasResultDropped
+	// and only in the carrier of a list.
+	ResultDropped    bool
+	HasResultDropped bool
 }
 
 // Sizes of a QueueSettlement on the wire, in bytes. The largest is derived from the bounds.
@@ -1008,28 +1016,32 @@ func (m *QueueSettlement) write(w *codec.Writer) {
 
 // QueueSettlementView is a QueueSettlement whose text, bytes and lists alias the value that it was read from.
 type QueueSettlementView struct {
-	MessageID      uint64
-	Token          uint64
-	SentAt         uint64
-	Outcome        QueueOutcome
-	Delay          uint64
-	HasDelay       bool
-	Reason         []byte
-	HasReason      bool
-	Result         []byte
-	HasResult      bool
-	Unstarted      bool
-	HasUnstarted   bool
-	Undecodable    bool
-	HasUndecodable bool
-	Pause          uint64
-	HasPause       bool
-	PauseQueue     bool
-	HasPauseQueue  bool
-	Causes         []byte
-	HasCauses      bool
-	Trace          []byte
-	HasTrace       bool
+	MessageID        uint64
+	Token            uint64
+	SentAt           uint64
+	Outcome          QueueOutcome
+	Delay            uint64
+	HasDelay         bool
+	Reason           []byte
+	HasReason        bool
+	Result           []byte
+	HasResult        bool
+	Unstarted        bool
+	HasUnstarted     bool
+	Undecodable      bool
+	HasUndecodable   bool
+	Pause            uint64
+	HasPause         bool
+	PauseQueue       bool
+	HasPauseQueue    bool
+	Causes           []byte
+	HasCauses        bool
+	Trace            []byte
+	HasTrace         bool
+	ResultFile       QueueValueFileView
+	HasResultFile    bool
+	ResultDropped    bool
+	HasResultDropped bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1044,28 +1056,32 @@ func (v *QueueSettlementView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueSettlementView) Owned() QueueSettlement {
 	return QueueSettlement{
-		MessageID:      v.MessageID,
-		Token:          v.Token,
-		SentAt:         v.SentAt,
-		Outcome:        v.Outcome,
-		Delay:          v.Delay,
-		HasDelay:       v.HasDelay,
-		Reason:         string(v.Reason),
-		HasReason:      v.HasReason,
-		Result:         append([]byte(nil), v.Result...),
-		HasResult:      v.HasResult,
-		Unstarted:      v.Unstarted,
-		HasUnstarted:   v.HasUnstarted,
-		Undecodable:    v.Undecodable,
-		HasUndecodable: v.HasUndecodable,
-		Pause:          v.Pause,
-		HasPause:       v.HasPause,
-		PauseQueue:     v.PauseQueue,
-		HasPauseQueue:  v.HasPauseQueue,
-		Causes:         string(v.Causes),
-		HasCauses:      v.HasCauses,
-		Trace:          string(v.Trace),
-		HasTrace:       v.HasTrace,
+		MessageID:        v.MessageID,
+		Token:            v.Token,
+		SentAt:           v.SentAt,
+		Outcome:          v.Outcome,
+		Delay:            v.Delay,
+		HasDelay:         v.HasDelay,
+		Reason:           string(v.Reason),
+		HasReason:        v.HasReason,
+		Result:           append([]byte(nil), v.Result...),
+		HasResult:        v.HasResult,
+		Unstarted:        v.Unstarted,
+		HasUnstarted:     v.HasUnstarted,
+		Undecodable:      v.Undecodable,
+		HasUndecodable:   v.HasUndecodable,
+		Pause:            v.Pause,
+		HasPause:         v.HasPause,
+		PauseQueue:       v.PauseQueue,
+		HasPauseQueue:    v.HasPauseQueue,
+		Causes:           string(v.Causes),
+		HasCauses:        v.HasCauses,
+		Trace:            string(v.Trace),
+		HasTrace:         v.HasTrace,
+		ResultFile:       v.ResultFile.Owned(),
+		HasResultFile:    v.HasResultFile,
+		ResultDropped:    v.ResultDropped,
+		HasResultDropped: v.HasResultDropped,
 	}
 }
 
@@ -1323,6 +1339,71 @@ func (v *QueueFileView) read(r *codec.Reader) {
 	v.IsBody = r.Bool(&fieldQueueFile_IsBody)
 	v.ID = r.UUID(&fieldQueueFile_ID)
 	v.Size = r.U64(&fieldQueueFile_Size)
+}
+
+// QueueValueFile is a part of other values. A file that holds a step's value, a signal or a result above
+// queue_result_bytes_max.
+type QueueValueFile struct {
+	// The ID from CREATE.
+	ID [16]byte
+	// Its length, above queue_result_bytes_max and at most queue_value_bytes_max; in bytes.
+	Size uint64
+}
+
+// Sizes of a QueueValueFile on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueValueFileMinSize = 24
+	QueueValueFileMaxSize = 24
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueValueFile) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueValueFile)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueValueFile) DecodeValue(value []byte) error {
+	var v QueueValueFileView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueValueFile) write(w *codec.Writer) {
+	w.UUID(m.ID)
+	w.U64(m.Size)
+}
+
+// QueueValueFileView is a QueueValueFile whose text, bytes and lists alias the value that it was read from.
+type QueueValueFileView struct {
+	ID   [16]byte
+	Size uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueValueFileView) DecodeValue(value []byte) error {
+	*v = QueueValueFileView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueValueFile)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueValueFileView) Owned() QueueValueFile {
+	return QueueValueFile{
+		ID:   v.ID,
+		Size: v.Size,
+	}
+}
+
+func (v *QueueValueFileView) read(r *codec.Reader) {
+	v.ID = r.UUID(&fieldQueueValueFile_ID)
+	v.Size = r.U64(&fieldQueueValueFile_Size)
 }
 
 // QueueDuplicate is a part of other values. An entry of a batch that stored nothing, because an unfinished job has its
@@ -1613,7 +1694,8 @@ type QueueJobRecord struct {
 	Progress string
 	// The result that its handler has set, or empty; at most queue_result_bytes_max bytes.
 	Result []byte
-	// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+	// Whether it had a result that is missing here: storage was full, it has no record and ended too long before the wait,
+	// or the client is too old for a large result.
 	ResultDropped bool
 	// The step that it is a child of, if any; on the wire only with HasParent.
 	Parent    QueueParent
@@ -1640,12 +1722,15 @@ type QueueJobRecord struct {
 	// the wire only with HasHistoryDropped.
 	HistoryDropped    bool
 	HasHistoryDropped bool
+	// A result above queue_result_bytes_max, in place of result; on the wire only with HasResultFile.
+	ResultFile    QueueValueFile
+	HasResultFile bool
 }
 
 // Sizes of a QueueJobRecord on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueJobRecordMinSize = 46
-	QueueJobRecordMaxSize = 28084
+	QueueJobRecordMaxSize = 28109
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -1694,47 +1779,53 @@ func (m *QueueJobRecord) write(w *codec.Writer) {
 	w.String(&fieldQueueJobRecord_Progress, m.Progress, bounds.QueueProgressBytesMax)
 	w.Bytes(&fieldQueueJobRecord_Result, m.Result, bounds.QueueResultBytesMax)
 	w.Bool(m.ResultDropped)
-	if m.HasParent || m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped {
+	if m.HasParent || m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
 		w.Bool(m.HasParent)
 	}
 	if m.HasParent {
 		m.Parent.write(w)
 	}
-	if m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped {
+	if m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
 		w.Bool(m.HasDepth)
 	}
 	if m.HasDepth {
 		w.U32(m.Depth)
 	}
-	if m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped {
+	if m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
 		w.Bool(m.HasAwaitedStep)
 	}
 	if m.HasAwaitedStep {
 		w.String(&fieldQueueJobRecord_AwaitedStep, m.AwaitedStep, bounds.QueueStepNameBytesMax)
 	}
-	if m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped {
+	if m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
 		w.Bool(m.HasWaits)
 	}
 	if m.HasWaits {
 		writeQueueJobWaitList(w, &fieldQueueJobRecord_Waits, codec.ListShape{Most: bounds.QueueWaitCausesMax, MostBytes: bounds.QueueWaitsBytesMax}, m.Waits)
 	}
-	if m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped {
+	if m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
 		w.Bool(m.HasSuperseded)
 	}
 	if m.HasSuperseded {
 		w.Bool(m.Superseded)
 	}
-	if m.HasHistoryKept || m.HasHistoryDropped {
+	if m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
 		w.Bool(m.HasHistoryKept)
 	}
 	if m.HasHistoryKept {
 		w.Bool(m.HistoryKept)
 	}
-	if m.HasHistoryDropped {
+	if m.HasHistoryDropped || m.HasResultFile {
 		w.Bool(m.HasHistoryDropped)
 	}
 	if m.HasHistoryDropped {
 		w.Bool(m.HistoryDropped)
+	}
+	if m.HasResultFile {
+		w.Bool(m.HasResultFile)
+	}
+	if m.HasResultFile {
+		m.ResultFile.write(w)
 	}
 }
 
@@ -1773,6 +1864,8 @@ type QueueJobRecordView struct {
 	HasHistoryKept    bool
 	HistoryDropped    bool
 	HasHistoryDropped bool
+	ResultFile        QueueValueFileView
+	HasResultFile     bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1820,6 +1913,8 @@ func (v *QueueJobRecordView) Owned() QueueJobRecord {
 		HasHistoryKept:    v.HasHistoryKept,
 		HistoryDropped:    v.HistoryDropped,
 		HasHistoryDropped: v.HasHistoryDropped,
+		ResultFile:        v.ResultFile.Owned(),
+		HasResultFile:     v.HasResultFile,
 	}
 }
 
@@ -1889,6 +1984,12 @@ func (v *QueueJobRecordView) read(r *codec.Reader) {
 	}
 	if v.HasHistoryDropped {
 		v.HistoryDropped = r.Bool(&fieldQueueJobRecord_HistoryDropped)
+	}
+	if r.More() {
+		v.HasResultFile = r.Bool(&fieldQueueJobRecord_ResultFile)
+	}
+	if v.HasResultFile {
+		v.ResultFile.read(r)
 	}
 }
 
@@ -2429,6 +2530,10 @@ type QueueStep struct {
 	// and only in the carrier of a list.
 	DoneAt    uint64
 	HasDoneAt bool
+	// A value above queue_result_bytes_max, in place of value; on the wire only with HasValueFile and only in the carrier
+	// of a list.
+	ValueFile    QueueValueFile
+	HasValueFile bool
 }
 
 // Sizes of a QueueStep on the wire, in bytes. The largest is derived from the bounds.
@@ -2498,6 +2603,8 @@ type QueueStepView struct {
 	HasCreatedAt bool
 	DoneAt       uint64
 	HasDoneAt    bool
+	ValueFile    QueueValueFileView
+	HasValueFile bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2534,6 +2641,8 @@ func (v *QueueStepView) Owned() QueueStep {
 		HasCreatedAt: v.HasCreatedAt,
 		DoneAt:       v.DoneAt,
 		HasDoneAt:    v.HasDoneAt,
+		ValueFile:    v.ValueFile.Owned(),
+		HasValueFile: v.HasValueFile,
 	}
 }
 
@@ -2658,6 +2767,10 @@ type QueueStepJob struct {
 	Result []byte
 	// Why its last attempt failed, or why it is a dead letter. It may be empty; at most queue_reason_bytes_max bytes.
 	LastError string
+	// A result above queue_result_bytes_max, in place of result; on the wire only with HasResultFile and only in the
+	// carrier of a list.
+	ResultFile    QueueValueFile
+	HasResultFile bool
 }
 
 // Sizes of a QueueStepJob on the wire, in bytes. The largest is derived from the bounds.
@@ -2694,11 +2807,13 @@ func (m *QueueStepJob) write(w *codec.Writer) {
 
 // QueueStepJobView is a QueueStepJob whose text, bytes and lists alias the value that it was read from.
 type QueueStepJobView struct {
-	Route     []byte
-	ID        uint64
-	State     QueueJobState
-	Result    []byte
-	LastError []byte
+	Route         []byte
+	ID            uint64
+	State         QueueJobState
+	Result        []byte
+	LastError     []byte
+	ResultFile    QueueValueFileView
+	HasResultFile bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2713,11 +2828,13 @@ func (v *QueueStepJobView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueStepJobView) Owned() QueueStepJob {
 	return QueueStepJob{
-		Route:     string(v.Route),
-		ID:        v.ID,
-		State:     v.State,
-		Result:    append([]byte(nil), v.Result...),
-		LastError: string(v.LastError),
+		Route:         string(v.Route),
+		ID:            v.ID,
+		State:         v.State,
+		Result:        append([]byte(nil), v.Result...),
+		LastError:     string(v.LastError),
+		ResultFile:    v.ResultFile.Owned(),
+		HasResultFile: v.HasResultFile,
 	}
 }
 
@@ -3504,12 +3621,18 @@ type QueueSettlementJobHistory struct {
 	// on the wire only with HasTrace.
 	Trace    string
 	HasTrace bool
+	// For complete. A result above queue_result_bytes_max, in place of result; on the wire only with HasResultFile.
+	ResultFile    QueueValueFile
+	HasResultFile bool
+	// For complete. The handler had a result, and storage had no room for its file; on the wire only with HasResultDropped.
+	ResultDropped    bool
+	HasResultDropped bool
 }
 
 // Sizes of a QueueSettlementJobHistory on the wire, in bytes. The largest is derived from the bounds.
 const (
-	QueueSettlementJobHistoryMinSize = 6
-	QueueSettlementJobHistoryMaxSize = 9230
+	QueueSettlementJobHistoryMinSize = 8
+	QueueSettlementJobHistoryMaxSize = 9257
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -3539,16 +3662,28 @@ func (m *QueueSettlementJobHistory) write(w *codec.Writer) {
 	if m.HasTrace {
 		w.String(&fieldQueueSettlementJobHistory_Trace, m.Trace, bounds.QueueTraceBytesMax)
 	}
+	w.Bool(m.HasResultFile)
+	if m.HasResultFile {
+		m.ResultFile.write(w)
+	}
+	w.Bool(m.HasResultDropped)
+	if m.HasResultDropped {
+		w.Bool(m.ResultDropped)
+	}
 }
 
 // QueueSettlementJobHistoryView is a QueueSettlementJobHistory whose text, bytes and lists alias the value that it was
 // read from.
 type QueueSettlementJobHistoryView struct {
-	Index     uint32
-	Causes    []byte
-	HasCauses bool
-	Trace     []byte
-	HasTrace  bool
+	Index            uint32
+	Causes           []byte
+	HasCauses        bool
+	Trace            []byte
+	HasTrace         bool
+	ResultFile       QueueValueFileView
+	HasResultFile    bool
+	ResultDropped    bool
+	HasResultDropped bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -3563,11 +3698,15 @@ func (v *QueueSettlementJobHistoryView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueSettlementJobHistoryView) Owned() QueueSettlementJobHistory {
 	return QueueSettlementJobHistory{
-		Index:     v.Index,
-		Causes:    string(v.Causes),
-		HasCauses: v.HasCauses,
-		Trace:     string(v.Trace),
-		HasTrace:  v.HasTrace,
+		Index:            v.Index,
+		Causes:           string(v.Causes),
+		HasCauses:        v.HasCauses,
+		Trace:            string(v.Trace),
+		HasTrace:         v.HasTrace,
+		ResultFile:       v.ResultFile.Owned(),
+		HasResultFile:    v.HasResultFile,
+		ResultDropped:    v.ResultDropped,
+		HasResultDropped: v.HasResultDropped,
 	}
 }
 
@@ -3578,6 +3717,12 @@ func (v *QueueSettlementJobHistoryView) read(r *codec.Reader) {
 	}
 	if v.HasTrace = r.Bool(&fieldQueueSettlementJobHistory_Trace); v.HasTrace {
 		v.Trace = r.String(&fieldQueueSettlementJobHistory_Trace, bounds.QueueTraceBytesMax)
+	}
+	if v.HasResultFile = r.Bool(&fieldQueueSettlementJobHistory_ResultFile); v.HasResultFile {
+		v.ResultFile.read(r)
+	}
+	if v.HasResultDropped = r.Bool(&fieldQueueSettlementJobHistory_ResultDropped); v.HasResultDropped {
+		v.ResultDropped = r.Bool(&fieldQueueSettlementJobHistory_ResultDropped)
 	}
 }
 
@@ -3881,12 +4026,15 @@ type QueueStepJobHistory struct {
 	// When a value, a failure or its deadline ended it, if that came after its creation; on the wire only with HasDoneAt.
 	DoneAt    uint64
 	HasDoneAt bool
+	// A value above queue_result_bytes_max, in place of value; on the wire only with HasValueFile.
+	ValueFile    QueueValueFile
+	HasValueFile bool
 }
 
 // Sizes of a QueueStepJobHistory on the wire, in bytes. The largest is derived from the bounds.
 const (
-	QueueStepJobHistoryMinSize = 6
-	QueueStepJobHistoryMaxSize = 22
+	QueueStepJobHistoryMinSize = 7
+	QueueStepJobHistoryMaxSize = 47
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -3916,6 +4064,10 @@ func (m *QueueStepJobHistory) write(w *codec.Writer) {
 	if m.HasDoneAt {
 		w.U64(m.DoneAt)
 	}
+	w.Bool(m.HasValueFile)
+	if m.HasValueFile {
+		m.ValueFile.write(w)
+	}
 }
 
 // QueueStepJobHistoryView is a QueueStepJobHistory whose text, bytes and lists alias the value that it was read from.
@@ -3925,6 +4077,8 @@ type QueueStepJobHistoryView struct {
 	HasCreatedAt bool
 	DoneAt       uint64
 	HasDoneAt    bool
+	ValueFile    QueueValueFileView
+	HasValueFile bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -3944,6 +4098,8 @@ func (v *QueueStepJobHistoryView) Owned() QueueStepJobHistory {
 		HasCreatedAt: v.HasCreatedAt,
 		DoneAt:       v.DoneAt,
 		HasDoneAt:    v.HasDoneAt,
+		ValueFile:    v.ValueFile.Owned(),
+		HasValueFile: v.HasValueFile,
 	}
 }
 
@@ -3954,6 +4110,82 @@ func (v *QueueStepJobHistoryView) read(r *codec.Reader) {
 	}
 	if v.HasDoneAt = r.Bool(&fieldQueueStepJobHistory_DoneAt); v.HasDoneAt {
 		v.DoneAt = r.U64(&fieldQueueStepJobHistory_DoneAt)
+	}
+	if v.HasValueFile = r.Bool(&fieldQueueStepJobHistory_ValueFile); v.HasValueFile {
+		v.ValueFile.read(r)
+	}
+}
+
+// QueueStepJobJobHistory is a part of other values. The fields of one step_job that need job_history.
+type QueueStepJobJobHistory struct {
+	// The item, from 0.
+	Index uint32
+	// A result above queue_result_bytes_max, in place of result; on the wire only with HasResultFile.
+	ResultFile    QueueValueFile
+	HasResultFile bool
+}
+
+// Sizes of a QueueStepJobJobHistory on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStepJobJobHistoryMinSize = 5
+	QueueStepJobJobHistoryMaxSize = 29
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStepJobJobHistory) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueStepJobJobHistory)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStepJobJobHistory) DecodeValue(value []byte) error {
+	var v QueueStepJobJobHistoryView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueStepJobJobHistory) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasResultFile)
+	if m.HasResultFile {
+		m.ResultFile.write(w)
+	}
+}
+
+// QueueStepJobJobHistoryView is a QueueStepJobJobHistory whose text, bytes and lists alias the value that it was read
+// from.
+type QueueStepJobJobHistoryView struct {
+	Index         uint32
+	ResultFile    QueueValueFileView
+	HasResultFile bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStepJobJobHistoryView) DecodeValue(value []byte) error {
+	*v = QueueStepJobJobHistoryView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueStepJobJobHistory)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStepJobJobHistoryView) Owned() QueueStepJobJobHistory {
+	return QueueStepJobJobHistory{
+		Index:         v.Index,
+		ResultFile:    v.ResultFile.Owned(),
+		HasResultFile: v.HasResultFile,
+	}
+}
+
+func (v *QueueStepJobJobHistoryView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueStepJobJobHistory_Index)
+	if v.HasResultFile = r.Bool(&fieldQueueStepJobJobHistory_ResultFile); v.HasResultFile {
+		v.ResultFile.read(r)
 	}
 }
 
@@ -8441,7 +8673,7 @@ type QueueGetReply struct {
 // Sizes of a QueueGetReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueGetReplyMinSize = 47
-	QueueGetReplyMaxSize = 28085
+	QueueGetReplyMaxSize = 28110
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -8598,7 +8830,7 @@ type QueueWaitReply struct {
 // Sizes of a QueueWaitReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueWaitReplyMinSize = 47
-	QueueWaitReplyMaxSize = 28085
+	QueueWaitReplyMaxSize = 28110
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -8878,7 +9110,7 @@ type QueueGetUniqueReply struct {
 // Sizes of a QueueGetUniqueReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueGetUniqueReplyMinSize = 47
-	QueueGetUniqueReplyMaxSize = 28085
+	QueueGetUniqueReplyMaxSize = 28110
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10244,12 +10476,15 @@ type QueueSetStepRequest struct {
 	Name string
 	// The value. It may be empty; at most queue_result_bytes_max bytes.
 	Value []byte
+	// A value above queue_result_bytes_max, in place of value; on the wire only with HasValueFile.
+	ValueFile    QueueValueFile
+	HasValueFile bool
 }
 
 // Sizes of a QueueSetStepRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueSetStepRequestMinSize = 20
-	QueueSetStepRequestMaxSize = 20628
+	QueueSetStepRequestMaxSize = 20653
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10274,14 +10509,22 @@ func (m *QueueSetStepRequest) write(w *codec.Writer) {
 	w.U64(m.MessageID)
 	w.String(&fieldQueueSetStepRequest_Name, m.Name, bounds.QueueStepNameBytesMax)
 	w.Bytes(&fieldQueueSetStepRequest_Value, m.Value, bounds.QueueResultBytesMax)
+	if m.HasValueFile {
+		w.Bool(m.HasValueFile)
+	}
+	if m.HasValueFile {
+		m.ValueFile.write(w)
+	}
 }
 
 // QueueSetStepRequestView is a QueueSetStepRequest whose text, bytes and lists alias the value that it was read from.
 type QueueSetStepRequestView struct {
-	Route     []byte
-	MessageID uint64
-	Name      []byte
-	Value     []byte
+	Route        []byte
+	MessageID    uint64
+	Name         []byte
+	Value        []byte
+	ValueFile    QueueValueFileView
+	HasValueFile bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10296,10 +10539,12 @@ func (v *QueueSetStepRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueSetStepRequestView) Owned() QueueSetStepRequest {
 	return QueueSetStepRequest{
-		Route:     string(v.Route),
-		MessageID: v.MessageID,
-		Name:      string(v.Name),
-		Value:     append([]byte(nil), v.Value...),
+		Route:        string(v.Route),
+		MessageID:    v.MessageID,
+		Name:         string(v.Name),
+		Value:        append([]byte(nil), v.Value...),
+		ValueFile:    v.ValueFile.Owned(),
+		HasValueFile: v.HasValueFile,
 	}
 }
 
@@ -10308,6 +10553,12 @@ func (v *QueueSetStepRequestView) read(r *codec.Reader) {
 	v.MessageID = r.U64(&fieldQueueSetStepRequest_MessageID)
 	v.Name = r.String(&fieldQueueSetStepRequest_Name, bounds.QueueStepNameBytesMax)
 	v.Value = r.Bytes(&fieldQueueSetStepRequest_Value, bounds.QueueResultBytesMax)
+	if r.More() {
+		v.HasValueFile = r.Bool(&fieldQueueSetStepRequest_ValueFile)
+	}
+	if v.HasValueFile {
+		v.ValueFile.read(r)
+	}
 }
 
 // QueueSetStepReply is the success of queue.set_step (message 235).
@@ -10320,12 +10571,15 @@ type QueueSetStepReply struct {
 	Duplicate bool
 	// Whether the value came too late, because the job's handler has already seen the step time out.
 	TimedOut bool
+	// A value above queue_result_bytes_max, in place of value; on the wire only with HasValueFile.
+	ValueFile    QueueValueFile
+	HasValueFile bool
 }
 
 // Sizes of a QueueSetStepReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueSetStepReplyMinSize = 7
-	QueueSetStepReplyMaxSize = 16391
+	QueueSetStepReplyMaxSize = 16416
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10350,13 +10604,21 @@ func (m *QueueSetStepReply) write(w *codec.Writer) {
 	w.Bytes(&fieldQueueSetStepReply_Value, m.Value, bounds.QueueResultBytesMax)
 	w.Bool(m.Duplicate)
 	w.Bool(m.TimedOut)
+	if m.HasValueFile {
+		w.Bool(m.HasValueFile)
+	}
+	if m.HasValueFile {
+		m.ValueFile.write(w)
+	}
 }
 
 // QueueSetStepReplyView is a QueueSetStepReply whose text, bytes and lists alias the value that it was read from.
 type QueueSetStepReplyView struct {
-	Value     []byte
-	Duplicate bool
-	TimedOut  bool
+	Value        []byte
+	Duplicate    bool
+	TimedOut     bool
+	ValueFile    QueueValueFileView
+	HasValueFile bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10371,9 +10633,11 @@ func (v *QueueSetStepReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueSetStepReplyView) Owned() QueueSetStepReply {
 	return QueueSetStepReply{
-		Value:     append([]byte(nil), v.Value...),
-		Duplicate: v.Duplicate,
-		TimedOut:  v.TimedOut,
+		Value:        append([]byte(nil), v.Value...),
+		Duplicate:    v.Duplicate,
+		TimedOut:     v.TimedOut,
+		ValueFile:    v.ValueFile.Owned(),
+		HasValueFile: v.HasValueFile,
 	}
 }
 
@@ -10382,6 +10646,12 @@ func (v *QueueSetStepReplyView) read(r *codec.Reader) {
 	v.Value = r.Bytes(&fieldQueueSetStepReply_Value, bounds.QueueResultBytesMax)
 	v.Duplicate = r.Bool(&fieldQueueSetStepReply_Duplicate)
 	v.TimedOut = r.Bool(&fieldQueueSetStepReply_TimedOut)
+	if r.More() {
+		v.HasValueFile = r.Bool(&fieldQueueSetStepReply_ValueFile)
+	}
+	if v.HasValueFile {
+		v.ValueFile.read(r)
+	}
 }
 
 // QueueAwaitStepRequest asks for queue.await_step (message 236). Return a step that is done, or else end the
@@ -10529,12 +10799,15 @@ type QueueAwaitStepReply struct {
 	State QueueAwaitState
 	// The step's value, or empty; at most queue_result_bytes_max bytes.
 	Value []byte
+	// A value above queue_result_bytes_max, in place of value; on the wire only with HasValueFile.
+	ValueFile    QueueValueFile
+	HasValueFile bool
 }
 
 // Sizes of a QueueAwaitStepReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueAwaitStepReplyMinSize = 6
-	QueueAwaitStepReplyMaxSize = 16390
+	QueueAwaitStepReplyMaxSize = 16415
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10559,12 +10832,20 @@ func (m *QueueAwaitStepReply) write(w *codec.Writer) {
 	w.U8(uint8(m.State))
 	w.Known(&fieldQueueAwaitStepReply_State, m.State.Known())
 	w.Bytes(&fieldQueueAwaitStepReply_Value, m.Value, bounds.QueueResultBytesMax)
+	if m.HasValueFile {
+		w.Bool(m.HasValueFile)
+	}
+	if m.HasValueFile {
+		m.ValueFile.write(w)
+	}
 }
 
 // QueueAwaitStepReplyView is a QueueAwaitStepReply whose text, bytes and lists alias the value that it was read from.
 type QueueAwaitStepReplyView struct {
-	State QueueAwaitState
-	Value []byte
+	State        QueueAwaitState
+	Value        []byte
+	ValueFile    QueueValueFileView
+	HasValueFile bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10579,8 +10860,10 @@ func (v *QueueAwaitStepReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueAwaitStepReplyView) Owned() QueueAwaitStepReply {
 	return QueueAwaitStepReply{
-		State: v.State,
-		Value: append([]byte(nil), v.Value...),
+		State:        v.State,
+		Value:        append([]byte(nil), v.Value...),
+		ValueFile:    v.ValueFile.Owned(),
+		HasValueFile: v.HasValueFile,
 	}
 }
 
@@ -10589,6 +10872,12 @@ func (v *QueueAwaitStepReplyView) read(r *codec.Reader) {
 	v.State = QueueAwaitState(r.U8(&fieldQueueAwaitStepReply_State))
 	r.Known(&fieldQueueAwaitStepReply_State, v.State.Known())
 	v.Value = r.Bytes(&fieldQueueAwaitStepReply_Value, bounds.QueueResultBytesMax)
+	if r.More() {
+		v.HasValueFile = r.Bool(&fieldQueueAwaitStepReply_ValueFile)
+	}
+	if v.HasValueFile {
+		v.ValueFile.read(r)
+	}
 }
 
 // QueueStepsRequest asks for queue.steps (message 237). Read one page of a job's steps.
@@ -10928,7 +11217,7 @@ type QueueStepJobsReply struct {
 // Sizes of a QueueStepJobsReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStepJobsReplyMinSize = 6
-	QueueStepJobsReplyMaxSize = 65534
+	QueueStepJobsReplyMaxSize = 65535
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10950,11 +11239,18 @@ func (m *QueueStepJobsReply) DecodeValue(value []byte) error {
 
 func (m *QueueStepJobsReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
+	carrierJobsJobHistory := countQueueStepJobJobHistory(m.Jobs)
 	w.Bool(m.HasNext)
 	if m.HasNext {
 		w.U32(m.Next)
 	}
 	writeQueueStepJobList(w, &fieldQueueStepJobsReply_Jobs, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Jobs)
+	if carrierJobsJobHistory != 0 {
+		w.Bool(carrierJobsJobHistory != 0)
+	}
+	if carrierJobsJobHistory != 0 {
+		writeQueueStepJobJobHistoryList(w, &fieldQueueStepJobsReply_JobsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Jobs, carrierJobsJobHistory)
+	}
 }
 
 // QueueStepJobsReplyView is a QueueStepJobsReply whose text, bytes and lists alias the value that it was read from.
@@ -10988,6 +11284,13 @@ func (v *QueueStepJobsReplyView) read(r *codec.Reader) {
 		v.Next = r.U32(&fieldQueueStepJobsReply_Next)
 	}
 	v.Jobs.read(r, &fieldQueueStepJobsReply_Jobs, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+	if r.More() && r.Bool(&fieldQueueStepJobsReply_JobsJobHistory) {
+		start := r.Offset()
+		var carrier QueueStepJobJobHistoryList
+		carrier.read(r, &fieldQueueStepJobsReply_JobsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+		v.Jobs.laterJobHistory = carrier.list
+		r.Carrier(&fieldQueueStepJobsReply_JobsJobHistory, start, v.Jobs.fitsJobHistory())
+	}
 }
 
 // QueueClosingRequest asks for queue.closing (message 239). Announce that the client closes in good order, so that the
@@ -11112,12 +11415,20 @@ type QueueFailStepRequest struct {
 	// first; at most queue_step_name_bytes_max bytes, on the wire only with HasFollows.
 	Follows    string
 	HasFollows bool
+	// The errors that the failure wraps or groups, one on each line. They are stored among the job's failures; at most
+	// queue_reason_bytes_max bytes, on the wire only with HasCauses.
+	Causes    string
+	HasCauses bool
+	// The stack trace. It is stored among the job's failures; at most queue_trace_bytes_max bytes, on the wire only with
+	// HasTrace.
+	Trace    string
+	HasTrace bool
 }
 
 // Sizes of a QueueFailStepRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueFailStepRequestMinSize = 44
-	QueueFailStepRequestMaxSize = 5552
+	QueueFailStepRequestMaxSize = 14778
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -11147,6 +11458,18 @@ func (m *QueueFailStepRequest) write(w *codec.Writer) {
 	if m.HasFollows {
 		w.String(&fieldQueueFailStepRequest_Follows, m.Follows, bounds.QueueStepNameBytesMax)
 	}
+	if m.HasCauses || m.HasTrace {
+		w.Bool(m.HasCauses)
+	}
+	if m.HasCauses {
+		w.String(&fieldQueueFailStepRequest_Causes, m.Causes, bounds.QueueReasonBytesMax)
+	}
+	if m.HasTrace {
+		w.Bool(m.HasTrace)
+	}
+	if m.HasTrace {
+		w.String(&fieldQueueFailStepRequest_Trace, m.Trace, bounds.QueueTraceBytesMax)
+	}
 }
 
 // QueueFailStepRequestView is a QueueFailStepRequest whose text, bytes and lists alias the value that it was read from.
@@ -11158,6 +11481,10 @@ type QueueFailStepRequestView struct {
 	Failure    QueueStepFailureView
 	Follows    []byte
 	HasFollows bool
+	Causes     []byte
+	HasCauses  bool
+	Trace      []byte
+	HasTrace   bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11179,6 +11506,10 @@ func (v *QueueFailStepRequestView) Owned() QueueFailStepRequest {
 		Failure:    v.Failure.Owned(),
 		Follows:    string(v.Follows),
 		HasFollows: v.HasFollows,
+		Causes:     string(v.Causes),
+		HasCauses:  v.HasCauses,
+		Trace:      string(v.Trace),
+		HasTrace:   v.HasTrace,
 	}
 }
 
@@ -11190,6 +11521,18 @@ func (v *QueueFailStepRequestView) read(r *codec.Reader) {
 	v.Failure.read(r)
 	if v.HasFollows = r.Bool(&fieldQueueFailStepRequest_Follows); v.HasFollows {
 		v.Follows = r.String(&fieldQueueFailStepRequest_Follows, bounds.QueueStepNameBytesMax)
+	}
+	if r.More() {
+		v.HasCauses = r.Bool(&fieldQueueFailStepRequest_Causes)
+	}
+	if v.HasCauses {
+		v.Causes = r.String(&fieldQueueFailStepRequest_Causes, bounds.QueueReasonBytesMax)
+	}
+	if r.More() {
+		v.HasTrace = r.Bool(&fieldQueueFailStepRequest_Trace)
+	}
+	if v.HasTrace {
+		v.Trace = r.String(&fieldQueueFailStepRequest_Trace, bounds.QueueTraceBytesMax)
 	}
 }
 
@@ -11271,12 +11614,15 @@ type QueueSignalRequest struct {
 	// bytes, on the wire only with HasKey.
 	Key    string
 	HasKey bool
+	// A value above queue_result_bytes_max, in place of value; on the wire only with HasValueFile.
+	ValueFile    QueueValueFile
+	HasValueFile bool
 }
 
 // Sizes of a QueueSignalRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueSignalRequestMinSize = 21
-	QueueSignalRequestMaxSize = 20761
+	QueueSignalRequestMaxSize = 20786
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -11305,16 +11651,24 @@ func (m *QueueSignalRequest) write(w *codec.Writer) {
 	if m.HasKey {
 		w.String(&fieldQueueSignalRequest_Key, m.Key, bounds.QueueKeyBytesMax)
 	}
+	if m.HasValueFile {
+		w.Bool(m.HasValueFile)
+	}
+	if m.HasValueFile {
+		m.ValueFile.write(w)
+	}
 }
 
 // QueueSignalRequestView is a QueueSignalRequest whose text, bytes and lists alias the value that it was read from.
 type QueueSignalRequestView struct {
-	Route     []byte
-	MessageID uint64
-	Name      []byte
-	Value     []byte
-	Key       []byte
-	HasKey    bool
+	Route        []byte
+	MessageID    uint64
+	Name         []byte
+	Value        []byte
+	Key          []byte
+	HasKey       bool
+	ValueFile    QueueValueFileView
+	HasValueFile bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11329,12 +11683,14 @@ func (v *QueueSignalRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueSignalRequestView) Owned() QueueSignalRequest {
 	return QueueSignalRequest{
-		Route:     string(v.Route),
-		MessageID: v.MessageID,
-		Name:      string(v.Name),
-		Value:     append([]byte(nil), v.Value...),
-		Key:       string(v.Key),
-		HasKey:    v.HasKey,
+		Route:        string(v.Route),
+		MessageID:    v.MessageID,
+		Name:         string(v.Name),
+		Value:        append([]byte(nil), v.Value...),
+		Key:          string(v.Key),
+		HasKey:       v.HasKey,
+		ValueFile:    v.ValueFile.Owned(),
+		HasValueFile: v.HasValueFile,
 	}
 }
 
@@ -11345,6 +11701,12 @@ func (v *QueueSignalRequestView) read(r *codec.Reader) {
 	v.Value = r.Bytes(&fieldQueueSignalRequest_Value, bounds.QueueResultBytesMax)
 	if v.HasKey = r.Bool(&fieldQueueSignalRequest_Key); v.HasKey {
 		v.Key = r.String(&fieldQueueSignalRequest_Key, bounds.QueueKeyBytesMax)
+	}
+	if r.More() {
+		v.HasValueFile = r.Bool(&fieldQueueSignalRequest_ValueFile)
+	}
+	if v.HasValueFile {
+		v.ValueFile.read(r)
 	}
 }
 
@@ -13652,7 +14014,7 @@ func countQueueSettlementJobHistory(items []QueueSettlement) (count int) {
 	for i := range items {
 		var carried bool
 		from := &items[i]
-		carried = from.HasCauses || from.HasTrace
+		carried = from.HasCauses || from.HasTrace || from.HasResultFile || from.HasResultDropped
 		if carried {
 			count++
 		}
@@ -13670,7 +14032,9 @@ func writeQueueSettlementJobHistoryList(w *codec.Writer, f *codec.Field, shape c
 		from := &items[i]
 		element.Causes, element.HasCauses = from.Causes, from.HasCauses
 		element.Trace, element.HasTrace = from.Trace, from.HasTrace
-		if element.HasCauses || element.HasTrace {
+		element.ResultFile, element.HasResultFile = from.ResultFile, from.HasResultFile
+		element.ResultDropped, element.HasResultDropped = from.ResultDropped, from.HasResultDropped
+		if element.HasCauses || element.HasTrace || element.HasResultFile || element.HasResultDropped {
 			w.ListItem(shape)
 			element.write(w)
 		}
@@ -13684,6 +14048,8 @@ func (v *QueueSettlementView) mergeJobHistory(r *codec.Reader) bool {
 	item.read(r)
 	v.Causes, v.HasCauses = item.Causes, item.HasCauses
 	v.Trace, v.HasTrace = item.Trace, item.HasTrace
+	v.ResultFile, v.HasResultFile = item.ResultFile, item.HasResultFile
+	v.ResultDropped, v.HasResultDropped = item.ResultDropped, item.HasResultDropped
 	return true
 }
 
@@ -14348,7 +14714,7 @@ func countQueueStepJobHistory(items []QueueStep) (count int) {
 	for i := range items {
 		var carried bool
 		from := &items[i]
-		carried = from.HasCreatedAt || from.HasDoneAt
+		carried = from.HasCreatedAt || from.HasDoneAt || from.HasValueFile
 		if carried {
 			count++
 		}
@@ -14366,7 +14732,8 @@ func writeQueueStepJobHistoryList(w *codec.Writer, f *codec.Field, shape codec.L
 		from := &items[i]
 		element.CreatedAt, element.HasCreatedAt = from.CreatedAt, from.HasCreatedAt
 		element.DoneAt, element.HasDoneAt = from.DoneAt, from.HasDoneAt
-		if element.HasCreatedAt || element.HasDoneAt {
+		element.ValueFile, element.HasValueFile = from.ValueFile, from.HasValueFile
+		if element.HasCreatedAt || element.HasDoneAt || element.HasValueFile {
 			w.ListItem(shape)
 			element.write(w)
 		}
@@ -14380,6 +14747,7 @@ func (v *QueueStepView) mergeJobHistory(r *codec.Reader) bool {
 	item.read(r)
 	v.CreatedAt, v.HasCreatedAt = item.CreatedAt, item.HasCreatedAt
 	v.DoneAt, v.HasDoneAt = item.DoneAt, item.HasDoneAt
+	v.ValueFile, v.HasValueFile = item.ValueFile, item.HasValueFile
 	return true
 }
 
@@ -14411,7 +14779,8 @@ func writeQueueStepList(w *codec.Writer, f *codec.Field, shape codec.ListShape, 
 
 // QueueStepJobList is a list inside a received value. It was checked when it was read.
 type QueueStepJobList struct {
-	list codec.List
+	list            codec.List
+	laterJobHistory codec.List
 }
 
 // Len returns the number of elements.
@@ -14423,9 +14792,13 @@ func (l QueueStepJobList) Len() int {
 func (l QueueStepJobList) All() iter.Seq[QueueStepJobView] {
 	return func(yield func(QueueStepJobView) bool) {
 		r, walk := l.list.Walk()
-		for walk.Next(&r) {
+		laterJobHistory := l.laterJobHistory.Elements()
+		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueStepJobView
 			item.read(&r)
+			if laterJobHistory.AtIndex(index) {
+				item.mergeJobHistory(&laterJobHistory)
+			}
 			if !yield(item) {
 				return
 			}
@@ -14452,6 +14825,58 @@ func (l *QueueStepJobList) read(r *codec.Reader, f *codec.Field, shape codec.Lis
 		item.read(r)
 	}
 	l.list = walk.End(r)
+}
+
+// countQueueStepJobJobHistory returns the number of items that have any of the carrier's fields.
+func countQueueStepJobJobHistory(items []QueueStepJob) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasResultFile
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueStepJobJobHistoryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueStepJob, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := QueueStepJobJobHistory{Index: uint32(i)}
+		from := &items[i]
+		element.ResultFile, element.HasResultFile = from.ResultFile, from.HasResultFile
+		if element.HasResultFile {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeJobHistory reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueStepJobView) mergeJobHistory(r *codec.Reader) bool {
+	var item QueueStepJobJobHistoryView
+	item.read(r)
+	v.ResultFile, v.HasResultFile = item.ResultFile, item.HasResultFile
+	return true
+}
+
+// fitsJobHistory reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueStepJobList) fitsJobHistory() bool {
+	r, walk := l.list.Walk()
+	laterJobHistory := l.laterJobHistory.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueStepJobView
+		item.read(&r)
+		if laterJobHistory.AtIndex(index) && !item.mergeJobHistory(&laterJobHistory) {
+			return false
+		}
+	}
+	return !laterJobHistory.More()
 }
 
 func writeQueueStepJobList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueStepJob) {
@@ -15046,6 +15471,51 @@ func (l *QueueStepJobHistoryList) read(r *codec.Reader, f *codec.Field, shape co
 	walk := r.List(f, QueueStepJobHistoryMinSize, shape)
 	for walk.Next(r) {
 		var item QueueStepJobHistoryView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+// QueueStepJobJobHistoryList is a list inside a received value. It was checked when it was read.
+type QueueStepJobJobHistoryList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueStepJobJobHistoryList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueStepJobJobHistoryList) All() iter.Seq[QueueStepJobJobHistoryView] {
+	return func(yield func(QueueStepJobJobHistoryView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueStepJobJobHistoryView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueStepJobJobHistoryList) Owned() []QueueStepJobJobHistory {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueStepJobJobHistory, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueStepJobJobHistoryList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueStepJobJobHistoryMinSize, shape)
+	for walk.Next(r) {
+		var item QueueStepJobJobHistoryView
 		item.read(r)
 	}
 	l.list = walk.End(r)

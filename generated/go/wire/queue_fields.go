@@ -85,6 +85,13 @@ var (
 	fieldQueueFile_Size   = codec.Field{Name: "queue.file.size"}
 )
 
+// Fields of QueueValueFile as errors name them.
+var (
+	valueQueueValueFile      = codec.Field{Name: "queue.value_file"}
+	fieldQueueValueFile_ID   = codec.Field{Name: "queue.value_file.id"}
+	fieldQueueValueFile_Size = codec.Field{Name: "queue.value_file.size"}
+)
+
 // Fields of QueueDuplicate as errors name them.
 var (
 	valueQueueDuplicate           = codec.Field{Name: "queue.duplicate"}
@@ -141,6 +148,7 @@ var (
 	fieldQueueJobRecord_Superseded     = codec.Field{Name: "queue.job_record.superseded"}
 	fieldQueueJobRecord_HistoryKept    = codec.Field{Name: "queue.job_record.history_kept"}
 	fieldQueueJobRecord_HistoryDropped = codec.Field{Name: "queue.job_record.history_dropped"}
+	fieldQueueJobRecord_ResultFile     = codec.Field{Name: "queue.job_record.result_file"}
 )
 
 // Fields of QueueJobWait as errors name them.
@@ -302,10 +310,12 @@ var (
 
 // Fields of QueueSettlementJobHistory as errors name them.
 var (
-	valueQueueSettlementJobHistory        = codec.Field{Name: "queue.settlement_job_history"}
-	fieldQueueSettlementJobHistory_Index  = codec.Field{Name: "queue.settlement_job_history.index"}
-	fieldQueueSettlementJobHistory_Causes = codec.Field{Name: "queue.settlement_job_history.causes", Bound: "queue_reason_bytes_max"}
-	fieldQueueSettlementJobHistory_Trace  = codec.Field{Name: "queue.settlement_job_history.trace", Bound: "queue_trace_bytes_max"}
+	valueQueueSettlementJobHistory               = codec.Field{Name: "queue.settlement_job_history"}
+	fieldQueueSettlementJobHistory_Index         = codec.Field{Name: "queue.settlement_job_history.index"}
+	fieldQueueSettlementJobHistory_Causes        = codec.Field{Name: "queue.settlement_job_history.causes", Bound: "queue_reason_bytes_max"}
+	fieldQueueSettlementJobHistory_Trace         = codec.Field{Name: "queue.settlement_job_history.trace", Bound: "queue_trace_bytes_max"}
+	fieldQueueSettlementJobHistory_ResultFile    = codec.Field{Name: "queue.settlement_job_history.result_file"}
+	fieldQueueSettlementJobHistory_ResultDropped = codec.Field{Name: "queue.settlement_job_history.result_dropped"}
 )
 
 // Fields of QueueMessageInfoJobSteering as errors name them.
@@ -340,6 +350,14 @@ var (
 	fieldQueueStepJobHistory_Index     = codec.Field{Name: "queue.step_job_history.index"}
 	fieldQueueStepJobHistory_CreatedAt = codec.Field{Name: "queue.step_job_history.created_at"}
 	fieldQueueStepJobHistory_DoneAt    = codec.Field{Name: "queue.step_job_history.done_at"}
+	fieldQueueStepJobHistory_ValueFile = codec.Field{Name: "queue.step_job_history.value_file"}
+)
+
+// Fields of QueueStepJobJobHistory as errors name them.
+var (
+	valueQueueStepJobJobHistory            = codec.Field{Name: "queue.step_job_job_history"}
+	fieldQueueStepJobJobHistory_Index      = codec.Field{Name: "queue.step_job_job_history.index"}
+	fieldQueueStepJobJobHistory_ResultFile = codec.Field{Name: "queue.step_job_job_history.result_file"}
 )
 
 const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68, Q-135"
@@ -1030,6 +1048,7 @@ var (
 	fieldQueueSetStepRequest_MessageID = codec.Field{Name: "queue.set_step.message_id", Clause: rulesQueueSetStepRequest}
 	fieldQueueSetStepRequest_Name      = codec.Field{Name: "queue.set_step.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueSetStepRequest}
 	fieldQueueSetStepRequest_Value     = codec.Field{Name: "queue.set_step.value", Bound: "queue_result_bytes_max", Clause: rulesQueueSetStepRequest}
+	fieldQueueSetStepRequest_ValueFile = codec.Field{Name: "queue.set_step.value_file", Clause: rulesQueueSetStepRequest}
 )
 
 const rulesQueueSetStepReply = "Q-130, Q-131, Q-143"
@@ -1041,6 +1060,7 @@ var (
 	fieldQueueSetStepReply_Value     = codec.Field{Name: "queue.set_step.reply.value", Bound: "queue_result_bytes_max", Clause: rulesQueueSetStepReply}
 	fieldQueueSetStepReply_Duplicate = codec.Field{Name: "queue.set_step.reply.duplicate", Clause: rulesQueueSetStepReply}
 	fieldQueueSetStepReply_TimedOut  = codec.Field{Name: "queue.set_step.reply.timed_out", Clause: rulesQueueSetStepReply}
+	fieldQueueSetStepReply_ValueFile = codec.Field{Name: "queue.set_step.reply.value_file", Clause: rulesQueueSetStepReply}
 )
 
 const rulesQueueAwaitStepRequest = "Q-132, Q-133, Q-137, Q-139, Q-162, Q-163"
@@ -1061,10 +1081,11 @@ const rulesQueueAwaitStepReply = "Q-132, Q-133, Q-137, Q-139, Q-162, Q-163"
 
 // Fields of QueueAwaitStepReply as errors name them.
 var (
-	valueQueueAwaitStepReply       = codec.Field{Name: "queue.await_step.reply", Clause: rulesQueueAwaitStepReply}
-	statusQueueAwaitStepReply      = codec.Field{Name: "queue.await_step.reply.status", Clause: rulesQueueAwaitStepReply}
-	fieldQueueAwaitStepReply_State = codec.Field{Name: "queue.await_step.reply.state", Clause: rulesQueueAwaitStepReply}
-	fieldQueueAwaitStepReply_Value = codec.Field{Name: "queue.await_step.reply.value", Bound: "queue_result_bytes_max", Clause: rulesQueueAwaitStepReply}
+	valueQueueAwaitStepReply           = codec.Field{Name: "queue.await_step.reply", Clause: rulesQueueAwaitStepReply}
+	statusQueueAwaitStepReply          = codec.Field{Name: "queue.await_step.reply.status", Clause: rulesQueueAwaitStepReply}
+	fieldQueueAwaitStepReply_State     = codec.Field{Name: "queue.await_step.reply.state", Clause: rulesQueueAwaitStepReply}
+	fieldQueueAwaitStepReply_Value     = codec.Field{Name: "queue.await_step.reply.value", Bound: "queue_result_bytes_max", Clause: rulesQueueAwaitStepReply}
+	fieldQueueAwaitStepReply_ValueFile = codec.Field{Name: "queue.await_step.reply.value_file", Clause: rulesQueueAwaitStepReply}
 )
 
 const rulesQueueStepsRequest = "Q-130, Q-134, Q-165, Q-208, Q-210"
@@ -1107,10 +1128,11 @@ const rulesQueueStepJobsReply = "Q-134, Q-138, Q-208"
 
 // Fields of QueueStepJobsReply as errors name them.
 var (
-	valueQueueStepJobsReply      = codec.Field{Name: "queue.step_jobs.reply", Clause: rulesQueueStepJobsReply}
-	statusQueueStepJobsReply     = codec.Field{Name: "queue.step_jobs.reply.status", Clause: rulesQueueStepJobsReply}
-	fieldQueueStepJobsReply_Next = codec.Field{Name: "queue.step_jobs.reply.next", Clause: rulesQueueStepJobsReply}
-	fieldQueueStepJobsReply_Jobs = codec.Field{Name: "queue.step_jobs.reply.jobs", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepJobsReply}
+	valueQueueStepJobsReply                = codec.Field{Name: "queue.step_jobs.reply", Clause: rulesQueueStepJobsReply}
+	statusQueueStepJobsReply               = codec.Field{Name: "queue.step_jobs.reply.status", Clause: rulesQueueStepJobsReply}
+	fieldQueueStepJobsReply_Next           = codec.Field{Name: "queue.step_jobs.reply.next", Clause: rulesQueueStepJobsReply}
+	fieldQueueStepJobsReply_Jobs           = codec.Field{Name: "queue.step_jobs.reply.jobs", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepJobsReply}
+	fieldQueueStepJobsReply_JobsJobHistory = codec.Field{Name: "queue.step_jobs.reply.jobs_job_history", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepJobsReply}
 )
 
 const rulesQueueClosingRequest = "Q-58"
@@ -1139,6 +1161,8 @@ var (
 	fieldQueueFailStepRequest_Name      = codec.Field{Name: "queue.fail_step.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueFailStepRequest}
 	fieldQueueFailStepRequest_Failure   = codec.Field{Name: "queue.fail_step.failure", Clause: rulesQueueFailStepRequest}
 	fieldQueueFailStepRequest_Follows   = codec.Field{Name: "queue.fail_step.follows", Bound: "queue_step_name_bytes_max", Clause: rulesQueueFailStepRequest}
+	fieldQueueFailStepRequest_Causes    = codec.Field{Name: "queue.fail_step.causes", Bound: "queue_reason_bytes_max", Clause: rulesQueueFailStepRequest}
+	fieldQueueFailStepRequest_Trace     = codec.Field{Name: "queue.fail_step.trace", Bound: "queue_trace_bytes_max", Clause: rulesQueueFailStepRequest}
 )
 
 const rulesQueueFailStepReply = "Q-160"
@@ -1160,6 +1184,7 @@ var (
 	fieldQueueSignalRequest_Name      = codec.Field{Name: "queue.signal.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueSignalRequest}
 	fieldQueueSignalRequest_Value     = codec.Field{Name: "queue.signal.value", Bound: "queue_result_bytes_max", Clause: rulesQueueSignalRequest}
 	fieldQueueSignalRequest_Key       = codec.Field{Name: "queue.signal.key", Bound: "queue_key_bytes_max", Clause: rulesQueueSignalRequest}
+	fieldQueueSignalRequest_ValueFile = codec.Field{Name: "queue.signal.value_file", Clause: rulesQueueSignalRequest}
 )
 
 const rulesQueueSignalReply = "Q-161"

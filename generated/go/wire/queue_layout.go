@@ -370,6 +370,27 @@ var layoutQueueFile = codec.Layout{
 	},
 }
 
+var layoutQueueValueFile = codec.Layout{
+	Name:  "queue.value_file",
+	Doc:   "A file that holds a step's value, a signal or a result above queue_result_bytes_max.",
+	Value: &valueQueueValueFile,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "id",
+			Field: &fieldQueueValueFile_ID,
+			Type:  codec.TypeUUID,
+			Doc:   "The ID from CREATE.",
+		},
+		{
+			Name:  "size",
+			Field: &fieldQueueValueFile_Size,
+			Type:  codec.TypeU64,
+			Doc:   "Its length, above queue_result_bytes_max and at most queue_value_bytes_max.",
+			Unit:  "bytes",
+		},
+	},
+}
+
 var layoutQueueDuplicate = codec.Layout{
 	Name:  "queue.duplicate",
 	Doc:   "An entry of a batch that stored nothing, because an unfinished job has its unique key.",
@@ -602,7 +623,7 @@ var layoutQueueJobRecord = codec.Layout{
 			Name:  "result_dropped",
 			Field: &fieldQueueJobRecord_ResultDropped,
 			Type:  codec.TypeBool,
-			Doc:   "Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.",
+			Doc:   "Whether it had a result that is missing here: storage was full, it has no record and ended too long before the wait, or the client is too old for a large result.",
 		},
 		{
 			Name:     "parent",
@@ -655,6 +676,14 @@ var layoutQueueJobRecord = codec.Layout{
 			Field:    &fieldQueueJobRecord_HistoryDropped,
 			Type:     codec.TypeBool,
 			Doc:      "Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "result_file",
+			Field:    &fieldQueueJobRecord_ResultFile,
+			Type:     codec.TypePart,
+			Doc:      "A result above queue_result_bytes_max, in place of result.",
+			Part:     &layoutQueueValueFile,
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -1340,6 +1369,21 @@ var layoutQueueSettlementJobHistory = codec.Layout{
 			MaxBytes: bounds.QueueTraceBytesMax,
 			Presence: codec.Flagged,
 		},
+		{
+			Name:     "result_file",
+			Field:    &fieldQueueSettlementJobHistory_ResultFile,
+			Type:     codec.TypePart,
+			Doc:      "For complete. A result above queue_result_bytes_max, in place of result.",
+			Part:     &layoutQueueValueFile,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "result_dropped",
+			Field:    &fieldQueueSettlementJobHistory_ResultDropped,
+			Type:     codec.TypeBool,
+			Doc:      "For complete. The handler had a result, and storage had no room for its file.",
+			Presence: codec.Flagged,
+		},
 	},
 }
 
@@ -1470,6 +1514,36 @@ var layoutQueueStepJobHistory = codec.Layout{
 			Field:    &fieldQueueStepJobHistory_DoneAt,
 			Type:     codec.TypeU64,
 			Doc:      "When a value, a failure or its deadline ended it, if that came after its creation.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "value_file",
+			Field:    &fieldQueueStepJobHistory_ValueFile,
+			Type:     codec.TypePart,
+			Doc:      "A value above queue_result_bytes_max, in place of value.",
+			Part:     &layoutQueueValueFile,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueStepJobJobHistory = codec.Layout{
+	Name:  "queue.step_job_job_history",
+	Doc:   "The fields of one step_job that need job_history.",
+	Value: &valueQueueStepJobJobHistory,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueStepJobJobHistory_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "result_file",
+			Field:    &fieldQueueStepJobJobHistory_ResultFile,
+			Type:     codec.TypePart,
+			Doc:      "A result above queue_result_bytes_max, in place of result.",
+			Part:     &layoutQueueValueFile,
 			Presence: codec.Flagged,
 		},
 	},
@@ -3923,6 +3997,14 @@ var layoutQueueSetStepRequest = codec.Layout{
 			Doc:      "The value. It may be empty.",
 			MaxBytes: bounds.QueueResultBytesMax,
 		},
+		{
+			Name:     "value_file",
+			Field:    &fieldQueueSetStepRequest_ValueFile,
+			Type:     codec.TypePart,
+			Doc:      "A value above queue_result_bytes_max, in place of value.",
+			Part:     &layoutQueueValueFile,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -3956,6 +4038,14 @@ var layoutQueueSetStepReply = codec.Layout{
 			Field: &fieldQueueSetStepReply_TimedOut,
 			Type:  codec.TypeBool,
 			Doc:   "Whether the value came too late, because the job's handler has already seen the step time out.",
+		},
+		{
+			Name:     "value_file",
+			Field:    &fieldQueueSetStepReply_ValueFile,
+			Type:     codec.TypePart,
+			Doc:      "A value above queue_result_bytes_max, in place of value.",
+			Part:     &layoutQueueValueFile,
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -4047,6 +4137,14 @@ var layoutQueueAwaitStepReply = codec.Layout{
 			Type:     codec.TypeBytes,
 			Doc:      "The step's value, or empty.",
 			MaxBytes: bounds.QueueResultBytesMax,
+		},
+		{
+			Name:     "value_file",
+			Field:    &fieldQueueAwaitStepReply_ValueFile,
+			Type:     codec.TypePart,
+			Doc:      "A value above queue_result_bytes_max, in place of value.",
+			Part:     &layoutQueueValueFile,
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -4219,6 +4317,17 @@ var layoutQueueStepJobsReply = codec.Layout{
 			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
 			Elem:  &codec.LayoutField{Name: "jobs", Field: &fieldQueueStepJobsReply_Jobs, Type: codec.TypePart, Doc: "The jobs.", Part: &layoutQueueStepJob},
 		},
+		{
+			Name:     "jobs_job_history",
+			Field:    &fieldQueueStepJobsReply_JobsJobHistory,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of jobs, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:     &codec.LayoutField{Name: "jobs_job_history", Field: &fieldQueueStepJobsReply_JobsJobHistory, Type: codec.TypePart, Doc: "The later fields of jobs, for each item that has any, by rising index.", Part: &layoutQueueStepJobJobHistory},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  2,
+		},
 	},
 }
 
@@ -4291,6 +4400,22 @@ var layoutQueueFailStepRequest = codec.Layout{
 			MaxBytes: bounds.QueueStepNameBytesMax,
 			Presence: codec.Flagged,
 		},
+		{
+			Name:     "causes",
+			Field:    &fieldQueueFailStepRequest_Causes,
+			Type:     codec.TypeString,
+			Doc:      "The errors that the failure wraps or groups, one on each line. They are stored among the job's failures.",
+			MaxBytes: bounds.QueueReasonBytesMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "trace",
+			Field:    &fieldQueueFailStepRequest_Trace,
+			Type:     codec.TypeString,
+			Doc:      "The stack trace. It is stored among the job's failures.",
+			MaxBytes: bounds.QueueTraceBytesMax,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -4355,6 +4480,14 @@ var layoutQueueSignalRequest = codec.Layout{
 			Doc:      "An idempotency key. If the job has a signal with this name and key, nothing is stored.",
 			MaxBytes: bounds.QueueKeyBytesMax,
 			Presence: codec.Flagged,
+		},
+		{
+			Name:     "value_file",
+			Field:    &fieldQueueSignalRequest_ValueFile,
+			Type:     codec.TypePart,
+			Doc:      "A value above queue_result_bytes_max, in place of value.",
+			Part:     &layoutQueueValueFile,
+			Presence: codec.TailFlagged,
 		},
 	},
 }

@@ -19,6 +19,9 @@ func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds
 	if t == TypeQueueSteps && !wanted.Has(CapFlowScope|CapJobHistory) {
 		return restrictQueueStepsReply(wanted, value)
 	}
+	if t == TypeQueueStepJobs && !wanted.Has(CapJobHistory) {
+		return restrictQueueStepJobsReply(wanted, value)
+	}
 	if t == TypeStreamFetch && !wanted.Has(CapStreamControl) {
 		return restrictStreamFetchReply(wanted, value)
 	}
@@ -114,6 +117,22 @@ func restrictQueueStepsReply(wanted Capabilities, value []byte) []byte {
 		for i := range m.Steps {
 			m.Steps[i].HasCreatedAt = false
 			m.Steps[i].HasDoneAt = false
+			m.Steps[i].HasValueFile = false
+		}
+	}
+	restricted, _ := m.AppendValue(nil) // it was just decoded
+	return restricted
+}
+
+func restrictQueueStepJobsReply(wanted Capabilities, value []byte) []byte {
+	var v QueueStepJobsReplyView
+	if v.DecodeValue(value) != nil || !v.Jobs.laterJobHistory.Present() {
+		return value
+	}
+	m := v.Owned()
+	if !wanted.Has(CapJobHistory) {
+		for i := range m.Jobs {
+			m.Jobs[i].HasResultFile = false
 		}
 	}
 	restricted, _ := m.AppendValue(nil) // it was just decoded

@@ -3,6 +3,7 @@ package backlog
 import (
 	"cmp"
 
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -30,7 +31,12 @@ func (j *Job) SetReplaced(batch *store.Batch, replaced bool) {
 	if j.Replaced() == replaced || !j.Queue.backlog.StoresMarks() {
 		return
 	}
-	j.Details = j.Marked(func(s *wire.QueueStoredJob) { s.Replaced = replaced })
+	j.SetDetails(batch, j.Marked(func(s *wire.QueueStoredJob) { s.Replaced = replaced }))
+}
+
+// SetDetails gives a reserved or waiting job details that change none of its places, and adds that to a batch.
+func (j *Job) SetDetails(batch *store.Batch, d *rows.Details) {
+	j.Details = d
 	if j.kept {
 		j.Save(batch, Reserved, j.Details)
 	} else {

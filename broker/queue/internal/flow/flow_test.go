@@ -93,7 +93,7 @@ func (x *fixture) sleep(j *backlog.Job, step string, timeout time.Duration) *Ste
 }
 
 func (x *fixture) signal(j *backlog.Job, step, value string) *Step {
-	return x.publish(x.SetValue(&x.batch, j, step, []byte(value)))
+	return x.publish(x.SetValue(&x.batch, j, step, rows.Value{Inline: []byte(value)}))
 }
 
 func (x *fixture) complete(j *backlog.Job) {
@@ -259,7 +259,7 @@ func TestSignalWakesOnlyWhenEveryWriteOfItsStepIsDurable(t *testing.T) {
 	s := x.Expect(&x.batch, j, "s")
 	x.suspend(j, "s")
 	x.signal(j, "other", "v")
-	x.SetValue(&x.batch, j, "s", []byte("v"))
+	x.SetValue(&x.batch, j, "s", rows.Value{Inline: []byte("v")})
 	x.expectStep(s, done, false)
 	x.Publish(s)
 	x.expectJob(j, backlog.Suspended)

@@ -71,7 +71,7 @@ func (x *Index) put(row *rows.Step) *Step {
 		}
 	}
 	s.CreatedMs, s.doneMs, s.DeadlineMs, s.timeoutMs = row.CreatedMs, row.DoneMs, row.DeadlineMs, row.TimeoutMs
-	s.HasValue, s.ValueBytes = row.HasValue, uint32(len(row.Value))
+	s.HasValue, s.ValueBytes = row.HasValue, uint32(row.Content().Size())
 	s.Children, s.AllowFailure, s.Closed, s.TimedOut = row.Children, row.AllowFailure, row.Closed, row.TimedOut
 	s.Failed, s.signal, s.placed, s.links = row.Failed, row.Signal, row.Placed, nil
 	if !row.Links.Empty() {
@@ -109,8 +109,8 @@ func (x *Index) putOutcome(n *Node, row *rows.Outcome) {
 	if !n.hasOutcome {
 		x.outcomes++
 	}
-	x.storedBytes += int64(len(row.Result) - n.ResultBytes())
-	n.hasOutcome, n.resultBytes = true, uint32(len(row.Result))
+	x.storedBytes += int64(row.Content().Size() - n.ResultBytes())
+	n.hasOutcome, n.resultBytes = true, uint32(row.Content().Size())
 }
 
 // ForgetOutcome follows the deletion of an outcome's row.

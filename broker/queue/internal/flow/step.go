@@ -19,7 +19,7 @@ type Step struct {
 	CreatedMs, DeadlineMs int64
 	doneMs                int64
 	Digest                uint64 // of the request that has sent its children; it is not stored, so 0 is unknown
-	ValueBytes            uint32 // of its value or its failure
+	ValueBytes            uint32 // of its value, even a large one, or its failure
 
 	HasValue, Children, AllowFailure, Closed, TimedOut, Failed bool
 
@@ -46,6 +46,15 @@ func (s *Step) Jobs() []*Node { return s.jobs }
 
 // HasJobs reports whether a send has made the step, even with an empty batch.
 func (s *Step) HasJobs() bool { return s.Children || len(s.jobs) > 0 }
+
+// Decided reports whether it has a value or is closed, so that it takes no other value. s may be nil.
+func (s *Step) Decided() bool { return s != nil && (s.HasValue || s.Closed) }
+
+// Large reports whether its value is a file.
+func (s *Step) Large() bool { return rows.IsLarge(int(s.ValueBytes)) }
+
+// RowBytes returns what its value or its failure takes in its row. That counts for queue_bytes_max, and a file does not.
+func (s *Step) RowBytes() int { return rows.RowBytes(int(s.ValueBytes)) }
 
 // Awaited reports whether its job waits for it, or did when it died.
 func (s *Step) Awaited() bool { return s.Owner.awaits() == s.Name }

@@ -49,10 +49,10 @@ func LinksCharge(l *rows.StepLinks) int64 {
 	return int64(bytes)
 }
 
-// ValueBytes returns the length of all values of the job's steps. n may be nil.
+// ValueBytes returns what the values of the job's steps count for queue_bytes_max. n may be nil.
 func (n *Node) ValueBytes() (total int64) {
 	for _, s := range n.Steps() {
-		total += int64(s.ValueBytes)
+		total += int64(s.RowBytes())
 	}
 	return total
 }
@@ -67,7 +67,7 @@ func (x *Index) charge(s *Step, sign int64) {
 	x.steps += sign
 	x.bytes += bytes
 	s.Owner.queue.indexBytes += bytes
-	s.Owner.queue.valueBytes += sign * int64(s.ValueBytes)
+	s.Owner.queue.valueBytes += sign * int64(s.RowBytes())
 }
 
 // chargeOwner does that for a job before its first step, or after its last.
@@ -81,7 +81,7 @@ func (x *Index) chargeOwner(n *Node, sign int64) {
 // Bytes returns what all steps count for queue_index_bytes_max.
 func (x *Index) Bytes() int64 { return x.bytes }
 
-// StoredBytes returns the length of all values and results.
+// StoredBytes returns the length of all values and results, with the large ones.
 func (x *Index) StoredBytes() int64 { return x.storedBytes }
 
 // IndexBytesOf returns a queue's part of Bytes, and ValueBytesOf what its steps count for queue_bytes_max.

@@ -13,16 +13,16 @@ import (
 // that is missing or not closed, and Publish must follow its batch.
 
 // SetValue gives a value to a job's step.
-func (x *Index) SetValue(batch *store.Batch, j *backlog.Job, name string, value []byte) *Step {
+func (x *Index) SetValue(batch *store.Batch, j *backlog.Job, name string, value rows.Value) *Step {
 	row := x.rowOf(j, name)
-	row.HasValue, row.Value = true, value
+	row.HasValue, row.Value, row.File = true, value.Inline, value.File
 	return x.write(batch, &row)
 }
 
 // SetSignal gives a signal's value to a job's step. The key may be empty.
-func (x *Index) SetSignal(batch *store.Batch, j *backlog.Job, name, key string, value []byte) *Step {
+func (x *Index) SetSignal(batch *store.Batch, j *backlog.Job, name, key string, value rows.Value) *Step {
 	row := x.rowOf(j, name)
-	row.HasValue, row.Value, row.Signal, row.Links.Key = true, value, true, key
+	row.HasValue, row.Value, row.File, row.Signal, row.Links.Key = true, value.Inline, value.File, true, key
 	return x.write(batch, &row)
 }
 
@@ -43,7 +43,7 @@ func (x *Index) SetAny(batch *store.Batch, j *backlog.Job, name string, names []
 
 // Decide stores the name of a step's winner as its value.
 func (x *Index) Decide(batch *store.Batch, s *Step) *Step {
-	return x.SetValue(batch, s.Owner.Job, s.Name, []byte(s.Winner().Name))
+	return x.SetValue(batch, s.Owner.Job, s.Name, rows.Value{Inline: []byte(s.Winner().Name)})
 }
 
 // SetJobs gives jobs to a job's step, after their rows. Without any it is done.
@@ -102,8 +102,12 @@ func (x *Index) write(batch *store.Batch, row *rows.Step) *Step {
 		row.Links.Any = nil
 	}
 	if (row.HasValue || row.Failed) && x.jobs.StoresMarks() {
-		if s := x.nodes[row.ID].Step(row.Name); s != nil && !s.HasValue && !s.Failed { // a correction keeps the time
+		switch s := x.nodes[row.ID].Step(row.Name); {
+		case s == nil:
+		case !s.HasValue && !s.Failed: // a correction keeps the time
 			row.DoneMs = x.clock().Wall().UnixMilli()
+		case s.Large():
+			batch.Delete(store.ReferenceKey(row.Key(x.family)))
 		}
 	}
 	row.Save(batch, x.family)
@@ -126,14 +130,14 @@ func (x *Index) Publish(steps ...*Step) {
 
 // Complete adds the outcome of a job to the batch that removes it, if it is in a flow. Only a step that
 // names the job needs its result.
-func (x *Index) Complete(batch *store.Batch, j *backlog.Job, result []byte) {
+func (x *Index) Complete(batch *store.Batch, j *backlog.Job, result rows.Value) {
 	n := x.nodes[j.ID]
 	if n == nil {
 		return
 	}
 	row := rows.Outcome{Path: n.Path(), ID: n.ID, Attempts: j.Attempts, FinishedMs: x.clock().Wall().UnixMilli()}
 	if len(n.namedBy) > 0 {
-		row.Result = result
+		row.Result, row.File = result.Inline, result.File
 	}
 	row.Save(batch, x.family)
 	x.putOutcome(n, &row)
@@ -141,12 +145,12 @@ func (x *Index) Complete(batch *store.Batch, j *backlog.Job, result []byte) {
 
 // DeleteStep deletes a step of a job that has ended.
 func (x *Index) DeleteStep(batch *store.Batch, s *Step) {
-	batch.DeleteSized(s.Ref().Key(x.family), int(s.ValueBytes))
+	rows.EraseWithValue(batch, s.Ref().Key(x.family), int(s.ValueBytes))
 	x.ForgetStep(s.Ref())
 }
 
 // DeleteOutcome deletes an outcome that no step needs.
 func (x *Index) DeleteOutcome(batch *store.Batch, n *Node) {
-	batch.DeleteSized(rows.OutcomeKey(x.family, n.Path(), n.ID), n.ResultBytes())
+	rows.EraseWithValue(batch, rows.OutcomeKey(x.family, n.Path(), n.ID), n.ResultBytes())
 	x.ForgetOutcome(n.ID)
 }

@@ -12,10 +12,12 @@ import (
 type LateCompletion struct {
 	Path       string
 	ID, SentMs uint64
-	Result     []byte
-	Rejected   bool // it was part of a commit, none of which took effect
-	NoRoom     bool // for the result
-	OldFormat  bool // a node of the cluster could not read the causes of an amended record
+	Result     rows.Value
+	Hold       *store.Hold // of a large result, for Amend
+	Dropped    bool        // the handler had a result that is not here
+	Rejected   bool        // it was part of a commit, none of which took effect
+	NoRoom     bool        // for the result
+	OldFormat  bool        // a node of the cluster could not read the causes of an amended record
 }
 
 // amendments are the late completions that are not stored yet. Each slice of them is a sweep, so
@@ -32,7 +34,7 @@ type amendment struct {
 }
 
 // Amend applies a late completion to its job's record, if there is one that says cancelled. It owns
-// the result from now on.
+// the result and its hold from now on.
 func (s *Sweeper) Amend(c LateCompletion) {
 	if s.late.byID == nil {
 		s.late.byID = map[uint64]int{}
@@ -64,6 +66,9 @@ func (s *Sweeper) amendSlice() {
 	s.family.Submit(nil, 0, func() {
 		s.family.Then(func() {
 			s.family.Submit(s.rewrite(slice), 0, func() { s.endAmendments(slice) })
+			for _, a := range slice {
+				a.Hold.Release()
+			}
 		})
 	})
 }
@@ -94,9 +99,10 @@ func (c *LateCompletion) applyTo(r *rows.Record) {
 	r.Cause, r.ReasonBytes = rows.CommitAfterCancel, 0
 	if !c.Rejected {
 		r.State, r.Cause = wire.QueueJobStateCompleted, rows.CompletedAfterCancel
-		r.ResultDropped = c.NoRoom && len(c.Result) > 0
-		if !r.ResultDropped {
-			r.Result = c.Result
+		if c.NoRoom && c.Result.Size() > 0 {
+			r.SetResult(rows.Value{}, true)
+		} else {
+			r.SetResult(c.Result, c.Dropped)
 		}
 	}
 	if c.OldFormat {

@@ -84,7 +84,16 @@ func copyStep(batch *store.Batch, t store.Tenant, family uint32, step rows.StepR
 	if found {
 		batch.Set(step.KeptKey(family), value)
 	}
+	if file := fileOf(step.Key(family), value); file.Present() { // the original holds it until the copy is submitted
+		t.SetFiles(batch, step.KeptKey(family), store.Files{Body: file})
+	}
 	return len(value)
+}
+
+// fileOf returns the large value of a step's row, if it has one.
+func fileOf(key, value []byte) store.File {
+	step, _ := rows.DecodeStep(store.Split(key), value)
+	return step.File
 }
 
 // eraseSteps adds the deletion of a record's outline and kept steps to a batch. It reads without the lock.
@@ -94,10 +103,14 @@ func (s *Sweeper) eraseSteps(batch *store.Batch, e rows.Expiry) {
 		var err error
 		for key, value := range s.family.Store.Scan(low, high, false, &err) {
 			batch.DeleteSized(append([]byte(nil), key...), len(value))
+			if s.family.Store.HasFiles(store.QueueKeptSteps) && fileOf(key, value).Present() {
+				batch.Delete(store.ReferenceKey(key))
+			}
 		}
 		if err == nil {
 			return
 		}
 	}
 	batch.DeleteRange(low, high)
+	s.family.Store.DeleteFilesRange(batch, low, high)
 }

@@ -33,8 +33,9 @@ type Ending struct {
 	Cause                 rows.Cause
 	Fields                wire.QueueStoredRecord
 	Stored                bool // it has a record
+	Dropped               bool // it had a result that was never among the texts
 
-	dropped                              bool // it had a result that was never among the texts
+	large                                bool // its result among the texts names a file
 	groupBytes, uniqueBytes, resultBytes uint16
 	queue                                uint64 // see digest
 	textsAt                              uint64
@@ -55,7 +56,7 @@ type ring struct {
 
 // Add remembers an ending, which replaces any earlier one of the job for Find. The result of a job
 // with a record is only there.
-func (x *Endings) Add(path string, id uint64, e Ending, group, unique string, result []byte) {
+func (x *Endings) Add(path string, id uint64, e Ending, group, unique string, result rows.Value) {
 	e.queue = digest(path)
 	x.setTexts(&e, group, unique, result)
 	r := &x.others
@@ -113,8 +114,9 @@ func (x *Endings) Record(id uint64, e *Ending) *rows.Record {
 	r := &rows.Record{Cause: e.Cause, QueueJobRecord: wire.QueueJobRecord{
 		ID: id, State: e.State, Attempts: e.Attempts, MaxAttempts: e.MaxAttempts, Priority: int32(e.Priority),
 		Group: group, Unique: unique, SentAt: e.SentMs, HasSentAt: true, FinishedAt: e.FinishedMs, HasFinishedAt: true,
-		Result: slices.Clone(result), ResultDropped: e.dropped || len(result) < int(e.resultBytes),
 	}}
+	value, _ := rows.DecodeValue(slices.Clone(result), e.large)
+	r.SetResult(value, e.Dropped || len(result) < int(e.resultBytes))
 	r.SetStored(e.Fields)
 	return r
 }
@@ -127,13 +129,19 @@ func (x *Endings) Amend(e *Ending, c *LateCompletion) {
 	}
 	group, unique, _ := x.textsOf(e)
 	e.State, e.Cause = wire.QueueJobStateCompleted, rows.CompletedAfterCancel
+	e.Dropped = c.Dropped
 	x.setTexts(e, group, unique, c.Result)
 }
 
 // setTexts copies an ending's texts to one place in the ring.
-func (x *Endings) setTexts(e *Ending, group, unique string, result []byte) {
-	if e.Stored && len(result) > 0 {
-		e.dropped, result = true, nil
+func (x *Endings) setTexts(e *Ending, group, unique string, value rows.Value) {
+	if e.Stored && value.Size() > 0 {
+		e.Dropped, value = true, rows.Value{}
+	}
+	result := value.Inline
+	e.large = value.File.Present()
+	if e.large {
+		result = value.Append(nil)
 	}
 	size := len(group) + len(unique) + len(result)
 	if size == 0 {

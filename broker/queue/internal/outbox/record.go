@@ -23,6 +23,7 @@ type body struct {
 	Result        string `json:"result,omitempty"`
 	ResultBase64  []byte `json:"result_base64,omitempty"`
 	ResultDropped bool   `json:"result_dropped,omitempty"`
+	ResultSize    uint64 `json:"result_size,omitempty"`
 }
 
 // textBodyMax is the longest body with a result as text. It leaves a record room for both routes.
@@ -33,7 +34,7 @@ func recordOf(queue string, e *rows.Ending) domain.OwnRecord {
 	b := body{
 		Queue: queue, ID: e.ID, State: e.State.String(), Attempts: e.Attempts,
 		FinishedAt: domain.FormatMs(int64(e.FinishedMs)), Group: e.Group, Unique: e.Unique,
-		Cause: e.DeadOf, Error: e.Error, Result: string(e.Result), ResultDropped: e.ResultDropped,
+		Cause: e.DeadOf, Error: e.Error, Result: string(e.Result), ResultDropped: e.ResultDropped, ResultSize: e.ResultSize,
 	}
 	var encoded []byte
 	if utf8.Valid(e.Result) {

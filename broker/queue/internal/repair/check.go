@@ -103,7 +103,8 @@ func checkRecords(s *store.Store, ids *index.IDs, jobs, failed map[familyID]*bac
 	expected, kept := map[rows.Expiry]bool{}, histories{map[string]bool{}, map[string]uint32{}}
 	err := s.Each(store.QueueRecords, func(k store.Key, value []byte) bool {
 		r, ok := rows.DecodeRecord(k, value)
-		if !ok || jobs[familyID{k.Family, r.ID}] != nil || !ids.Issued(r.ID) {
+		if !ok || jobs[familyID{k.Family, r.ID}] != nil || !ids.Issued(r.ID) ||
+			!hasReference(s, store.QueueRecords.Join(k), rows.ResultOf(&r.QueueJobRecord).File) {
 			return false
 		}
 		expected[r.Expiry(k.Family, k.Name, len(value))] = true
@@ -141,7 +142,7 @@ func checkFlows(s *store.Store, jobs map[familyID]*backlog.Job) (summary string,
 	err = s.Each(store.QueueOutcomes, func(k store.Key, value []byte) bool {
 		o, ok := rows.DecodeOutcome(k, value)
 		id := familyID{k.Family, o.ID}
-		ok = ok && jobs[id] == nil && !completed[id]
+		ok = ok && jobs[id] == nil && !completed[id] && hasReference(s, store.QueueOutcomes.Join(k), o.File)
 		completed[id] = true
 		return ok
 	})
@@ -161,7 +162,7 @@ func checkFlows(s *store.Store, jobs map[familyID]*backlog.Job) (summary string,
 			ok = !missing && owner.Queue.Route.Path() == step.Path
 			counted[owner] = ordinals{counted[owner].count + 1, max(counted[owner].highest, step.Ordinal)}
 		}
-		return ok && !slices.ContainsFunc(step.Jobs, misplaced)
+		return ok && !slices.ContainsFunc(step.Jobs, misplaced) && hasReference(s, store.QueueSteps.Join(k), step.File)
 	})
 	if err != nil {
 		return "", err

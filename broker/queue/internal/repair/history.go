@@ -65,7 +65,8 @@ func (h histories) checkSteps(s *store.Store) error {
 		}
 		step := uncopied[key]
 		delete(uncopied, key)
-		return step != nil && isRowOf(step, k, value)
+		row, _ := rows.DecodeStep(k, value)
+		return step != nil && isRowOf(step, k, value) && hasReference(s, []byte(key), row.File)
 	})
 	if err != nil {
 		return err
@@ -141,7 +142,8 @@ func (s *salvage) keepStep(family uint32, ref rows.StepRef, step *rows.OutlinedS
 	key, keptKey := ref.Key(family), ref.KeptKey(family)
 	original, found := s.Get(key)
 	copied, _ := s.Get(keptKey)
-	if !isRowOf(step, store.Split(keptKey), copied) {
+	row, _ := rows.DecodeStep(store.Split(keptKey), copied)
+	if !isRowOf(step, store.Split(keptKey), copied) || s.lostFile(keptKey, row.File) {
 		return isRowOf(step, store.Split(key), original)
 	}
 	s.keptSteps[string(keptKey)] = true

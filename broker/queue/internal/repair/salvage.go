@@ -22,7 +22,7 @@ const lostAndFound = "lost/and/found"
 func Salvage(r *store.Repair) {
 	s := salvage{
 		Repair: r, kept: map[familyID]keptJob{}, completed: map[familyID]bool{}, bequeathed: map[familyID]bool{},
-		keptSteps: map[string]bool{},
+		keptSteps: map[string]bool{}, lostResult: map[familyID]bool{}, lostValue: map[familyID]bool{},
 	}
 	s.noteHistories()
 	r.Each(store.QueueOutcomes, s.outcome)
@@ -80,6 +80,8 @@ type salvage struct {
 	completed  map[familyID]bool // the jobs with an outcome
 	bequeathed map[familyID]bool // the jobs whose record has taken over their body
 	keptSteps  map[string]bool   // the keys of the kept steps and outlines that stay
+	lostResult map[familyID]bool // the completed jobs whose outcome has lost its file
+	lostValue  map[familyID]bool // the jobs with a step that has lost its file
 	highestID  uint64
 }
 
@@ -171,6 +173,10 @@ func (s *salvage) record(k store.Key, value []byte) {
 	if s.lostReason(k, r.ID, r.ReasonBytes) {
 		r.ReasonBytes = 0
 	}
+	if s.lostFile(store.QueueRecords.Join(k), rows.ResultOf(&r.QueueJobRecord).File) {
+		s.Lost(k.Family, "the large result in the record of %q message %d", rows.RouteText(k.Name), r.ID)
+		r.SetResult(rows.Value{}, true)
+	}
 	var batch store.Batch
 	if r.HistoryKept {
 		s.history(&batch, k, r)
@@ -202,6 +208,10 @@ func (s *salvage) outcome(k store.Key, value []byte) {
 		return
 	}
 	s.completed[familyID{k.Family, o.ID}], s.highestID = true, max(s.highestID, o.ID)
+	if s.lostFile(store.QueueOutcomes.Join(k), o.File) {
+		s.lostResult[familyID{k.Family, o.ID}] = true
+		s.Delete(store.QueueOutcomes, k) // a job that needs it is reported
+	}
 }
 
 // flows repairs the steps, after the jobs and before their reasons. A job that has noticeably lost a
@@ -215,6 +225,12 @@ func (s *salvage) flows() {
 			s.Discard(store.QueueSteps, k)
 			return
 		}
+		if s.lostFile(store.QueueSteps.Join(k), step.File) {
+			s.Lost(k.Family, "the large value of step %q of %q message %d", step.Name, rows.RouteText(k.Name), step.ID)
+			s.lostValue[familyID{k.Family, step.ID}] = true
+			s.Delete(store.QueueSteps, k)
+			return
+		}
 		if next := (familyID{k.Family, step.ID}); next != owner {
 			s.stepsOf(owner, steps)
 			owner, steps = next, nil
@@ -225,6 +241,9 @@ func (s *salvage) flows() {
 	s.Each(store.QueueMessages, func(k store.Key, value []byte) {
 		j, _ := rows.DecodeJob(k, value)
 		awaited := rows.StepRef{Path: j.Path, ID: j.ID, Name: j.Extras().Awaits}
+		if s.lostValue[familyID{j.Family, j.ID}] && !j.Stub {
+			s.bury(j, awaited.Name)
+		}
 		if awaited.Name == "" {
 			return
 		}
@@ -283,7 +302,7 @@ func (s *salvage) buryIfIncomplete(j rows.Job, steps []rows.Step) {
 	}
 	for i := range steps {
 		step := &steps[i]
-		lost, found := missingResult(step, j.Extras().Awaits, func(id uint64) bool { return s.completed[familyID{j.Family, id}] })
+		lost, found := s.lostResultOf(j, step)
 		if !found {
 			continue
 		}

@@ -20,6 +20,7 @@ type Ending struct {
 	DeadOf, Error string
 	Result        []byte
 	ResultDropped bool
+	ResultSize    uint64 // of a large result, which is dropped; from format 14 on, it is stored in place of that flag
 }
 
 func (e *Ending) strings() [5]*string {
@@ -28,7 +29,7 @@ func (e *Ending) strings() [5]*string {
 
 // Encode returns the value of the row, which shares no memory with the ending.
 func (e *Ending) Encode() []byte {
-	value := store.AppendNumbers(nil, e.ID, uint64(e.State), e.Attempts, e.FinishedMs, flag(e.ResultDropped))
+	value := store.AppendNumbers(nil, e.ID, uint64(e.State), e.Attempts, e.FinishedMs, max(flag(e.ResultDropped), e.ResultSize))
 	for _, s := range e.strings() {
 		value = append(store.AppendNumbers(value, uint64(len(*s))), *s...)
 	}
@@ -39,7 +40,12 @@ func (e *Ending) Encode() []byte {
 func DecodeEnding(k store.Key, value []byte) (e Ending, ok bool) {
 	var state, dropped, size uint64
 	rest, ok := store.ReadNumbers(value, &e.ID, &state, &e.Attempts, &e.FinishedMs, &dropped)
-	if !ok || state < uint64(wire.QueueJobStateDead) || state > uint64(wire.QueueJobStateCancelled) || dropped > 1 {
+	if !ok || state < uint64(wire.QueueJobStateDead) || state > uint64(wire.QueueJobStateCancelled) || dropped > bounds.QueueValueBytesMax {
+		return e, false
+	}
+	if IsLarge(int(dropped)) {
+		e.ResultSize = dropped
+	} else if dropped > 1 {
 		return e, false
 	}
 	for _, s := range e.strings() {
@@ -48,7 +54,7 @@ func DecodeEnding(k store.Key, value []byte) (e Ending, ok bool) {
 		}
 		*s, rest = string(rest[:size]), rest[size:]
 	}
-	e.State, e.Result, e.ResultDropped = wire.QueueJobState(state), rest, dropped == 1
+	e.State, e.Result, e.ResultDropped = wire.QueueJobState(state), rest, dropped > 0
 	number, numbered := k.Number()
 	_, err := ParseEndings(e.Stream)
 	return e, numbered && number <= math.MaxInt64 && err == nil && ValidPath(k.Name) &&

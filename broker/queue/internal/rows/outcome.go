@@ -1,11 +1,6 @@
 package rows
 
-import (
-	"math"
-
-	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/bounds"
-)
+import "github.com/fitzwire/fitz/broker/store"
 
 // Outcome is a row of store.QueueOutcomes: the completion of a job that a step names, or that had
 // steps. A job with neither its own row nor an outcome counts as cancelled.
@@ -15,7 +10,14 @@ type Outcome struct {
 	Attempts   uint32
 	FinishedMs int64 // Unix time
 	Result     []byte
+	File       store.File // in place of a large Result; from format 14 on
 }
+
+// largeResultBit marks a large result in a number of 32 bits, such as the attempts in the row of an outcome.
+const largeResultBit = 1 << 32
+
+// Content returns the result.
+func (o *Outcome) Content() Value { return Value{o.Result, o.File} }
 
 // OutcomeKey returns the key of a job's outcome.
 func OutcomeKey(family uint32, path string, id uint64) []byte {
@@ -24,15 +26,17 @@ func OutcomeKey(family uint32, path string, id uint64) []byte {
 
 // Save adds the row to a batch. It copies the result.
 func (o *Outcome) Save(batch *store.Batch, family uint32) {
-	row := store.AppendNumbers(make([]byte, 0, 8+len(o.Result)), uint64(o.Attempts), uint64(o.FinishedMs))
-	batch.Set(OutcomeKey(family, o.Path, o.ID), append(row, o.Result...))
+	attempts := uint64(o.Attempts) + flag(o.File.Present())*largeResultBit
+	row := store.AppendNumbers(make([]byte, 0, 8+len(o.Result)), attempts, uint64(o.FinishedMs))
+	saveWithValue(batch, OutcomeKey(family, o.Path, o.ID), o.Content().Append(row), o.File)
 }
 
 // DecodeOutcome undoes Save. The result aliases the row.
 func DecodeOutcome(k store.Key, value []byte) (o Outcome, ok bool) {
 	var attempts, finished uint64
-	result, ok := store.ReadNumbers(value, &attempts, &finished)
+	rest, ok := store.ReadNumbers(value, &attempts, &finished)
+	result, valid := DecodeValue(rest, attempts&largeResultBit != 0)
 	id, _ := k.Number()
-	return Outcome{k.Name, id, uint32(attempts), int64(finished), result},
-		ok && id > 0 && ValidPath(k.Name) && attempts <= math.MaxUint32 && len(result) <= bounds.QueueResultBytesMax
+	return Outcome{k.Name, id, uint32(attempts), int64(finished), result.Inline, result.File},
+		ok && valid && id > 0 && ValidPath(k.Name) && attempts < 2*largeResultBit
 }

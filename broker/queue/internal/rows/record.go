@@ -44,17 +44,33 @@ func (r *Record) SetStored(stored wire.QueueStoredRecord) {
 	r.HistoryDropped, r.HasHistoryDropped = stored.HistoryDropped, stored.HistoryDropped
 }
 
+// ResultOf returns the result of a record.
+func ResultOf(r *wire.QueueJobRecord) Value { return Value{r.Result, store.File(r.ResultFile)} }
+
+// SetResult gives the record a result, or says that it had one.
+func (r *Record) SetResult(v Value, dropped bool) {
+	r.Result, r.ResultFile, r.HasResultFile = v.Wire()
+	r.ResultDropped = dropped
+}
+
+// The bits of a record's row that describe its result.
+const (
+	resultDropped = 1 << iota
+	resultLarge   // from format 14 on
+)
+
 // Save adds a record and its Expiry to a batch, and with a history the row of its unique key.
 func (r *Record) Save(batch *store.Batch, family uint32, path string) {
 	row := store.AppendNumbers(nil, r.ExpiryMs, flag(r.State == wire.QueueJobStateCancelled), uint64(r.Attempts),
 		uint64(r.MaxAttempts), storedPriority(int8(r.Priority)), r.SentAt, r.FinishedAt, uint64(r.Cause),
-		uint64(r.ReasonBytes), flag(r.ResultDropped))
+		uint64(r.ReasonBytes), flag(r.ResultDropped)*resultDropped|flag(r.HasResultFile)*resultLarge)
 	row = appendNames(row, r.Group, r.Unique)
 	if r.HistoryKept {
 		row = r.History.append(row)
 	}
-	row = domain.JoinFields(r.Stored, append(row, r.Result...))
-	batch.Set(store.QueueRecords.At(family, path, r.ID), row)
+	result := ResultOf(&r.QueueJobRecord)
+	row = domain.JoinFields(r.Stored, result.Append(row))
+	saveWithValue(batch, store.QueueRecords.At(family, path, r.ID), row, result.File)
 	e := r.Expiry(family, path, len(row))
 	batch.Set(e.Key(), e.value())
 	if e.unique != "" {
@@ -69,9 +85,9 @@ func DecodeRecord(k store.Key, value []byte) (*Record, bool) {
 	}}
 	stored, value := domain.CutFields[wire.QueueStoredRecord](value)
 	r.SetStored(stored)
-	var cancelled, attempts, maxAttempts, priority, cause, reasonBytes, dropped uint64
+	var cancelled, attempts, maxAttempts, priority, cause, reasonBytes, resultBits uint64
 	rest, ok := store.ReadNumbers(value, &r.ExpiryMs, &cancelled, &attempts, &maxAttempts, &priority, &r.SentAt,
-		&r.FinishedAt, &cause, &reasonBytes, &dropped)
+		&r.FinishedAt, &cause, &reasonBytes, &resultBits)
 	if ok {
 		r.Group, r.Unique, rest, ok = cutNames(rest)
 	}
@@ -81,17 +97,19 @@ func DecodeRecord(k store.Key, value []byte) (*Record, bool) {
 		r.SetHistory(h)
 	}
 	r.ID, _ = k.Number()
-	if !ok || !ValidPath(k.Name) || r.ID == 0 || r.ExpiryMs == 0 || max(cancelled, dropped) > 1 ||
+	result, valid := DecodeValue(bytes.Clone(rest), resultBits == resultLarge)
+	if !ok || !valid || !ValidPath(k.Name) || r.ID == 0 || r.ExpiryMs == 0 || cancelled > 1 || resultBits > resultLarge ||
 		stored.HistoryKept && stored.HistoryDropped ||
 		max(attempts, maxAttempts) > math.MaxUint32 || priority > 2*priorityOffset || cause >= uint64(len(causeTexts)) ||
-		reasonBytes > bounds.QueueReasonBytesMax || len(rest) > bounds.QueueResultBytesMax {
+		reasonBytes > bounds.QueueReasonBytesMax {
 		return nil, false
 	}
 	if cancelled == 1 {
 		r.State = wire.QueueJobStateCancelled
 	}
 	r.Attempts, r.MaxAttempts, r.Priority = uint32(attempts), uint32(maxAttempts), int32(priority)-priorityOffset
-	r.Cause, r.ReasonBytes, r.ResultDropped, r.Result = Cause(cause), uint16(reasonBytes), dropped == 1, bytes.Clone(rest)
+	r.Cause, r.ReasonBytes = Cause(cause), uint16(reasonBytes)
+	r.SetResult(result, resultBits == resultDropped)
 	return r, true
 }
 
@@ -101,6 +119,7 @@ type Expiry struct {
 	Path              string
 	AtMs, ID          uint64
 	size, reasonBytes uint64
+	largeResult       bool // it is stored as largeResultBit in reasonBytes
 
 	// These are for a record with a history. They follow the path in the row, after a zero byte.
 	hasHistory bool
@@ -111,6 +130,7 @@ type Expiry struct {
 // Expiry returns that of a record whose row has size bytes.
 func (r *Record) Expiry(family uint32, path string, size int) Expiry {
 	e := Expiry{Family: family, Path: path, AtMs: r.ExpiryMs, ID: r.ID, size: uint64(size), reasonBytes: uint64(r.ReasonBytes)}
+	e.largeResult = r.HasResultFile
 	if r.HistoryKept {
 		e.hasHistory, e.owned, e.unique = true, r.History.Owned, r.Unique
 	}
@@ -124,7 +144,7 @@ func (e Expiry) HasHistory() bool { return e.hasHistory }
 func (e Expiry) Steps() uint32 { return e.owned.Steps }
 
 func (e Expiry) value() []byte {
-	value := append(store.AppendNumbers(nil, e.size, e.reasonBytes), e.Path...)
+	value := append(store.AppendNumbers(nil, e.size, e.reasonBytes+flag(e.largeResult)*largeResultBit), e.Path...)
 	if e.hasHistory {
 		value = append(e.owned.append(append(value, 0)), e.unique...)
 	}
@@ -152,6 +172,9 @@ func (e Expiry) Erase(batch *store.Batch) {
 func (e Expiry) EraseRecord(batch *store.Batch) {
 	batch.Delete(e.Key())
 	batch.DeleteSized(store.QueueRecords.At(e.Family, e.Path, e.ID), int(e.size))
+	if e.largeResult {
+		batch.Delete(store.ReferenceKey(store.QueueRecords.At(e.Family, e.Path, e.ID)))
+	}
 	if e.reasonBytes > 0 {
 		batch.Delete(ReasonKey(e.Family, e.ID))
 	}
@@ -163,6 +186,7 @@ func DecodeExpiry(k store.Key, value []byte) (e Expiry, ok bool) {
 	if !ok || k.Name != "" || len(k.Suffix) != 16 {
 		return e, false
 	}
+	e.largeResult, e.reasonBytes = e.reasonBytes&largeResultBit != 0, e.reasonBytes&^largeResultBit
 	path, rest, hasHistory := bytes.Cut(path, []byte{0})
 	if hasHistory {
 		rest, ok = e.owned.cut(rest)

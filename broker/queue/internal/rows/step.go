@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/broker/store"
@@ -54,8 +55,9 @@ type Step struct {
 	TimeoutMs    int64  // the length of that wait
 	HasValue     bool
 	Value        []byte
-	Jobs         []StepJob // in the order of sending
-	Children     bool      // its jobs were sent with parent, not named by after; there may be none
+	File         store.File // in place of a large Value; from format 14 on
+	Jobs         []StepJob  // in the order of sending
+	Children     bool       // its jobs were sent with parent, not named by after; there may be none
 	AllowFailure bool
 	Closed       bool // it is done, whatever becomes of its jobs; a value needs no closing
 	TimedOut     bool // it was closed because of its deadline or its failure
@@ -111,6 +113,11 @@ func (s *Step) Failure() (failure wire.QueueStepFailure, ok bool) {
 	return failure, err == nil
 }
 
+// FailureText returns the type and the message of a step's error.
+func FailureText(failure wire.QueueStepFailure) string {
+	return strings.TrimPrefix(failure.ErrorType+": "+failure.Reason, ": ")
+}
+
 // DoneAt returns the Unix time at which a step was ended, or 0 if it is not known to be later than its creation.
 func DoneAt(doneMs, deadlineMs int64, timedOut bool) uint64 {
 	if doneMs == 0 && timedOut {
@@ -127,18 +134,18 @@ type StepJob struct {
 }
 
 // flags returns the fields in the order of their bits.
-func (s *Step) flags(hasLinks, hasDone *bool) [10]*bool {
+func (s *Step) flags(hasLinks, hasDone, large *bool) [11]*bool {
 	return [...]*bool{
 		&s.HasValue, &s.Children, &s.AllowFailure, &s.Closed, &s.TimedOut, &s.Failed, &s.Signal, hasLinks, &s.Placed,
-		hasDone,
+		hasDone, large,
 	}
 }
 
 // Save adds the row to a batch. It copies the value.
 func (s *Step) Save(batch *store.Batch, family uint32) {
 	var flags uint64
-	hasLinks, hasDone := !s.Links.Empty(), s.DoneMs != 0
-	for bit, set := range s.flags(&hasLinks, &hasDone) {
+	hasLinks, hasDone, large := !s.Links.Empty(), s.DoneMs != 0, s.File.Present()
+	for bit, set := range s.flags(&hasLinks, &hasDone, &large) {
 		flags |= flag(*set) << bit
 	}
 	row := store.AppendNumbers(make([]byte, 0, 24+len(s.Value)),
@@ -152,18 +159,21 @@ func (s *Step) Save(batch *store.Batch, family uint32) {
 	if len(s.Jobs) > 0 {
 		row = appendStepJobs(row, s.Jobs)
 	}
-	batch.Set(s.Key(family), append(row, s.Value...))
+	saveWithValue(batch, s.Key(family), s.Content().Append(row), s.File)
 }
+
+// Content returns the step's value, or its encoded failure.
+func (s *Step) Content() Value { return Value{s.Value, s.File} }
 
 // DecodeStep undoes Save. The step's value aliases the row.
 func DecodeStep(k store.Key, value []byte) (s Step, ok bool) {
 	var flags, ordinal, created, done, deadline, timeout uint64
-	var hasLinks, hasDone bool
+	var hasLinks, hasDone, large bool
 	rest, ok := store.ReadNumbers(value, &flags, &ordinal, &created, &deadline, &timeout)
-	if !ok || flags>>len(s.flags(nil, nil)) > 0 || ordinal > math.MaxUint32 || max(deadline, timeout) > math.MaxInt64 {
+	if !ok || flags>>len(s.flags(nil, nil, nil)) > 0 || ordinal > math.MaxUint32 || max(deadline, timeout) > math.MaxInt64 {
 		return Step{}, false
 	}
-	for bit, set := range s.flags(&hasLinks, &hasDone) {
+	for bit, set := range s.flags(&hasLinks, &hasDone, &large) {
 		*set = flags>>bit&1 == 1
 	}
 	if hasDone {
@@ -186,11 +196,13 @@ func DecodeStep(k store.Key, value []byte) (s Step, ok bool) {
 		ok = ok && s.TimedOut
 	case len(rest) == 0:
 	case s.HasValue:
-		s.Value, ok = rest, len(rest) <= bounds.QueueResultBytesMax
+		var v Value
+		v, ok = DecodeValue(rest, large)
+		s.Value, s.File = v.Inline, v.File
 	default:
 		s.Jobs, ok = readStepJobs(rest)
 	}
-	return s, ok && (!s.Children || !s.HasValue) && (!s.TimedOut || s.Closed && !s.HasValue)
+	return s, ok && large == s.File.Present() && (!s.Children || !s.HasValue) && (!s.TimedOut || s.Closed && !s.HasValue)
 }
 
 func appendStepJobs(row []byte, jobs []StepJob) []byte {

@@ -58,10 +58,18 @@ func (f *Family) RecordOf(j *backlog.Job) *rows.Record {
 
 // RecentEnding returns the record of a job that has just ended, or nil. Its write may not be durable.
 func (f *Family) RecentEnding(path string, id uint64) *rows.Record {
-	if e := f.Endings.Find(path, id); e != nil {
-		return f.Endings.Record(id, e)
+	e := f.Endings.Find(path, id)
+	if e == nil {
+		return nil
 	}
-	return nil
+	r := f.Endings.Record(id, e)
+	if r.HasResultFile { // no row owns it, so it may be swept
+		f.Store.Keep(store.Files{Body: store.File(r.ResultFile)})
+		if _, found := f.Store.FileSize(r.ResultFile.ID); !found {
+			r.SetResult(rows.Value{}, true)
+		}
+	}
+	return r
 }
 
 // ReadStep reads a step's durable row without the lock. It is not found if its job has ended meanwhile.

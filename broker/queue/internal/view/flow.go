@@ -57,15 +57,15 @@ func (v Admin[F]) QueueFlow(ctx context.Context, p *admindispatch.QueueFlow) (ad
 		}
 	}
 	row, err := source.readValue(chosen)
-	addChosenValue(&picture, &row)
+	addChosenValue(&picture, source.family, &row)
 	return picture, err
 }
 
-func addChosenValue(picture *adminapi.Flow, row *rows.Step) {
+func addChosenValue(picture *adminapi.Flow, f *state.Family, row *rows.Step) {
 	if row.Failed {
 		picture.Failure = failureText(row)
 	} else {
-		picture.Value = base64.StdEncoding.EncodeToString(row.Value)
+		picture.Value = base64.StdEncoding.EncodeToString(startOf(f, row.Content(), bounds.QueueResultBytesMax))
 	}
 }
 

@@ -63,7 +63,7 @@ func (v Admin[F]) keptFlow(ctx context.Context, p *admindispatch.QueueFlow, chos
 		}
 	}
 	picture := survey.Picture()
-	addChosenValue(&picture, &source.chosenRow)
+	addChosenValue(&picture, source.live.family, &source.chosenRow)
 	return picture, nil
 }
 
@@ -136,7 +136,7 @@ func (x *keptSource) keptSteps(ref flowmap.Ref) (steps []adminapi.FlowStep) {
 		}
 		step := adminStep(outline[i].Describe(&row), row.Children)
 		if x.withValues && ref == x.chosen.Ref {
-			addValue(&step, &row)
+			addValue(&step, x.live.family, &row)
 		}
 		if x.chosen == (flowmap.Link{Ref: ref, Step: row.Name}) {
 			x.chosenRow = row

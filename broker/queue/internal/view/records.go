@@ -8,6 +8,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/admindispatch"
@@ -45,7 +46,7 @@ func (v *View[F]) job(number uint32, r pattern.Route, id uint64) (adminapi.Queue
 		}
 	}
 	whole, err := f.LookUp(r, id, removed)
-	return adminJob(whole, math.MaxInt32), err
+	return adminJob(f, whole, math.MaxInt32), err
 }
 
 // recentJob is job that falls back on the latest endings.
@@ -64,7 +65,7 @@ func (v *View[F]) recentJob(number uint32, r pattern.Route, id uint64) (adminapi
 		return job, err
 	}
 	whole, err := f.Stored.WithLastError(recent)
-	return adminJob(whole, math.MaxInt32), err
+	return adminJob(f, whole, math.MaxInt32), err
 }
 
 // QueueFinished lists the records of a queue's finished jobs by falling ID.
@@ -76,19 +77,20 @@ func (v Admin[F]) QueueFinished(ctx context.Context, p *admindispatch.QueueFinis
 	if p.HasBefore {
 		before = max(p.Before, 1) // IDs start at 1
 	}
-	stored := v.families.Mailbox(p.Family).Family.State().Stored
-	return stored.List(ctx, p.Route.Path(), before, func(r wire.QueueJobRecord) bool {
-		return yield(adminJob(r, excerptSize(p.MaxBytes, p.HasMaxBytes)))
+	f := v.families.Mailbox(p.Family).Family.State()
+	return f.Stored.List(ctx, p.Route.Path(), before, func(r wire.QueueJobRecord) bool {
+		return yield(adminJob(f, r, excerptSize(p.MaxBytes, p.HasMaxBytes)))
 	})
 }
 
 // adminJob returns a record with at most maxBytes of its result.
-func adminJob(r wire.QueueJobRecord, maxBytes int) adminapi.QueueJob {
+func adminJob(f *state.Family, r wire.QueueJobRecord, maxBytes int) adminapi.QueueJob {
+	result := rows.ResultOf(&r)
 	job := adminapi.QueueJob{
 		ID: strconv.FormatUint(r.ID, 10), State: r.State.String(), Attempts: r.Attempts, Group: r.Group,
 		Unique: r.Unique, LastError: r.LastError, Progress: r.Progress,
-		Result:     base64.StdEncoding.EncodeToString(r.Result[:min(len(r.Result), maxBytes)]),
-		ResultSize: uint64(len(r.Result)), ResultDropped: r.ResultDropped, MaxAttempts: r.MaxAttempts,
+		Result:     base64.StdEncoding.EncodeToString(startOf(f, result, maxBytes)),
+		ResultSize: uint64(result.Size()), ResultDropped: r.ResultDropped, MaxAttempts: r.MaxAttempts,
 		Waits: adminWaits(r.Waits), Superseded: r.Superseded, HistoryKept: r.HistoryKept, HistoryDropped: r.HistoryDropped,
 	}
 	if r.Priority != 0 {

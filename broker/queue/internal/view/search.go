@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"math"
 	"slices"
@@ -221,13 +222,12 @@ func (s *search) examineRecords(ctx context.Context, f *state.Family) (failed er
 
 // examineRecord reads a job's history only if the record itself does not match.
 func (s *search) examineRecord(f *state.Family, r wire.QueueJobRecord) (err error) {
-	job := adminJob(r, excerptBytes)
-	matches := s.text.is(job.ID) || s.text.in(job.LastError, job.Group, job.Unique)
+	matches := s.text.is(strconv.FormatUint(r.ID, 10)) || s.text.in(r.LastError, r.Group, r.Unique)
 	if !matches && r.HistoryKept {
 		matches, err = s.historyMatches(f, r.ID)
 	}
 	if matches {
-		s.page.Finished = append(s.page.Finished, job)
+		s.page.Finished = append(s.page.Finished, adminJob(f, r, excerptBytes))
 	}
 	return unlessGone(err)
 }
@@ -261,5 +261,23 @@ func (n needle) in(texts ...string) bool {
 // inContent reports whether a job's headers or inline body contain the text.
 func (n needle) inContent(headers []wire.QueueHeader, body []byte) bool {
 	return slices.ContainsFunc(headers, func(h wire.QueueHeader) bool { return n.in(h.Key, h.Value) }) ||
-		bytes.Contains(bytes.ToLower(body), n)
+		bytes.Contains(bytes.ToLower(body), n) || n.inEscapedJSON(body)
+}
+
+// inEscapedJSON reports whether a string of a JSON body contains the text. Many encoders escape all but ASCII.
+func (n needle) inEscapedJSON(body []byte) bool {
+	if bytes.IndexByte(body, '\\') < 0 {
+		return false
+	}
+	decoder := json.NewDecoder(bytes.NewReader(body))
+	decoder.UseNumber() // so that no number is out of range
+	for {
+		token, err := decoder.Token()
+		if err != nil {
+			return false
+		}
+		if text, isString := token.(string); isString && n.in(text) {
+			return true
+		}
+	}
 }

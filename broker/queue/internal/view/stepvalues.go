@@ -2,13 +2,15 @@ package view
 
 import (
 	"context"
-	"strings"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
 	"github.com/fitzwire/fitz/broker/queue/internal/flowmap"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
+	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 // readValue reads the row of a step that has a value or a failure. For any other it returns the zero row.
@@ -32,20 +34,32 @@ func (x flowSource) addValues(ctx context.Context, job flowmap.Ref, steps []admi
 		if err != nil {
 			return err
 		}
-		addValue(&steps[i], &row)
+		addValue(&steps[i], x.family, &row)
 	}
 	return ctx.Err()
 }
 
-func addValue(step *adminapi.FlowStep, row *rows.Step) {
+// startOf returns at most maxBytes of a value, and of a large one at most queue_result_bytes_max. The start of a file
+// that cannot be read is empty, so that the job can still be shown. The store logs that.
+func startOf(f *state.Family, v rows.Value, maxBytes int) []byte {
+	if v.File.Present() && maxBytes > 0 {
+		block, code, _ := f.Store.ReadBlock(context.Background(), v.File.ID, 0, make([]byte, filestore.BlockBytes))
+		if code == 0 {
+			v.Inline = block.Data()
+		}
+	}
+	return v.Inline[:min(len(v.Inline), maxBytes, bounds.QueueResultBytesMax)]
+}
+
+func addValue(step *adminapi.FlowStep, f *state.Family, row *rows.Step) {
 	if row.Failed {
 		step.Failure = failureText(row)
 	} else {
-		step.Value, step.ValueSize = domain.Excerpt(row.Value, excerptBytes), uint64(len(row.Value))
+		step.Value, step.ValueSize = domain.Excerpt(startOf(f, row.Content(), excerptBytes), excerptBytes), uint64(row.Content().Size())
 	}
 }
 
 func failureText(row *rows.Step) string {
 	failure, _ := row.Failure() // reading has checked it
-	return strings.TrimPrefix(failure.ErrorType+": "+failure.Reason, ": ")
+	return rows.FailureText(failure)
 }

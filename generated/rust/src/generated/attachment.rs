@@ -14,6 +14,9 @@ pub struct AttachmentCreateRequest {
     pub route: String,
     /// Hand each block to one reader instead of storing it.
     pub pipe: bool,
+    /// The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed
+    /// the family's limits by half.
+    pub value: Option<bool>,
     pub _extensible: (),
 }
 
@@ -21,12 +24,19 @@ impl Record for AttachmentCreateRequest {
     fn write(&self, w: &mut Writer) {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.flag(self.pipe);
+        if self.value.is_some() {
+            w.flag(self.value.is_some());
+        }
+        if let Some(v) = &self.value {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
         let pipe = r.flag()?;
-        Ok(Self { route, pipe, _extensible: () })
+        let value = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, pipe, value, _extensible: () })
     }
 }
 

@@ -698,8 +698,11 @@ pub const QUEUE_GROUP_BYTES_MAX: u64 = 4096;
 /// Bytes, per unique key of a job.
 pub const QUEUE_UNIQUE_BYTES_MAX: u64 = 128;
 
-/// Bytes, per result of a job.
+/// Bytes, per value or result within a message.
 pub const QUEUE_RESULT_BYTES_MAX: u64 = 16384;
+
+/// Bytes, per value of a step, signal or result of a job.
+pub const QUEUE_VALUE_BYTES_MAX: u64 = 16777216;
 
 /// Bytes, per progress of a reservation.
 pub const QUEUE_PROGRESS_BYTES_MAX: u64 = 256;
@@ -855,7 +858,7 @@ pub const ATTACHMENTS_PER_FAMILY_MAX: u64 = 100000;
 pub const ATTACHMENTS_RELEASED_MAX: u64 = 1000000;
 
 /// Bytes, per file.
-pub const ATTACHMENT_PACKED_BYTES_MIN: u64 = 32768;
+pub const ATTACHMENT_PACKED_BYTES_MIN: u64 = 16384;
 
 /// Bytes, per packed file.
 pub const ATTACHMENT_PACKED_BYTES_MAX: u64 = 1048576;

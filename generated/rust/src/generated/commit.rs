@@ -117,6 +117,29 @@ impl Record for CommitFile {
     }
 }
 
+/// A file that holds a result above queue_result_bytes_max.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CommitValueFile {
+    /// The ID from CREATE.
+    pub id: [u8; 16],
+    /// Its length, above queue_result_bytes_max and at most queue_value_bytes_max; in bytes.
+    pub size: u64,
+    pub _extensible: (),
+}
+
+impl Record for CommitValueFile {
+    fn write(&self, w: &mut Writer) {
+        w.array(&self.id);
+        w.field("size", "").u64(self.size);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let id = r.array()?;
+        let size = r.u64()?;
+        Ok(Self { id, size, _extensible: () })
+    }
+}
+
 /// A step of a job that has other jobs as its children.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitParent {
@@ -331,6 +354,32 @@ impl Record for CommitPartFlows {
         let parent = if r.flag()? { Some(CommitParent::read(r)?) } else { None };
         let allow_failure = if r.flag()? { Some(r.flag()?) } else { None };
         Ok(Self { index, after, parent, allow_failure, _extensible: () })
+    }
+}
+
+/// The fields of one part that need job_history.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CommitPartJobHistory {
+    /// The item, from 0.
+    pub index: u32,
+    /// A result above queue_result_bytes_max, in place of result.
+    pub result_file: Option<CommitValueFile>,
+    pub _extensible: (),
+}
+
+impl Record for CommitPartJobHistory {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.result_file.is_some());
+        if let Some(v) = &self.result_file {
+            v.write(w);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let result_file = if r.flag()? { Some(CommitValueFile::read(r)?) } else { None };
+        Ok(Self { index, result_file, _extensible: () })
     }
 }
 
@@ -603,6 +652,8 @@ pub struct CommitPartComplete {
     pub token: Option<u64>,
     /// It becomes part of the job's record; at most queue_result_bytes_max bytes.
     pub result: Option<Vec<u8>>,
+    /// A result above queue_result_bytes_max, in place of result.
+    pub result_file: Option<CommitValueFile>,
     pub _extensible: (),
 }
 
@@ -617,7 +668,7 @@ impl Record for CommitPartComplete {
         let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
         let message_id = r.u64()?;
         let sent_at = r.u64()?;
-        Ok(Self { route, message_id, sent_at, token: None, result: None, _extensible: () })
+        Ok(Self { route, message_id, sent_at, token: None, result: None, result_file: None, _extensible: () })
     }
 }
 
@@ -749,6 +800,9 @@ impl Record for CommitPart {
         if let Some(v) = CommitPartFlows::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = CommitPartJobHistory::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -874,47 +928,54 @@ impl Record for CommitApplyRequest {
         let carrier_parts_stream_control = CommitPartStreamControl::carrier(&self.parts);
         let carrier_parts_job_endings = CommitPartJobEndings::carrier(&self.parts);
         let carrier_parts_flows = CommitPartFlows::carrier(&self.parts);
+        let carrier_parts_job_history = CommitPartJobHistory::carrier(&self.parts);
         w.list_field("parts", "commit_parts_max", "record_value_max").list(Ends::Count(32), &self.parts, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         w.flag(self.fence.is_some());
         if let Some(v) = &self.fence {
             v.write(w);
         }
         w.field("wait", "writer_wait_ms_max").u32(self.wait);
-        if self.files.is_some() || self.upload.is_some() || carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() || carrier_parts_flows.is_some() {
+        if self.files.is_some() || self.upload.is_some() || carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() || carrier_parts_flows.is_some() || carrier_parts_job_history.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if self.upload.is_some() || carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() || carrier_parts_flows.is_some() {
+        if self.upload.is_some() || carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() || carrier_parts_flows.is_some() || carrier_parts_job_history.is_some() {
             w.flag(self.upload.is_some());
         }
         if let Some(v) = &self.upload {
             w.array(v);
         }
-        if carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() || carrier_parts_flows.is_some() {
+        if carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() || carrier_parts_flows.is_some() || carrier_parts_job_history.is_some() {
             w.flag(carrier_parts_job_control.is_some());
         }
         if let Some(v) = &carrier_parts_job_control {
             w.list_field("parts_job_control", "commit_parts_max", "record_value_max").list(Ends::Count(32), v, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() || carrier_parts_flows.is_some() {
+        if carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() || carrier_parts_flows.is_some() || carrier_parts_job_history.is_some() {
             w.flag(carrier_parts_stream_control.is_some());
         }
         if let Some(v) = &carrier_parts_stream_control {
             w.list_field("parts_stream_control", "commit_parts_max", "record_value_max").list(Ends::Count(32), v, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_parts_job_endings.is_some() || carrier_parts_flows.is_some() {
+        if carrier_parts_job_endings.is_some() || carrier_parts_flows.is_some() || carrier_parts_job_history.is_some() {
             w.flag(carrier_parts_job_endings.is_some());
         }
         if let Some(v) = &carrier_parts_job_endings {
             w.list_field("parts_job_endings", "commit_parts_max", "record_value_max").list(Ends::Count(32), v, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_parts_flows.is_some() {
+        if carrier_parts_flows.is_some() || carrier_parts_job_history.is_some() {
             w.flag(carrier_parts_flows.is_some());
         }
         if let Some(v) = &carrier_parts_flows {
             w.list_field("parts_flows", "commit_parts_max", "record_value_max").list(Ends::Count(32), v, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_parts_job_history.is_some() {
+            w.flag(carrier_parts_job_history.is_some());
+        }
+        if let Some(v) = &carrier_parts_job_history {
+            w.list_field("parts_job_history", "commit_parts_max", "record_value_max").list(Ends::Count(32), v, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -935,6 +996,9 @@ impl Record for CommitApplyRequest {
         }
         if r.more() && r.flag()? {
             r.carrier(&mut parts, |r| r.list(Ends::Count(32), 7, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |r| CommitPartFlows::read(r)))?;
+        }
+        if r.more() && r.flag()? {
+            r.carrier(&mut parts, |r| r.list(Ends::Count(32), 5, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |r| CommitPartJobHistory::read(r)))?;
         }
         Ok(Self { parts, fence, wait, files, upload, _extensible: () })
     }
@@ -1245,6 +1309,61 @@ impl Later for CommitPartFlows {
     }
 }
 
+impl Later for CommitPartJobHistory {
+    type Item = CommitPart;
+
+    fn of(index: u32, item: &CommitPart) -> Option<Self> {
+        match item {
+            CommitPart::Put(_) => None,
+            CommitPart::Insert(_) => None,
+            CommitPart::Remove(_) => None,
+            CommitPart::Check(_) => None,
+            CommitPart::Append(_) => None,
+            CommitPart::Send(_) => None,
+            CommitPart::Complete(v) => (v.result_file.is_some()).then(|| Self {
+                index,
+                result_file: v.result_file.clone(),
+                ..Self::default()
+            }),
+            CommitPart::Increment(_) => None,
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut CommitPart) -> bool {
+        match item {
+            CommitPart::Put(_) => {
+                self.result_file.is_none()
+            }
+            CommitPart::Insert(_) => {
+                self.result_file.is_none()
+            }
+            CommitPart::Remove(_) => {
+                self.result_file.is_none()
+            }
+            CommitPart::Check(_) => {
+                self.result_file.is_none()
+            }
+            CommitPart::Append(_) => {
+                self.result_file.is_none()
+            }
+            CommitPart::Send(_) => {
+                self.result_file.is_none()
+            }
+            CommitPart::Complete(v) => {
+                v.result_file = self.result_file;
+                true
+            }
+            CommitPart::Increment(_) => {
+                self.result_file.is_none()
+            }
+        }
+    }
+}
+
 impl crate::transfer::bodies::File for CommitFile {
     fn new(index: usize, is_body: bool, crate::Attachment { id, size }: crate::Attachment) -> Self {
         Self { index: u32::try_from(index).unwrap_or(u32::MAX), is_body, id, size, ..Self::default() }
@@ -1294,6 +1413,7 @@ impl Request for CommitApplyRequest {
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Send(v) if v.allow_failure.is_some())) { super::session::capability::FLOWS } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Complete(v) if v.token.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Complete(v) if v.result.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
+            | (if self.parts.iter().any(|v| matches!(v, CommitPart::Complete(v) if v.result_file.is_some())) { super::session::capability::JOB_HISTORY } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Increment(_))) { super::session::capability::KV_CONTROL } else { 0 })
     }
 }

@@ -980,9 +980,11 @@ pub struct QueueJobRecord {
     /// What the handler of a running job has last reported, or empty. The limit is 256 bytes
     /// (queue_progress_bytes_max).
     pub progress: String,
-    /// The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max).
+    /// The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes
+    /// (queue_result_bytes_max) with a broker that lacks the capability job_history.
     pub result: Vec<u8>,
-    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+    /// Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
+    /// wait, or the client is too old for a large result.
     pub result_dropped: bool,
     /// When the broker accepted it. It is truncated to milliseconds. The default is unset.
     pub sent_at: Option<std::time::SystemTime>,
@@ -3795,13 +3797,14 @@ impl crate::QueueClient {
     ///
     /// name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
     ///
-    /// value: The value. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
+    /// value: The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max)
+    /// with a broker that lacks the capability job_history.
     ///
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error,
-    /// storage.corrupt.
+    /// storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full, attachment.unsupported.
     pub async fn set_step(&self, route: impl AsRef<str>, message_id: u64, name: impl AsRef<str>, value: impl AsRef<[u8]>, _options: QueueSetStepOptions) -> Result<QueueStepValue, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_SET_STEP, route.as_ref(), || {
             Ok(super::queue::QueueSetStepRequest {
@@ -3854,7 +3857,7 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error,
-    /// storage.corrupt, queue.no_history.
+    /// storage.corrupt, queue.no_history, attachment.unsupported.
     #[must_use]
     pub fn steps(&self, route: impl AsRef<str>, message_id: u64, options: QueueStepsOptions) -> crate::Updates<Result<QueueStep, Error>> {
         let request = crate::core::method::checked(names::operation::QUEUE_STEPS, route.as_ref(), || {
@@ -3906,7 +3909,7 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error,
-    /// storage.corrupt, queue.no_history.
+    /// storage.corrupt, queue.no_history, attachment.unsupported.
     #[must_use]
     pub fn step_jobs(&self, route: impl AsRef<str>, message_id: u64, name: impl AsRef<str>, options: QueueStepJobsOptions) -> crate::Updates<Result<QueueStepJob, Error>> {
         let request = crate::core::method::checked(names::operation::QUEUE_STEP_JOBS, route.as_ref(), || {
@@ -3953,12 +3956,14 @@ impl crate::QueueClient {
     ///
     /// name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
     ///
-    /// value: The value, as JSON or plain text. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
+    /// value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+    /// (queue_result_bytes_max) with a broker that lacks the capability job_history.
     ///
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error.
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error,
+    /// attachment.bad_request, attachment.not_found, attachment.full.
     pub async fn signal(&self, route: impl AsRef<str>, message_id: u64, name: impl AsRef<str>, value: impl AsRef<[u8]>, options: QueueSignalOptions) -> Result<QueueSignalReceipt, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_SIGNAL, route.as_ref(), || {
             Ok(super::queue::QueueSignalRequest {

@@ -564,6 +564,10 @@ pub struct QueueSettlement {
     /// For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
     /// bytes.
     pub trace: Option<String>,
+    /// For complete. A result above queue_result_bytes_max, in place of result.
+    pub result_file: Option<QueueValueFile>,
+    /// For complete. The handler had a result, and storage had no room for its file.
+    pub result_dropped: Option<bool>,
     pub _extensible: (),
 }
 
@@ -605,7 +609,7 @@ impl Record for QueueSettlement {
         let outcome = r.known()?;
         let delay = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into())?) } else { None };
         let reason = if r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
-        Ok(Self { message_id, token, sent_at, outcome, delay, reason, result: None, unstarted: None, undecodable: None, pause: None, pause_queue: None, causes: None, trace: None, _extensible: () })
+        Ok(Self { message_id, token, sent_at, outcome, delay, reason, result: None, unstarted: None, undecodable: None, pause: None, pause_queue: None, causes: None, trace: None, result_file: None, result_dropped: None, _extensible: () })
     }
 }
 
@@ -715,6 +719,29 @@ impl Record for QueueFile {
         let id = r.array()?;
         let size = r.u64()?;
         Ok(Self { index, is_body, id, size, _extensible: () })
+    }
+}
+
+/// A file that holds a step's value, a signal or a result above queue_result_bytes_max.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueValueFile {
+    /// The ID from CREATE.
+    pub id: [u8; 16],
+    /// Its length, above queue_result_bytes_max and at most queue_value_bytes_max; in bytes.
+    pub size: u64,
+    pub _extensible: (),
+}
+
+impl Record for QueueValueFile {
+    fn write(&self, w: &mut Writer) {
+        w.array(&self.id);
+        w.field("size", "").u64(self.size);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let id = r.array()?;
+        let size = r.u64()?;
+        Ok(Self { id, size, _extensible: () })
     }
 }
 
@@ -859,7 +886,8 @@ pub struct QueueJobRecord {
     pub progress: String,
     /// The result that its handler has set, or empty; at most queue_result_bytes_max bytes.
     pub result: Vec<u8>,
-    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+    /// Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
+    /// wait, or the client is too old for a large result.
     pub result_dropped: bool,
     /// The step that it is a child of, if any.
     pub parent: Option<QueueParent>,
@@ -877,6 +905,8 @@ pub struct QueueJobRecord {
     /// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its
     /// body.
     pub history_dropped: Option<bool>,
+    /// A result above queue_result_bytes_max, in place of result.
+    pub result_file: Option<QueueValueFile>,
     pub _extensible: (),
 }
 
@@ -909,47 +939,53 @@ impl Record for QueueJobRecord {
         w.field("progress", "queue_progress_bytes_max").text(&self.progress, bounds::QUEUE_PROGRESS_BYTES_MAX, false);
         w.field("result", "queue_result_bytes_max").blob(&self.result, bounds::QUEUE_RESULT_BYTES_MAX, false);
         w.flag(self.result_dropped);
-        if self.parent.is_some() || self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() {
+        if self.parent.is_some() || self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
             w.flag(self.parent.is_some());
         }
         if let Some(v) = &self.parent {
             v.write(w);
         }
-        if self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() {
+        if self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
             w.flag(self.depth.is_some());
         }
         if let Some(v) = &self.depth {
             w.field("depth", "").u32(*v);
         }
-        if self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() {
+        if self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
             w.flag(self.awaited_step.is_some());
         }
         if let Some(v) = &self.awaited_step {
             w.field("awaited_step", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
-        if self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() {
+        if self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
             w.flag(self.waits.is_some());
         }
         if let Some(v) = &self.waits {
             w.list_field("waits", "queue_wait_causes_max", "queue_waits_bytes_max").list(Ends::Count(32), v, bounds::QUEUE_WAIT_CAUSES_MAX, bounds::QUEUE_WAITS_BYTES_MAX, |w, v| v.write(w));
         }
-        if self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() {
+        if self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
             w.flag(self.superseded.is_some());
         }
         if let Some(v) = &self.superseded {
             w.flag(*v);
         }
-        if self.history_kept.is_some() || self.history_dropped.is_some() {
+        if self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
             w.flag(self.history_kept.is_some());
         }
         if let Some(v) = &self.history_kept {
             w.flag(*v);
         }
-        if self.history_dropped.is_some() {
+        if self.history_dropped.is_some() || self.result_file.is_some() {
             w.flag(self.history_dropped.is_some());
         }
         if let Some(v) = &self.history_dropped {
             w.flag(*v);
+        }
+        if self.result_file.is_some() {
+            w.flag(self.result_file.is_some());
+        }
+        if let Some(v) = &self.result_file {
+            v.write(w);
         }
     }
 
@@ -976,7 +1012,8 @@ impl Record for QueueJobRecord {
         let superseded = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let history_kept = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let history_dropped = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { id, state, attempts, max_attempts, priority, group, unique, sent_at, ready_at, expires_at, finished_at, last_error, progress, result, result_dropped, parent, depth, awaited_step, waits, superseded, history_kept, history_dropped, _extensible: () })
+        let result_file = if r.more() && r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
+        Ok(Self { id, state, attempts, max_attempts, priority, group, unique, sent_at, ready_at, expires_at, finished_at, last_error, progress, result, result_dropped, parent, depth, awaited_step, waits, superseded, history_kept, history_dropped, result_file, _extensible: () })
     }
 }
 
@@ -1214,6 +1251,8 @@ pub struct QueueStep {
     pub created_at: Option<u64>,
     /// When a value, a failure or its deadline ended it, if that came after its creation.
     pub done_at: Option<u64>,
+    /// A value above queue_result_bytes_max, in place of value.
+    pub value_file: Option<QueueValueFile>,
     pub _extensible: (),
 }
 
@@ -1257,7 +1296,7 @@ impl Record for QueueStep {
         let failed = r.u32()?;
         let deadline = if r.flag()? { Some(r.u64()?) } else { None };
         let value = if r.flag()? { Some(r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?) } else { None };
-        Ok(Self { name, state, timed_out, awaited, allow_failure, jobs, completed, failed, deadline, value, closed: None, failure: None, any: None, created_at: None, done_at: None, _extensible: () })
+        Ok(Self { name, state, timed_out, awaited, allow_failure, jobs, completed, failed, deadline, value, closed: None, failure: None, any: None, created_at: None, done_at: None, value_file: None, _extensible: () })
     }
 }
 
@@ -1314,6 +1353,8 @@ pub struct QueueStepJob {
     pub result: Vec<u8>,
     /// Why its last attempt failed, or why it is a dead letter. It may be empty; at most queue_reason_bytes_max bytes.
     pub last_error: String,
+    /// A result above queue_result_bytes_max, in place of result.
+    pub result_file: Option<QueueValueFile>,
     pub _extensible: (),
 }
 
@@ -1326,13 +1367,19 @@ impl Record for QueueStepJob {
         w.field("last_error", "queue_reason_bytes_max").text(&self.last_error, bounds::QUEUE_REASON_BYTES_MAX, false);
     }
 
+    fn write_later(&self, w: &mut Writer) {
+        if let Some(v) = QueueStepJobJobHistory::of(0, self) {
+            v.write(w);
+        }
+    }
+
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
         let id = r.u64()?;
         let state = r.known()?;
         let result = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
         let last_error = r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?;
-        Ok(Self { route, id, state, result, last_error, _extensible: () })
+        Ok(Self { route, id, state, result, last_error, result_file: None, _extensible: () })
     }
 }
 
@@ -1641,6 +1688,10 @@ pub struct QueueSettlementJobHistory {
     /// For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
     /// bytes.
     pub trace: Option<String>,
+    /// For complete. A result above queue_result_bytes_max, in place of result.
+    pub result_file: Option<QueueValueFile>,
+    /// For complete. The handler had a result, and storage had no room for its file.
+    pub result_dropped: Option<bool>,
     pub _extensible: (),
 }
 
@@ -1655,13 +1706,23 @@ impl Record for QueueSettlementJobHistory {
         if let Some(v) = &self.trace {
             w.field("trace", "queue_trace_bytes_max").text(v, bounds::QUEUE_TRACE_BYTES_MAX, false);
         }
+        w.flag(self.result_file.is_some());
+        if let Some(v) = &self.result_file {
+            v.write(w);
+        }
+        w.flag(self.result_dropped.is_some());
+        if let Some(v) = &self.result_dropped {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let index = r.u32()?;
         let causes = if r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
         let trace = if r.flag()? { Some(r.text(bounds::QUEUE_TRACE_BYTES_MAX, false)?) } else { None };
-        Ok(Self { index, causes, trace, _extensible: () })
+        let result_file = if r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
+        let result_dropped = if r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { index, causes, trace, result_file, result_dropped, _extensible: () })
     }
 }
 
@@ -1788,6 +1849,8 @@ pub struct QueueStepJobHistory {
     pub created_at: Option<u64>,
     /// When a value, a failure or its deadline ended it, if that came after its creation.
     pub done_at: Option<u64>,
+    /// A value above queue_result_bytes_max, in place of value.
+    pub value_file: Option<QueueValueFile>,
     pub _extensible: (),
 }
 
@@ -1802,13 +1865,44 @@ impl Record for QueueStepJobHistory {
         if let Some(v) = &self.done_at {
             w.field("done_at", "").u64(*v);
         }
+        w.flag(self.value_file.is_some());
+        if let Some(v) = &self.value_file {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let index = r.u32()?;
         let created_at = if r.flag()? { Some(r.u64()?) } else { None };
         let done_at = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { index, created_at, done_at, _extensible: () })
+        let value_file = if r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
+        Ok(Self { index, created_at, done_at, value_file, _extensible: () })
+    }
+}
+
+/// The fields of one step_job that need job_history.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueStepJobJobHistory {
+    /// The item, from 0.
+    pub index: u32,
+    /// A result above queue_result_bytes_max, in place of result.
+    pub result_file: Option<QueueValueFile>,
+    pub _extensible: (),
+}
+
+impl Record for QueueStepJobJobHistory {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.result_file.is_some());
+        if let Some(v) = &self.result_file {
+            v.write(w);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let result_file = if r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
+        Ok(Self { index, result_file, _extensible: () })
     }
 }
 
@@ -2748,7 +2842,7 @@ impl Record for QueueSettleRequest {
             r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 6, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobSteering::read(r)))?;
         }
         if r.more() && r.flag()? {
-            r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 6, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobHistory::read(r)))?;
+            r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 8, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobHistory::read(r)))?;
         }
         Ok(Self { route, settlements, unconfirmed, _extensible: () })
     }
@@ -4308,6 +4402,8 @@ pub struct QueueSetStepRequest {
     pub name: String,
     /// The value. It may be empty; at most queue_result_bytes_max bytes.
     pub value: Vec<u8>,
+    /// A value above queue_result_bytes_max, in place of value.
+    pub value_file: Option<QueueValueFile>,
     pub _extensible: (),
 }
 
@@ -4317,6 +4413,12 @@ impl Record for QueueSetStepRequest {
         w.field("message_id", "").u64(self.message_id);
         w.field("name", "queue_step_name_bytes_max").text(&self.name, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         w.field("value", "queue_result_bytes_max").blob(&self.value, bounds::QUEUE_RESULT_BYTES_MAX, false);
+        if self.value_file.is_some() {
+            w.flag(self.value_file.is_some());
+        }
+        if let Some(v) = &self.value_file {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -4324,7 +4426,8 @@ impl Record for QueueSetStepRequest {
         let message_id = r.u64()?;
         let name = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
         let value = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
-        Ok(Self { route, message_id, name, value, _extensible: () })
+        let value_file = if r.more() && r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
+        Ok(Self { route, message_id, name, value, value_file, _extensible: () })
     }
 }
 
@@ -4338,6 +4441,8 @@ pub struct QueueSetStepReply {
     pub duplicate: bool,
     /// Whether the value came too late, because the job's handler has already seen the step time out.
     pub timed_out: bool,
+    /// A value above queue_result_bytes_max, in place of value.
+    pub value_file: Option<QueueValueFile>,
     pub _extensible: (),
 }
 
@@ -4347,6 +4452,12 @@ impl Record for QueueSetStepReply {
         w.field("value", "queue_result_bytes_max").blob(&self.value, bounds::QUEUE_RESULT_BYTES_MAX, false);
         w.flag(self.duplicate);
         w.flag(self.timed_out);
+        if self.value_file.is_some() {
+            w.flag(self.value_file.is_some());
+        }
+        if let Some(v) = &self.value_file {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -4354,7 +4465,8 @@ impl Record for QueueSetStepReply {
         let value = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
         let duplicate = r.flag()?;
         let timed_out = r.flag()?;
-        Ok(Self { value, duplicate, timed_out, _extensible: () })
+        let value_file = if r.more() && r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
+        Ok(Self { value, duplicate, timed_out, value_file, _extensible: () })
     }
 }
 
@@ -4425,6 +4537,8 @@ pub struct QueueAwaitStepReply {
     pub state: QueueAwaitState,
     /// The step's value, or empty; at most queue_result_bytes_max bytes.
     pub value: Vec<u8>,
+    /// A value above queue_result_bytes_max, in place of value.
+    pub value_file: Option<QueueValueFile>,
     pub _extensible: (),
 }
 
@@ -4433,13 +4547,20 @@ impl Record for QueueAwaitStepReply {
         w.u8(0);
         w.field("state", "").known(self.state);
         w.field("value", "queue_result_bytes_max").blob(&self.value, bounds::QUEUE_RESULT_BYTES_MAX, false);
+        if self.value_file.is_some() {
+            w.flag(self.value_file.is_some());
+        }
+        if let Some(v) = &self.value_file {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let state = r.known()?;
         let value = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
-        Ok(Self { state, value, _extensible: () })
+        let value_file = if r.more() && r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
+        Ok(Self { state, value, value_file, _extensible: () })
     }
 }
 
@@ -4533,7 +4654,7 @@ impl Record for QueueStepsReply {
             r.carrier(&mut steps, |r| r.list(Ends::Count(32), 7, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepFlowScope::read(r)))?;
         }
         if r.more() && r.flag()? {
-            r.carrier(&mut steps, |r| r.list(Ends::Count(32), 6, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepJobHistory::read(r)))?;
+            r.carrier(&mut steps, |r| r.list(Ends::Count(32), 7, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepJobHistory::read(r)))?;
         }
         Ok(Self { next, steps, _extensible: () })
     }
@@ -4597,17 +4718,27 @@ pub struct QueueStepJobsReply {
 impl Record for QueueStepJobsReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
+        let carrier_jobs_job_history = QueueStepJobJobHistory::carrier(&self.jobs);
         w.flag(self.next.is_some());
         if let Some(v) = &self.next {
             w.field("next", "").u32(*v);
         }
         w.list_field("jobs", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.jobs, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        if carrier_jobs_job_history.is_some() {
+            w.flag(carrier_jobs_job_history.is_some());
+        }
+        if let Some(v) = &carrier_jobs_job_history {
+            w.list_field("jobs_job_history", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let next = if r.flag()? { Some(r.u32()?) } else { None };
-        let jobs = r.list(Ends::Count(32), 21, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepJob::read(r))?;
+        let mut jobs = r.list(Ends::Count(32), 21, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepJob::read(r))?;
+        if r.more() && r.flag()? {
+            r.carrier(&mut jobs, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepJobJobHistory::read(r)))?;
+        }
         Ok(Self { next, jobs, _extensible: () })
     }
 }
@@ -4665,6 +4796,11 @@ pub struct QueueFailStepRequest {
     /// The step whose result the handler got last before this failure. The failure is listed directly after it, or else
     /// first; at most queue_step_name_bytes_max bytes.
     pub follows: Option<String>,
+    /// The errors that the failure wraps or groups, one on each line. They are stored among the job's failures; at most
+    /// queue_reason_bytes_max bytes.
+    pub causes: Option<String>,
+    /// The stack trace. It is stored among the job's failures; at most queue_trace_bytes_max bytes.
+    pub trace: Option<String>,
     pub _extensible: (),
 }
 
@@ -4679,6 +4815,18 @@ impl Record for QueueFailStepRequest {
         if let Some(v) = &self.follows {
             w.field("follows", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
+        if self.causes.is_some() || self.trace.is_some() {
+            w.flag(self.causes.is_some());
+        }
+        if let Some(v) = &self.causes {
+            w.field("causes", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
+        }
+        if self.trace.is_some() {
+            w.flag(self.trace.is_some());
+        }
+        if let Some(v) = &self.trace {
+            w.field("trace", "queue_trace_bytes_max").text(v, bounds::QUEUE_TRACE_BYTES_MAX, false);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -4688,7 +4836,9 @@ impl Record for QueueFailStepRequest {
         let name = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
         let failure = QueueStepFailure::read(r)?;
         let follows = if r.flag()? { Some(r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?) } else { None };
-        Ok(Self { route, message_id, token, name, failure, follows, _extensible: () })
+        let causes = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
+        let trace = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_TRACE_BYTES_MAX, false)?) } else { None };
+        Ok(Self { route, message_id, token, name, failure, follows, causes, trace, _extensible: () })
     }
 }
 
@@ -4729,6 +4879,8 @@ pub struct QueueSignalRequest {
     /// An idempotency key. If the job has a signal with this name and key, nothing is stored; at most
     /// queue_key_bytes_max bytes.
     pub key: Option<String>,
+    /// A value above queue_result_bytes_max, in place of value.
+    pub value_file: Option<QueueValueFile>,
     pub _extensible: (),
 }
 
@@ -4742,6 +4894,12 @@ impl Record for QueueSignalRequest {
         if let Some(v) = &self.key {
             w.field("key", "queue_key_bytes_max").text(v, bounds::QUEUE_KEY_BYTES_MAX, false);
         }
+        if self.value_file.is_some() {
+            w.flag(self.value_file.is_some());
+        }
+        if let Some(v) = &self.value_file {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -4750,7 +4908,8 @@ impl Record for QueueSignalRequest {
         let name = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
         let value = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
         let key = if r.flag()? { Some(r.text(bounds::QUEUE_KEY_BYTES_MAX, false)?) } else { None };
-        Ok(Self { route, message_id, name, value, key, _extensible: () })
+        let value_file = if r.more() && r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
+        Ok(Self { route, message_id, name, value, key, value_file, _extensible: () })
     }
 }
 
@@ -5337,10 +5496,12 @@ impl Later for QueueSettlementJobHistory {
 
     fn of(index: u32, item: &QueueSettlement) -> Option<Self> {
         match item {
-            v => (v.causes.is_some() || v.trace.is_some()).then(|| Self {
+            v => (v.causes.is_some() || v.trace.is_some() || v.result_file.is_some() || v.result_dropped.is_some()).then(|| Self {
                 index,
                 causes: v.causes.clone(),
                 trace: v.trace.clone(),
+                result_file: v.result_file.clone(),
+                result_dropped: v.result_dropped.clone(),
                 ..Self::default()
             }),
         }
@@ -5355,6 +5516,8 @@ impl Later for QueueSettlementJobHistory {
             v => {
                 v.causes = self.causes;
                 v.trace = self.trace;
+                v.result_file = self.result_file;
+                v.result_dropped = self.result_dropped;
                 true
             }
         }
@@ -5457,10 +5620,11 @@ impl Later for QueueStepJobHistory {
 
     fn of(index: u32, item: &QueueStep) -> Option<Self> {
         match item {
-            v => (v.created_at.is_some() || v.done_at.is_some()).then(|| Self {
+            v => (v.created_at.is_some() || v.done_at.is_some() || v.value_file.is_some()).then(|| Self {
                 index,
                 created_at: v.created_at.clone(),
                 done_at: v.done_at.clone(),
+                value_file: v.value_file.clone(),
                 ..Self::default()
             }),
         }
@@ -5475,6 +5639,34 @@ impl Later for QueueStepJobHistory {
             v => {
                 v.created_at = self.created_at;
                 v.done_at = self.done_at;
+                v.value_file = self.value_file;
+                true
+            }
+        }
+    }
+}
+
+impl Later for QueueStepJobJobHistory {
+    type Item = QueueStepJob;
+
+    fn of(index: u32, item: &QueueStepJob) -> Option<Self> {
+        match item {
+            v => (v.result_file.is_some()).then(|| Self {
+                index,
+                result_file: v.result_file.clone(),
+                ..Self::default()
+            }),
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut QueueStepJob) -> bool {
+        match item {
+            v => {
+                v.result_file = self.result_file;
                 true
             }
         }
@@ -5785,6 +5977,8 @@ impl Request for QueueSettleRequest {
             | (if self.settlements.iter().any(|v| v.pause_queue.is_some()) { super::session::capability::JOB_STEERING } else { 0 })
             | (if self.settlements.iter().any(|v| v.causes.is_some()) { super::session::capability::JOB_HISTORY } else { 0 })
             | (if self.settlements.iter().any(|v| v.trace.is_some()) { super::session::capability::JOB_HISTORY } else { 0 })
+            | (if self.settlements.iter().any(|v| v.result_file.is_some()) { super::session::capability::JOB_HISTORY } else { 0 })
+            | (if self.settlements.iter().any(|v| v.result_dropped.is_some()) { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
 

@@ -14,17 +14,28 @@ export interface AttachmentCreateRequest {
   readonly route: string;
   /** Hand each block to one reader instead of storing it. */
   readonly pipe: boolean;
+  /**
+   * The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the
+   * family's limits by half.
+   */
+  readonly value?: boolean | undefined;
 }
 
 function writeAttachmentCreateRequest(w: Writer, v: AttachmentCreateRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.bool(v.pipe);
+  if (v.value !== undefined) {
+    if (w.flag(v.value)) {
+      w.bool(v.value);
+    }
+  }
 }
 
 function readAttachmentCreateRequest(r: Reader): AttachmentCreateRequest {
   const $route = r.text(routeBytesMax);
   const $pipe = r.bool();
-  return { route: $route, pipe: $pipe };
+  const $value = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, pipe: $pipe, value: $value };
 }
 
 /**

@@ -699,8 +699,11 @@ export const queueGroupBytesMax = 4096;
 /** Bytes, per unique key of a job. */
 export const queueUniqueBytesMax = 128;
 
-/** Bytes, per result of a job. */
+/** Bytes, per value or result within a message. */
 export const queueResultBytesMax = 16384;
+
+/** Bytes, per value of a step, signal or result of a job. */
+export const queueValueBytesMax = 16777216;
 
 /** Bytes, per progress of a reservation. */
 export const queueProgressBytesMax = 256;
@@ -856,7 +859,7 @@ export const attachmentsPerFamilyMax = 100000;
 export const attachmentsReleasedMax = 1000000;
 
 /** Bytes, per file. */
-export const attachmentPackedBytesMin = 32768;
+export const attachmentPackedBytesMin = 16384;
 
 /** Bytes, per packed file. */
 export const attachmentPackedBytesMax = 1048576;

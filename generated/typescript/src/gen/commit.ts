@@ -106,6 +106,25 @@ export function readCommitFile(r: Reader): CommitFile {
   return { index: $index, isBody: $isBody, id: $id, size: $size };
 }
 
+/** A file that holds a result above queue_result_bytes_max. */
+export interface CommitValueFile {
+  /** The ID from CREATE. */
+  readonly id: string;
+  /** Its length, above queue_result_bytes_max and at most queue_value_bytes_max; in bytes. */
+  readonly size: bigint;
+}
+
+export function writeCommitValueFile(w: Writer, v: CommitValueFile): void {
+  w.uuid(v.id);
+  w.field('size').u64(v.size);
+}
+
+export function readCommitValueFile(r: Reader): CommitValueFile {
+  const $id = r.uuid();
+  const $size = r.u64();
+  return { id: $id, size: $size };
+}
+
 /** A step of a job that has other jobs as its children. */
 export interface CommitParent {
   /** The job's queue; at most route_bytes_max bytes. */
@@ -308,6 +327,27 @@ export function readCommitPartFlows(r: Reader): CommitPartFlows {
   const $parent = r.bool() ? readCommitParent(r) : undefined;
   const $allowFailure = r.bool() ? r.bool() : undefined;
   return { index: $index, after: $after, parent: $parent, allowFailure: $allowFailure };
+}
+
+/** The fields of one part that need job_history. */
+export interface CommitPartJobHistory {
+  /** The item, from 0. */
+  readonly index: number;
+  /** A result above queue_result_bytes_max, in place of result. */
+  readonly resultFile?: CommitValueFile | undefined;
+}
+
+export function writeCommitPartJobHistory(w: Writer, v: CommitPartJobHistory): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.resultFile)) {
+    writeCommitValueFile(w, v.resultFile);
+  }
+}
+
+export function readCommitPartJobHistory(r: Reader): CommitPartJobHistory {
+  const $index = r.u32();
+  const $resultFile = r.bool() ? readCommitValueFile(r) : undefined;
+  return { index: $index, resultFile: $resultFile };
 }
 
 /** Set the value of a key. The result is its version. */
@@ -572,6 +612,8 @@ export interface CommitPartComplete {
   readonly token?: bigint | undefined;
   /** It becomes part of the job's record; at most queue_result_bytes_max bytes. */
   readonly result?: Uint8Array | undefined;
+  /** A result above queue_result_bytes_max, in place of result. */
+  readonly resultFile?: CommitValueFile | undefined;
 }
 
 export function writeCommitPartComplete(w: Writer, v: CommitPartComplete): void {
@@ -584,7 +626,7 @@ export function readCommitPartComplete(r: Reader): CommitPartComplete {
   const $route = r.text(routeBytesMax);
   const $messageId = r.u64();
   const $sentAt = r.u64();
-  return { kind: 'complete', route: $route, messageId: $messageId, sentAt: $sentAt, token: undefined, result: undefined };
+  return { kind: 'complete', route: $route, messageId: $messageId, sentAt: $sentAt, token: undefined, result: undefined, resultFile: undefined };
 }
 
 /** Add a number to the value of a key. The result is the new value, in two's complement. */
@@ -781,6 +823,9 @@ function writeCommitApplyRequest(w: Writer, v: CommitApplyRequest): void {
     parent: item.kind === 'send' ? item.parent : undefined,
     allowFailure: item.kind === 'send' ? item.allowFailure : undefined,
   }));
+  const $partsJobHistory = carry(v.parts, (item) => ({
+    resultFile: item.kind === 'complete' ? item.resultFile : undefined,
+  }));
   w.field('parts', 'commit_parts_max', 'record_value_max');
   w.u32(v.parts.length);
   w.list(v.parts, commitPartsMax, recordValueMax, writeCommitPart);
@@ -788,44 +833,51 @@ function writeCommitApplyRequest(w: Writer, v: CommitApplyRequest): void {
     writeCommitFence(w, v.fence);
   }
   w.field('wait', 'writer_wait_ms_max').u32(v.wait);
-  if (v.files !== undefined || v.upload !== undefined || $partsJobControl !== undefined || $partsStreamControl !== undefined || $partsJobEndings !== undefined || $partsFlows !== undefined) {
+  if (v.files !== undefined || v.upload !== undefined || $partsJobControl !== undefined || $partsStreamControl !== undefined || $partsJobEndings !== undefined || $partsFlows !== undefined || $partsJobHistory !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeCommitFile);
     }
   }
-  if (v.upload !== undefined || $partsJobControl !== undefined || $partsStreamControl !== undefined || $partsJobEndings !== undefined || $partsFlows !== undefined) {
+  if (v.upload !== undefined || $partsJobControl !== undefined || $partsStreamControl !== undefined || $partsJobEndings !== undefined || $partsFlows !== undefined || $partsJobHistory !== undefined) {
     if (w.flag(v.upload)) {
       w.uuid(v.upload);
     }
   }
-  if ($partsJobControl !== undefined || $partsStreamControl !== undefined || $partsJobEndings !== undefined || $partsFlows !== undefined) {
+  if ($partsJobControl !== undefined || $partsStreamControl !== undefined || $partsJobEndings !== undefined || $partsFlows !== undefined || $partsJobHistory !== undefined) {
     if (w.flag($partsJobControl)) {
       w.field('parts_job_control', 'commit_parts_max', 'record_value_max');
       w.u32($partsJobControl.length);
       w.list($partsJobControl, commitPartsMax, recordValueMax, writeCommitPartJobControl);
     }
   }
-  if ($partsStreamControl !== undefined || $partsJobEndings !== undefined || $partsFlows !== undefined) {
+  if ($partsStreamControl !== undefined || $partsJobEndings !== undefined || $partsFlows !== undefined || $partsJobHistory !== undefined) {
     if (w.flag($partsStreamControl)) {
       w.field('parts_stream_control', 'commit_parts_max', 'record_value_max');
       w.u32($partsStreamControl.length);
       w.list($partsStreamControl, commitPartsMax, recordValueMax, writeCommitPartStreamControl);
     }
   }
-  if ($partsJobEndings !== undefined || $partsFlows !== undefined) {
+  if ($partsJobEndings !== undefined || $partsFlows !== undefined || $partsJobHistory !== undefined) {
     if (w.flag($partsJobEndings)) {
       w.field('parts_job_endings', 'commit_parts_max', 'record_value_max');
       w.u32($partsJobEndings.length);
       w.list($partsJobEndings, commitPartsMax, recordValueMax, writeCommitPartJobEndings);
     }
   }
-  if ($partsFlows !== undefined) {
+  if ($partsFlows !== undefined || $partsJobHistory !== undefined) {
     if (w.flag($partsFlows)) {
       w.field('parts_flows', 'commit_parts_max', 'record_value_max');
       w.u32($partsFlows.length);
       w.list($partsFlows, commitPartsMax, recordValueMax, writeCommitPartFlows);
+    }
+  }
+  if ($partsJobHistory !== undefined) {
+    if (w.flag($partsJobHistory)) {
+      w.field('parts_job_history', 'commit_parts_max', 'record_value_max');
+      w.u32($partsJobHistory.length);
+      w.list($partsJobHistory, commitPartsMax, recordValueMax, writeCommitPartJobHistory);
     }
   }
 }
@@ -920,6 +972,27 @@ function readCommitApplyRequest(r: Reader): CommitApplyRequest {
         return later.after === undefined && later.parent === undefined && later.allowFailure === undefined ? item : undefined;
     }
   });
+  const $partsJobHistory = r.more && r.bool() ? r.list(r.u32(), 5, commitPartsMax, recordValueMax, readCommitPartJobHistory) : undefined;
+  merge(r, $parts, $partsJobHistory, (item, later) => {
+    switch (item.kind) {
+      case 'put':
+        return later.resultFile === undefined ? item : undefined;
+      case 'insert':
+        return later.resultFile === undefined ? item : undefined;
+      case 'remove':
+        return later.resultFile === undefined ? item : undefined;
+      case 'check':
+        return later.resultFile === undefined ? item : undefined;
+      case 'append':
+        return later.resultFile === undefined ? item : undefined;
+      case 'send':
+        return later.resultFile === undefined ? item : undefined;
+      case 'complete':
+        return { ...item, resultFile: later.resultFile };
+      case 'increment':
+        return later.resultFile === undefined ? item : undefined;
+    }
+  });
   return { parts: $parts, fence: $fence, wait: $wait, files: $files, upload: $upload };
 }
 
@@ -991,7 +1064,7 @@ export const commitApply: Operation<CommitApplyRequest, CommitApplyReply> = {
   waitsForWriter: true,
   subject: () => '',
   check: () => {},
-  needs: (request) => Capability.commits | (request.parts.some((item) => item.kind === 'append' && item.headers !== undefined) ? Capability.streamControl : 0n) | (request.parts.some((item) => item.kind === 'send' && item.priority !== undefined || item.kind === 'send' && item.group !== undefined || item.kind === 'send' && item.unique !== undefined || item.kind === 'send' && item.replace !== undefined || item.kind === 'send' && item.keepFinished !== undefined || item.kind === 'send' && item.runAt !== undefined || item.kind === 'send' && item.delayFraction !== undefined || item.kind === 'send' && item.expiresAfterFraction !== undefined || item.kind === 'complete' && item.token !== undefined || item.kind === 'complete' && item.result !== undefined) ? Capability.jobControl : 0n) | (request.parts.some((item) => item.kind === 'send' && item.defaultKeepFinished !== undefined) ? Capability.jobEndings : 0n) | (request.parts.some((item) => item.kind === 'send' && item.after !== undefined || item.kind === 'send' && item.parent !== undefined || item.kind === 'send' && item.allowFailure !== undefined) ? Capability.flows : 0n) | (request.parts.some((item) => item.kind === 'increment') ? Capability.kvControl : 0n),
+  needs: (request) => Capability.commits | (request.parts.some((item) => item.kind === 'append' && item.headers !== undefined) ? Capability.streamControl : 0n) | (request.parts.some((item) => item.kind === 'send' && item.priority !== undefined || item.kind === 'send' && item.group !== undefined || item.kind === 'send' && item.unique !== undefined || item.kind === 'send' && item.replace !== undefined || item.kind === 'send' && item.keepFinished !== undefined || item.kind === 'send' && item.runAt !== undefined || item.kind === 'send' && item.delayFraction !== undefined || item.kind === 'send' && item.expiresAfterFraction !== undefined || item.kind === 'complete' && item.token !== undefined || item.kind === 'complete' && item.result !== undefined) ? Capability.jobControl : 0n) | (request.parts.some((item) => item.kind === 'send' && item.defaultKeepFinished !== undefined) ? Capability.jobEndings : 0n) | (request.parts.some((item) => item.kind === 'send' && item.after !== undefined || item.kind === 'send' && item.parent !== undefined || item.kind === 'send' && item.allowFailure !== undefined) ? Capability.flows : 0n) | (request.parts.some((item) => item.kind === 'complete' && item.resultFile !== undefined) ? Capability.jobHistory : 0n) | (request.parts.some((item) => item.kind === 'increment') ? Capability.kvControl : 0n),
   request: /* @__PURE__ */ codec(writeCommitApplyRequest, readCommitApplyRequest),
   reply: /* @__PURE__ */ codec(writeCommitApplyReply, readCommitApplyReply),
 };

@@ -437,6 +437,10 @@ export interface QueueSettlement {
    * bytes.
    */
   readonly trace?: string | undefined;
+  /** For complete. A result above queue_result_bytes_max, in place of result. */
+  readonly resultFile?: QueueValueFile | undefined;
+  /** For complete. The handler had a result, and storage had no room for its file. */
+  readonly resultDropped?: boolean | undefined;
 }
 
 export function writeQueueSettlement(w: Writer, v: QueueSettlement): void {
@@ -459,7 +463,7 @@ export function readQueueSettlement(r: Reader): QueueSettlement {
   const $outcome = r.known(r.u8(), QueueOutcome);
   const $delay = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
   const $reason = r.bool() ? r.text(queueReasonBytesMax) : undefined;
-  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason, result: undefined, unstarted: undefined, undecodable: undefined, pause: undefined, pauseQueue: undefined, causes: undefined, trace: undefined };
+  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason, result: undefined, unstarted: undefined, undecodable: undefined, pause: undefined, pauseQueue: undefined, causes: undefined, trace: undefined, resultFile: undefined, resultDropped: undefined };
 }
 
 /** A message as it was at one moment. */
@@ -556,6 +560,25 @@ export function readQueueFile(r: Reader): QueueFile {
   const $id = r.uuid();
   const $size = r.u64();
   return { index: $index, isBody: $isBody, id: $id, size: $size };
+}
+
+/** A file that holds a step's value, a signal or a result above queue_result_bytes_max. */
+export interface QueueValueFile {
+  /** The ID from CREATE. */
+  readonly id: string;
+  /** Its length, above queue_result_bytes_max and at most queue_value_bytes_max; in bytes. */
+  readonly size: bigint;
+}
+
+export function writeQueueValueFile(w: Writer, v: QueueValueFile): void {
+  w.uuid(v.id);
+  w.field('size').u64(v.size);
+}
+
+export function readQueueValueFile(r: Reader): QueueValueFile {
+  const $id = r.uuid();
+  const $size = r.u64();
+  return { id: $id, size: $size };
 }
 
 /** An entry of a batch that stored nothing, because an unfinished job has its unique key. */
@@ -688,7 +711,10 @@ export interface QueueJobRecord {
   readonly progress: string;
   /** The result that its handler has set, or empty; at most queue_result_bytes_max bytes. */
   readonly result: Uint8Array;
-  /** Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait. */
+  /**
+   * Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
+   * wait, or the client is too old for a large result.
+   */
   readonly resultDropped: boolean;
   /** The step that it is a child of, if any. */
   readonly parent?: QueueParent | undefined;
@@ -711,6 +737,8 @@ export interface QueueJobRecord {
    * Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
    */
   readonly historyDropped?: boolean | undefined;
+  /** A result above queue_result_bytes_max, in place of result. */
+  readonly resultFile?: QueueValueFile | undefined;
 }
 
 export function writeQueueJobRecord(w: Writer, v: QueueJobRecord): void {
@@ -737,41 +765,46 @@ export function writeQueueJobRecord(w: Writer, v: QueueJobRecord): void {
   w.field('progress', 'queue_progress_bytes_max').text(v.progress, queueProgressBytesMax);
   w.field('result', 'queue_result_bytes_max').bytes(v.result, queueResultBytesMax);
   w.bool(v.resultDropped);
-  if (v.parent !== undefined || v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined) {
+  if (v.parent !== undefined || v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
     if (w.flag(v.parent)) {
       writeQueueParent(w, v.parent);
     }
   }
-  if (v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined) {
+  if (v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
     if (w.flag(v.depth)) {
       w.field('depth').u32(v.depth);
     }
   }
-  if (v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined) {
+  if (v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
     if (w.flag(v.awaitedStep)) {
       w.field('awaited_step', 'queue_step_name_bytes_max').text(v.awaitedStep, queueStepNameBytesMax);
     }
   }
-  if (v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined) {
+  if (v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
     if (w.flag(v.waits)) {
       w.field('waits', 'queue_wait_causes_max', 'queue_waits_bytes_max');
       w.u32(v.waits.length);
       w.list(v.waits, queueWaitCausesMax, queueWaitsBytesMax, writeQueueJobWait);
     }
   }
-  if (v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined) {
+  if (v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
     if (w.flag(v.superseded)) {
       w.bool(v.superseded);
     }
   }
-  if (v.historyKept !== undefined || v.historyDropped !== undefined) {
+  if (v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
     if (w.flag(v.historyKept)) {
       w.bool(v.historyKept);
     }
   }
-  if (v.historyDropped !== undefined) {
+  if (v.historyDropped !== undefined || v.resultFile !== undefined) {
     if (w.flag(v.historyDropped)) {
       w.bool(v.historyDropped);
+    }
+  }
+  if (v.resultFile !== undefined) {
+    if (w.flag(v.resultFile)) {
+      writeQueueValueFile(w, v.resultFile);
     }
   }
 }
@@ -799,7 +832,8 @@ export function readQueueJobRecord(r: Reader): QueueJobRecord {
   const $superseded = r.more && r.bool() ? r.bool() : undefined;
   const $historyKept = r.more && r.bool() ? r.bool() : undefined;
   const $historyDropped = r.more && r.bool() ? r.bool() : undefined;
-  return { id: $id, state: $state, attempts: $attempts, maxAttempts: $maxAttempts, priority: $priority, group: $group, unique: $unique, sentAt: $sentAt, readyAt: $readyAt, expiresAt: $expiresAt, finishedAt: $finishedAt, lastError: $lastError, progress: $progress, result: $result, resultDropped: $resultDropped, parent: $parent, depth: $depth, awaitedStep: $awaitedStep, waits: $waits, superseded: $superseded, historyKept: $historyKept, historyDropped: $historyDropped };
+  const $resultFile = r.more && r.bool() ? readQueueValueFile(r) : undefined;
+  return { id: $id, state: $state, attempts: $attempts, maxAttempts: $maxAttempts, priority: $priority, group: $group, unique: $unique, sentAt: $sentAt, readyAt: $readyAt, expiresAt: $expiresAt, finishedAt: $finishedAt, lastError: $lastError, progress: $progress, result: $result, resultDropped: $resultDropped, parent: $parent, depth: $depth, awaitedStep: $awaitedStep, waits: $waits, superseded: $superseded, historyKept: $historyKept, historyDropped: $historyDropped, resultFile: $resultFile };
 }
 
 /** One cause for which a job waits. */
@@ -1011,6 +1045,8 @@ export interface QueueStep {
   readonly createdAt?: bigint | undefined;
   /** When a value, a failure or its deadline ended it, if that came after its creation. */
   readonly doneAt?: bigint | undefined;
+  /** A value above queue_result_bytes_max, in place of value. */
+  readonly valueFile?: QueueValueFile | undefined;
 }
 
 export function writeQueueStep(w: Writer, v: QueueStep): void {
@@ -1041,7 +1077,7 @@ export function readQueueStep(r: Reader): QueueStep {
   const $failed = r.u32();
   const $deadline = r.bool() ? r.u64() : undefined;
   const $value = r.bool() ? r.bytes(queueResultBytesMax) : undefined;
-  return { name: $name, state: $state, timedOut: $timedOut, awaited: $awaited, allowFailure: $allowFailure, jobs: $jobs, completed: $completed, failed: $failed, deadline: $deadline, value: $value, closed: undefined, failure: undefined, any: undefined, createdAt: undefined, doneAt: undefined };
+  return { name: $name, state: $state, timedOut: $timedOut, awaited: $awaited, allowFailure: $allowFailure, jobs: $jobs, completed: $completed, failed: $failed, deadline: $deadline, value: $value, closed: undefined, failure: undefined, any: undefined, createdAt: undefined, doneAt: undefined, valueFile: undefined };
 }
 
 /** Why a step's function has failed. */
@@ -1094,6 +1130,8 @@ export interface QueueStepJob {
   readonly result: Uint8Array;
   /** Why its last attempt failed, or why it is a dead letter. It may be empty; at most queue_reason_bytes_max bytes. */
   readonly lastError: string;
+  /** A result above queue_result_bytes_max, in place of result. */
+  readonly resultFile?: QueueValueFile | undefined;
 }
 
 export function writeQueueStepJob(w: Writer, v: QueueStepJob): void {
@@ -1110,7 +1148,7 @@ export function readQueueStepJob(r: Reader): QueueStepJob {
   const $state = r.known(r.u8(), QueueJobState);
   const $result = r.bytes(queueResultBytesMax);
   const $lastError = r.text(queueReasonBytesMax);
-  return { route: $route, id: $id, state: $state, result: $result, lastError: $lastError };
+  return { route: $route, id: $id, state: $state, result: $result, lastError: $lastError, resultFile: undefined };
 }
 
 /** The fields of one entry that need job_control. */
@@ -1388,6 +1426,10 @@ export interface QueueSettlementJobHistory {
    * bytes.
    */
   readonly trace?: string | undefined;
+  /** For complete. A result above queue_result_bytes_max, in place of result. */
+  readonly resultFile?: QueueValueFile | undefined;
+  /** For complete. The handler had a result, and storage had no room for its file. */
+  readonly resultDropped?: boolean | undefined;
 }
 
 export function writeQueueSettlementJobHistory(w: Writer, v: QueueSettlementJobHistory): void {
@@ -1398,13 +1440,21 @@ export function writeQueueSettlementJobHistory(w: Writer, v: QueueSettlementJobH
   if (w.flag(v.trace)) {
     w.field('trace', 'queue_trace_bytes_max').text(v.trace, queueTraceBytesMax);
   }
+  if (w.flag(v.resultFile)) {
+    writeQueueValueFile(w, v.resultFile);
+  }
+  if (w.flag(v.resultDropped)) {
+    w.bool(v.resultDropped);
+  }
 }
 
 export function readQueueSettlementJobHistory(r: Reader): QueueSettlementJobHistory {
   const $index = r.u32();
   const $causes = r.bool() ? r.text(queueReasonBytesMax) : undefined;
   const $trace = r.bool() ? r.text(queueTraceBytesMax) : undefined;
-  return { index: $index, causes: $causes, trace: $trace };
+  const $resultFile = r.bool() ? readQueueValueFile(r) : undefined;
+  const $resultDropped = r.bool() ? r.bool() : undefined;
+  return { index: $index, causes: $causes, trace: $trace, resultFile: $resultFile, resultDropped: $resultDropped };
 }
 
 /** The fields of one message_info that need job_steering. */
@@ -1513,6 +1563,8 @@ export interface QueueStepJobHistory {
   readonly createdAt?: bigint | undefined;
   /** When a value, a failure or its deadline ended it, if that came after its creation. */
   readonly doneAt?: bigint | undefined;
+  /** A value above queue_result_bytes_max, in place of value. */
+  readonly valueFile?: QueueValueFile | undefined;
 }
 
 export function writeQueueStepJobHistory(w: Writer, v: QueueStepJobHistory): void {
@@ -1523,13 +1575,38 @@ export function writeQueueStepJobHistory(w: Writer, v: QueueStepJobHistory): voi
   if (w.flag(v.doneAt)) {
     w.field('done_at').u64(v.doneAt);
   }
+  if (w.flag(v.valueFile)) {
+    writeQueueValueFile(w, v.valueFile);
+  }
 }
 
 export function readQueueStepJobHistory(r: Reader): QueueStepJobHistory {
   const $index = r.u32();
   const $createdAt = r.bool() ? r.u64() : undefined;
   const $doneAt = r.bool() ? r.u64() : undefined;
-  return { index: $index, createdAt: $createdAt, doneAt: $doneAt };
+  const $valueFile = r.bool() ? readQueueValueFile(r) : undefined;
+  return { index: $index, createdAt: $createdAt, doneAt: $doneAt, valueFile: $valueFile };
+}
+
+/** The fields of one step_job that need job_history. */
+export interface QueueStepJobJobHistory {
+  /** The item, from 0. */
+  readonly index: number;
+  /** A result above queue_result_bytes_max, in place of result. */
+  readonly resultFile?: QueueValueFile | undefined;
+}
+
+export function writeQueueStepJobJobHistory(w: Writer, v: QueueStepJobJobHistory): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.resultFile)) {
+    writeQueueValueFile(w, v.resultFile);
+  }
+}
+
+export function readQueueStepJobJobHistory(r: Reader): QueueStepJobJobHistory {
+  const $index = r.u32();
+  const $resultFile = r.bool() ? readQueueValueFile(r) : undefined;
+  return { index: $index, resultFile: $resultFile };
 }
 
 /**
@@ -2450,6 +2527,8 @@ function writeQueueSettleRequest(w: Writer, v: QueueSettleRequest): void {
   const $settlementsJobHistory = carry(v.settlements, (item) => ({
     causes: item.causes,
     trace: item.trace,
+    resultFile: item.resultFile,
+    resultDropped: item.resultDropped,
   }));
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('settlements', 'queue_batch_max', 'record_value_max');
@@ -2508,9 +2587,9 @@ function readQueueSettleRequest(r: Reader): QueueSettleRequest {
   merge(r, $settlements, $settlementsJobSteering, (item, later) => {
     return { ...item, pause: later.pause, pauseQueue: later.pauseQueue };
   });
-  const $settlementsJobHistory = r.more && r.bool() ? r.list(r.u32(), 6, queueBatchMax, recordValueMax, readQueueSettlementJobHistory) : undefined;
+  const $settlementsJobHistory = r.more && r.bool() ? r.list(r.u32(), 8, queueBatchMax, recordValueMax, readQueueSettlementJobHistory) : undefined;
   merge(r, $settlements, $settlementsJobHistory, (item, later) => {
-    return { ...item, causes: later.causes, trace: later.trace };
+    return { ...item, causes: later.causes, trace: later.trace, resultFile: later.resultFile, resultDropped: later.resultDropped };
   });
   return { route: $route, settlements: $settlements, unconfirmed: $unconfirmed };
 }
@@ -3981,6 +4060,8 @@ export interface QueueSetStepRequest {
   readonly name: string;
   /** The value. It may be empty; at most queue_result_bytes_max bytes. */
   readonly value: Uint8Array;
+  /** A value above queue_result_bytes_max, in place of value. */
+  readonly valueFile?: QueueValueFile | undefined;
 }
 
 function writeQueueSetStepRequest(w: Writer, v: QueueSetStepRequest): void {
@@ -3988,6 +4069,11 @@ function writeQueueSetStepRequest(w: Writer, v: QueueSetStepRequest): void {
   w.field('message_id').u64(v.messageId);
   w.field('name', 'queue_step_name_bytes_max').text(v.name, queueStepNameBytesMax);
   w.field('value', 'queue_result_bytes_max').bytes(v.value, queueResultBytesMax);
+  if (v.valueFile !== undefined) {
+    if (w.flag(v.valueFile)) {
+      writeQueueValueFile(w, v.valueFile);
+    }
+  }
 }
 
 function readQueueSetStepRequest(r: Reader): QueueSetStepRequest {
@@ -3995,7 +4081,8 @@ function readQueueSetStepRequest(r: Reader): QueueSetStepRequest {
   const $messageId = r.u64();
   const $name = r.text(queueStepNameBytesMax);
   const $value = r.bytes(queueResultBytesMax);
-  return { route: $route, messageId: $messageId, name: $name, value: $value };
+  const $valueFile = r.more && r.bool() ? readQueueValueFile(r) : undefined;
+  return { route: $route, messageId: $messageId, name: $name, value: $value, valueFile: $valueFile };
 }
 
 /**
@@ -4009,6 +4096,8 @@ export interface QueueSetStepReply {
   readonly duplicate: boolean;
   /** Whether the value came too late, because the job's handler has already seen the step time out. */
   readonly timedOut: boolean;
+  /** A value above queue_result_bytes_max, in place of value. */
+  readonly valueFile?: QueueValueFile | undefined;
 }
 
 function writeQueueSetStepReply(w: Writer, v: QueueSetStepReply): void {
@@ -4016,6 +4105,11 @@ function writeQueueSetStepReply(w: Writer, v: QueueSetStepReply): void {
   w.field('value', 'queue_result_bytes_max').bytes(v.value, queueResultBytesMax);
   w.bool(v.duplicate);
   w.bool(v.timedOut);
+  if (v.valueFile !== undefined) {
+    if (w.flag(v.valueFile)) {
+      writeQueueValueFile(w, v.valueFile);
+    }
+  }
 }
 
 function readQueueSetStepReply(r: Reader): QueueSetStepReply {
@@ -4023,7 +4117,8 @@ function readQueueSetStepReply(r: Reader): QueueSetStepReply {
   const $value = r.bytes(queueResultBytesMax);
   const $duplicate = r.bool();
   const $timedOut = r.bool();
-  return { value: $value, duplicate: $duplicate, timedOut: $timedOut };
+  const $valueFile = r.more && r.bool() ? readQueueValueFile(r) : undefined;
+  return { value: $value, duplicate: $duplicate, timedOut: $timedOut, valueFile: $valueFile };
 }
 
 /**
@@ -4095,19 +4190,27 @@ export interface QueueAwaitStepReply {
   readonly state: QueueAwaitState;
   /** The step's value, or empty; at most queue_result_bytes_max bytes. */
   readonly value: Uint8Array;
+  /** A value above queue_result_bytes_max, in place of value. */
+  readonly valueFile?: QueueValueFile | undefined;
 }
 
 function writeQueueAwaitStepReply(w: Writer, v: QueueAwaitStepReply): void {
   w.u8(0);
   w.field('state').u8(w.known(v.state, QueueAwaitState));
   w.field('value', 'queue_result_bytes_max').bytes(v.value, queueResultBytesMax);
+  if (v.valueFile !== undefined) {
+    if (w.flag(v.valueFile)) {
+      writeQueueValueFile(w, v.valueFile);
+    }
+  }
 }
 
 function readQueueAwaitStepReply(r: Reader): QueueAwaitStepReply {
   r.constant(r.u8(), 0);
   const $state = r.known(r.u8(), QueueAwaitState);
   const $value = r.bytes(queueResultBytesMax);
-  return { state: $state, value: $value };
+  const $valueFile = r.more && r.bool() ? readQueueValueFile(r) : undefined;
+  return { state: $state, value: $value, valueFile: $valueFile };
 }
 
 /**
@@ -4173,6 +4276,7 @@ function writeQueueStepsReply(w: Writer, v: QueueStepsReply): void {
   const $stepsJobHistory = carry(v.steps, (item) => ({
     createdAt: item.createdAt,
     doneAt: item.doneAt,
+    valueFile: item.valueFile,
   }));
   if (w.flag(v.next)) {
     w.field('next', 'queue_step_name_bytes_max').text(v.next, queueStepNameBytesMax);
@@ -4204,9 +4308,9 @@ function readQueueStepsReply(r: Reader): QueueStepsReply {
   merge(r, $steps, $stepsFlowScope, (item, later) => {
     return { ...item, closed: later.closed, failure: later.failure, any: later.any };
   });
-  const $stepsJobHistory = r.more && r.bool() ? r.list(r.u32(), 6, queueBatchMax, replyValueMax, readQueueStepJobHistory) : undefined;
+  const $stepsJobHistory = r.more && r.bool() ? r.list(r.u32(), 7, queueBatchMax, replyValueMax, readQueueStepJobHistory) : undefined;
   merge(r, $steps, $stepsJobHistory, (item, later) => {
-    return { ...item, createdAt: later.createdAt, doneAt: later.doneAt };
+    return { ...item, createdAt: later.createdAt, doneAt: later.doneAt, valueFile: later.valueFile };
   });
   return { next: $next, steps: $steps };
 }
@@ -4264,18 +4368,32 @@ export interface QueueStepJobsReply {
 
 function writeQueueStepJobsReply(w: Writer, v: QueueStepJobsReply): void {
   w.u8(0);
+  const $jobsJobHistory = carry(v.jobs, (item) => ({
+    resultFile: item.resultFile,
+  }));
   if (w.flag(v.next)) {
     w.field('next').u32(v.next);
   }
   w.field('jobs', 'queue_batch_max', 'reply_value_max');
   w.u32(v.jobs.length);
   w.list(v.jobs, queueBatchMax, replyValueMax, writeQueueStepJob);
+  if ($jobsJobHistory !== undefined) {
+    if (w.flag($jobsJobHistory)) {
+      w.field('jobs_job_history', 'queue_batch_max', 'reply_value_max');
+      w.u32($jobsJobHistory.length);
+      w.list($jobsJobHistory, queueBatchMax, replyValueMax, writeQueueStepJobJobHistory);
+    }
+  }
 }
 
 function readQueueStepJobsReply(r: Reader): QueueStepJobsReply {
   r.constant(r.u8(), 0);
   const $next = r.bool() ? r.u32() : undefined;
   const $jobs = r.list(r.u32(), 21, queueBatchMax, replyValueMax, readQueueStepJob);
+  const $jobsJobHistory = r.more && r.bool() ? r.list(r.u32(), 5, queueBatchMax, replyValueMax, readQueueStepJobJobHistory) : undefined;
+  merge(r, $jobs, $jobsJobHistory, (item, later) => {
+    return { ...item, resultFile: later.resultFile };
+  });
   return { next: $next, jobs: $jobs };
 }
 
@@ -4329,6 +4447,13 @@ export interface QueueFailStepRequest {
    * first; at most queue_step_name_bytes_max bytes.
    */
   readonly follows?: string | undefined;
+  /**
+   * The errors that the failure wraps or groups, one on each line. They are stored among the job's failures; at most
+   * queue_reason_bytes_max bytes.
+   */
+  readonly causes?: string | undefined;
+  /** The stack trace. It is stored among the job's failures; at most queue_trace_bytes_max bytes. */
+  readonly trace?: string | undefined;
 }
 
 function writeQueueFailStepRequest(w: Writer, v: QueueFailStepRequest): void {
@@ -4340,6 +4465,16 @@ function writeQueueFailStepRequest(w: Writer, v: QueueFailStepRequest): void {
   if (w.flag(v.follows)) {
     w.field('follows', 'queue_step_name_bytes_max').text(v.follows, queueStepNameBytesMax);
   }
+  if (v.causes !== undefined || v.trace !== undefined) {
+    if (w.flag(v.causes)) {
+      w.field('causes', 'queue_reason_bytes_max').text(v.causes, queueReasonBytesMax);
+    }
+  }
+  if (v.trace !== undefined) {
+    if (w.flag(v.trace)) {
+      w.field('trace', 'queue_trace_bytes_max').text(v.trace, queueTraceBytesMax);
+    }
+  }
 }
 
 function readQueueFailStepRequest(r: Reader): QueueFailStepRequest {
@@ -4349,7 +4484,9 @@ function readQueueFailStepRequest(r: Reader): QueueFailStepRequest {
   const $name = r.text(queueStepNameBytesMax);
   const $failure = readQueueStepFailure(r);
   const $follows = r.bool() ? r.text(queueStepNameBytesMax) : undefined;
-  return { route: $route, messageId: $messageId, token: $token, name: $name, failure: $failure, follows: $follows };
+  const $causes = r.more && r.bool() ? r.text(queueReasonBytesMax) : undefined;
+  const $trace = r.more && r.bool() ? r.text(queueTraceBytesMax) : undefined;
+  return { route: $route, messageId: $messageId, token: $token, name: $name, failure: $failure, follows: $follows, causes: $causes, trace: $trace };
 }
 
 /**
@@ -4390,6 +4527,8 @@ export interface QueueSignalRequest {
    * bytes.
    */
   readonly key?: string | undefined;
+  /** A value above queue_result_bytes_max, in place of value. */
+  readonly valueFile?: QueueValueFile | undefined;
 }
 
 function writeQueueSignalRequest(w: Writer, v: QueueSignalRequest): void {
@@ -4400,6 +4539,11 @@ function writeQueueSignalRequest(w: Writer, v: QueueSignalRequest): void {
   if (w.flag(v.key)) {
     w.field('key', 'queue_key_bytes_max').text(v.key, queueKeyBytesMax);
   }
+  if (v.valueFile !== undefined) {
+    if (w.flag(v.valueFile)) {
+      writeQueueValueFile(w, v.valueFile);
+    }
+  }
 }
 
 function readQueueSignalRequest(r: Reader): QueueSignalRequest {
@@ -4408,7 +4552,8 @@ function readQueueSignalRequest(r: Reader): QueueSignalRequest {
   const $name = r.text(queueStepNameBytesMax);
   const $value = r.bytes(queueResultBytesMax);
   const $key = r.bool() ? r.text(queueKeyBytesMax) : undefined;
-  return { route: $route, messageId: $messageId, name: $name, value: $value, key: $key };
+  const $valueFile = r.more && r.bool() ? readQueueValueFile(r) : undefined;
+  return { route: $route, messageId: $messageId, name: $name, value: $value, key: $key, valueFile: $valueFile };
 }
 
 /**
@@ -4914,7 +5059,7 @@ export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   priority: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobs | (request.settlements.some((item) => item.result !== undefined) ? Capability.jobControl : 0n) | (request.settlements.some((item) => item.unstarted !== undefined || item.undecodable !== undefined) ? Capability.jobEndings : 0n) | (request.settlements.some((item) => item.pause !== undefined || item.pauseQueue !== undefined) ? Capability.jobSteering : 0n) | (request.settlements.some((item) => item.causes !== undefined || item.trace !== undefined) ? Capability.jobHistory : 0n),
+  needs: (request) => Capability.jobs | (request.settlements.some((item) => item.result !== undefined) ? Capability.jobControl : 0n) | (request.settlements.some((item) => item.unstarted !== undefined || item.undecodable !== undefined) ? Capability.jobEndings : 0n) | (request.settlements.some((item) => item.pause !== undefined || item.pauseQueue !== undefined) ? Capability.jobSteering : 0n) | (request.settlements.some((item) => item.causes !== undefined || item.trace !== undefined || item.resultFile !== undefined || item.resultDropped !== undefined) ? Capability.jobHistory : 0n),
   request: /* @__PURE__ */ codec(writeQueueSettleRequest, readQueueSettleRequest),
   reply: /* @__PURE__ */ codec(writeQueueSettleReply, readQueueSettleReply),
 };
@@ -5271,7 +5416,8 @@ export const queueStoppedGroups: Operation<QueueStoppedGroupsRequest, QueueStopp
 /**
  * Give a step of a job its value, unless it has one.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.backend_error, storage.corrupt.
+ * queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
+ * attachment.unsupported.
  * Rules: Q-130, Q-131, Q-143.
  */
 export const queueSetStep: Operation<QueueSetStepRequest, QueueSetStepReply> = {
@@ -5289,7 +5435,7 @@ export const queueSetStep: Operation<QueueSetStepRequest, QueueSetStepReply> = {
 /**
  * Return a step that is done, or else end the reservation and suspend the job until it is.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.inflight_expired, queue.backend_error, storage.corrupt.
+ * queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
  * Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163.
  */
 export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepReply> = {
@@ -5308,7 +5454,7 @@ export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepRepl
 /**
  * Read one page of a job's steps.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.backend_error, storage.corrupt, queue.no_history.
+ * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
  * Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
  */
 export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
@@ -5326,7 +5472,7 @@ export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
 /**
  * Read one page of the jobs of a step.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.backend_error, storage.corrupt, queue.no_history.
+ * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
  * Rules: Q-134, Q-138, Q-208.
  */
 export const queueStepJobs: Operation<QueueStepJobsRequest, QueueStepJobsReply> = {
@@ -5379,7 +5525,7 @@ export const queueFailStep: Operation<QueueFailStepRequest, QueueFailStepReply> 
 /**
  * Give a value to a job's next wait with a name.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.backend_error.
+ * queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
  * Rules: Q-161.
  */
 export const queueSignal: Operation<QueueSignalRequest, QueueSignalReply> = {

@@ -736,9 +736,15 @@ export interface QueueJobRecord<Payload = Uint8Array | string> {
    * What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).
    */
   readonly progress: string;
-  /** The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max). */
+  /**
+   * The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes
+   * (queue_result_bytes_max) with a broker that lacks the capability job_history.
+   */
   readonly result: Payload;
-  /** Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait. */
+  /**
+   * Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
+   * wait, or the client is too old for a large result.
+   */
   readonly resultDropped: boolean;
   /** When the broker accepted it. It is truncated to milliseconds. The default is unset. */
   readonly sentAt?: Date | undefined;
@@ -2241,11 +2247,13 @@ export class QueueMethods {
    * that waits later finds the value. The first value stays, so it is safe to call again. It fails with
    * conn.unsupported if the broker lacks the capability flows.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * queue.backend_error, storage.corrupt.
+   * queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
+   * attachment.unsupported.
    * route: The job's queue.
    * messageId: The ID of the job.
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
-   * value: The value. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
+   * value: The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with
+   * a broker that lacks the capability job_history.
    */
   async setStep(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSetStepOptions = {}): Promise<QueueStepValue> {
     checkOptions(options, ['signal'], this.#engine);
@@ -2263,7 +2271,7 @@ export class QueueMethods {
    * handler got it. Each page is read at another moment. It requests each page when the iteration reaches it, and stops
    * at the first error. It fails with conn.unsupported if the broker lacks the capability flows.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * queue.backend_error, storage.corrupt, queue.no_history.
+   * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
    * route: The job's queue.
    * messageId: The ID of the job.
    */
@@ -2289,7 +2297,7 @@ export class QueueMethods {
    * requests each page when the iteration reaches it, and stops at the first error. It fails with conn.unsupported if
    * the broker lacks the capability flows.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * queue.backend_error, storage.corrupt, queue.no_history.
+   * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
    * route: The job's queue.
    * messageId: The ID of the job.
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
@@ -2315,11 +2323,12 @@ export class QueueMethods {
    * order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
    * conn.unsupported if the broker lacks the capability flow_scope.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * queue.backend_error.
+   * queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
    * route: The job's queue.
    * messageId: The ID of the job.
    * name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
-   * value: The value, as JSON or plain text. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
+   * value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+   * (queue_result_bytes_max) with a broker that lacks the capability job_history.
    */
   async signal(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSignalOptions = {}): Promise<QueueSignalReceipt> {
     checkOptions(options, ['key', 'signal'], this.#engine);

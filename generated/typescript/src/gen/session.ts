@@ -106,8 +106,8 @@ export const Capability = {
    */
   jobStates: 2199023255552n,
   /**
-   * The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs, and
-   * running one again.
+   * The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs,
+   * running one again, and large values of steps, signals and results.
    */
   jobHistory: 4398046511104n,
 };

@@ -14,6 +14,12 @@ internal sealed record AttachmentCreateRequest
 
     /// <summary>Hand each block to one reader instead of storing it.</summary>
     public required bool Pipe { get; init; }
+
+    /// <summary>
+    /// The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed
+    /// the family's limits by half.
+    /// </summary>
+    public bool? Value { get; init; }
 }
 
 internal static partial class Codecs
@@ -22,13 +28,19 @@ internal static partial class Codecs
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Flag(v.Pipe);
+        if (v.Value is not null) w.Flag(v.Value is not null);
+        if (v.Value is { } _value)
+        {
+            w.Flag(_value);
+        }
     }
 
     public static AttachmentCreateRequest ReadAttachmentCreateRequest(Reader r)
     {
         string _route = r.Text(Bounds.RouteBytesMax);
         bool _pipe = r.Flag();
-        return new() { Route = _route, Pipe = _pipe };
+        bool? _value = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, Pipe = _pipe, Value = _value };
     }
 }
 

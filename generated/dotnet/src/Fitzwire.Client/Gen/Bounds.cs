@@ -714,8 +714,11 @@ internal static class Bounds
     /// <summary>Bytes, per unique key of a job.</summary>
     public const int QueueUniqueBytesMax = 128;
 
-    /// <summary>Bytes, per result of a job.</summary>
+    /// <summary>Bytes, per value or result within a message.</summary>
     public const int QueueResultBytesMax = 16384;
+
+    /// <summary>Bytes, per value of a step, signal or result of a job.</summary>
+    public const int QueueValueBytesMax = 16777216;
 
     /// <summary>Bytes, per progress of a reservation.</summary>
     public const int QueueProgressBytesMax = 256;
@@ -873,7 +876,7 @@ internal static class Bounds
     public const int AttachmentsReleasedMax = 1000000;
 
     /// <summary>Bytes, per file.</summary>
-    public const int AttachmentPackedBytesMin = 32768;
+    public const int AttachmentPackedBytesMin = 16384;
 
     /// <summary>Bytes, per packed file.</summary>
     public const int AttachmentPackedBytesMax = 1048576;

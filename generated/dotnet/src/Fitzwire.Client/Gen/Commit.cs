@@ -109,6 +109,32 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>A file that holds a result above queue_result_bytes_max.</summary>
+internal sealed record CommitValueFile
+{
+    /// <summary>The ID from CREATE.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>Its length, above queue_result_bytes_max and at most queue_value_bytes_max; in bytes.</summary>
+    public required ulong Size { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteCommitValueFile(Writer w, CommitValueFile v)
+    {
+        w.Uuid(v.Id);
+        w.Field("size", "").U64(v.Size);
+    }
+
+    public static CommitValueFile ReadCommitValueFile(Reader r)
+    {
+        string _id = r.Uuid();
+        ulong _size = r.U64();
+        return new() { Id = _id, Size = _size };
+    }
+}
+
 /// <summary>A step of a job that has other jobs as its children.</summary>
 internal sealed record CommitParent
 {
@@ -389,6 +415,36 @@ internal static partial class Codecs
         CommitParent? _parent = r.Flag() ? ReadCommitParent(r) : null;
         bool? _allowFailure = r.Flag() ? r.Flag() : null;
         return new() { Index = _index, After = _after, Parent = _parent, AllowFailure = _allowFailure };
+    }
+}
+
+/// <summary>The fields of one part that need job_history.</summary>
+internal sealed record CommitPartJobHistory
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>A result above queue_result_bytes_max, in place of result.</summary>
+    public CommitValueFile? ResultFile { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteCommitPartJobHistory(Writer w, CommitPartJobHistory v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.ResultFile is not null);
+        if (v.ResultFile is { } _resultFile)
+        {
+            WriteCommitValueFile(w, _resultFile);
+        }
+    }
+
+    public static CommitPartJobHistory ReadCommitPartJobHistory(Reader r)
+    {
+        uint _index = r.U32();
+        CommitValueFile? _resultFile = r.Flag() ? ReadCommitValueFile(r) : null;
+        return new() { Index = _index, ResultFile = _resultFile };
     }
 }
 
@@ -743,6 +799,9 @@ internal sealed record CommitPartComplete : CommitPart
 
     /// <summary>It becomes part of the job's record; at most queue_result_bytes_max bytes.</summary>
     public byte[]? Result { get; init; }
+
+    /// <summary>A result above queue_result_bytes_max, in place of result.</summary>
+    public CommitValueFile? ResultFile { get; init; }
 }
 
 internal static partial class Codecs
@@ -1000,6 +1059,12 @@ internal static partial class Codecs
                 new CommitPartFlows { Index = index, After = one.After, Parent = one.Parent, AllowFailure = one.AllowFailure },
             _ => null,
         });
+        var _partsJobHistory_split = Writer.Split(v.Parts, (item, index) => item switch
+        {
+            CommitPartComplete one when one.ResultFile is not null =>
+                new CommitPartJobHistory { Index = index, ResultFile = one.ResultFile },
+            _ => null,
+        });
         w.Field("parts", "commit_parts_max", "record_value_max");
         w.U32((uint)v.Parts.Count);
         w.List(v.Parts, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPart);
@@ -1009,45 +1074,52 @@ internal static partial class Codecs
             WriteCommitFence(w, _fence);
         }
         w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
-        if (v.Files is not null || v.Upload is not null || _partsJobControl_split is not null || _partsStreamControl_split is not null || _partsJobEndings_split is not null || _partsFlows_split is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Upload is not null || _partsJobControl_split is not null || _partsStreamControl_split is not null || _partsJobEndings_split is not null || _partsFlows_split is not null || _partsJobHistory_split is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteCommitFile);
         }
-        if (v.Upload is not null || _partsJobControl_split is not null || _partsStreamControl_split is not null || _partsJobEndings_split is not null || _partsFlows_split is not null) w.Flag(v.Upload is not null);
+        if (v.Upload is not null || _partsJobControl_split is not null || _partsStreamControl_split is not null || _partsJobEndings_split is not null || _partsFlows_split is not null || _partsJobHistory_split is not null) w.Flag(v.Upload is not null);
         if (v.Upload is { } _upload)
         {
             w.Uuid(_upload);
         }
-        if (_partsJobControl_split is not null || _partsStreamControl_split is not null || _partsJobEndings_split is not null || _partsFlows_split is not null) w.Flag(_partsJobControl_split is not null);
+        if (_partsJobControl_split is not null || _partsStreamControl_split is not null || _partsJobEndings_split is not null || _partsFlows_split is not null || _partsJobHistory_split is not null) w.Flag(_partsJobControl_split is not null);
         if (_partsJobControl_split is { } _partsJobControl)
         {
             w.Field("parts_job_control", "commit_parts_max", "record_value_max");
             w.U32((uint)_partsJobControl.Count);
             w.List(_partsJobControl, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartJobControl);
         }
-        if (_partsStreamControl_split is not null || _partsJobEndings_split is not null || _partsFlows_split is not null) w.Flag(_partsStreamControl_split is not null);
+        if (_partsStreamControl_split is not null || _partsJobEndings_split is not null || _partsFlows_split is not null || _partsJobHistory_split is not null) w.Flag(_partsStreamControl_split is not null);
         if (_partsStreamControl_split is { } _partsStreamControl)
         {
             w.Field("parts_stream_control", "commit_parts_max", "record_value_max");
             w.U32((uint)_partsStreamControl.Count);
             w.List(_partsStreamControl, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartStreamControl);
         }
-        if (_partsJobEndings_split is not null || _partsFlows_split is not null) w.Flag(_partsJobEndings_split is not null);
+        if (_partsJobEndings_split is not null || _partsFlows_split is not null || _partsJobHistory_split is not null) w.Flag(_partsJobEndings_split is not null);
         if (_partsJobEndings_split is { } _partsJobEndings)
         {
             w.Field("parts_job_endings", "commit_parts_max", "record_value_max");
             w.U32((uint)_partsJobEndings.Count);
             w.List(_partsJobEndings, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartJobEndings);
         }
-        if (_partsFlows_split is not null) w.Flag(_partsFlows_split is not null);
+        if (_partsFlows_split is not null || _partsJobHistory_split is not null) w.Flag(_partsFlows_split is not null);
         if (_partsFlows_split is { } _partsFlows)
         {
             w.Field("parts_flows", "commit_parts_max", "record_value_max");
             w.U32((uint)_partsFlows.Count);
             w.List(_partsFlows, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartFlows);
+        }
+        if (_partsJobHistory_split is not null) w.Flag(_partsJobHistory_split is not null);
+        if (_partsJobHistory_split is { } _partsJobHistory)
+        {
+            w.Field("parts_job_history", "commit_parts_max", "record_value_max");
+            w.U32((uint)_partsJobHistory.Count);
+            w.List(_partsJobHistory, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartJobHistory);
         }
     }
 
@@ -1131,6 +1203,25 @@ internal static partial class Codecs
                     CommitPartSend one => one with { After = later.After, Parent = later.Parent, AllowFailure = later.AllowFailure },
                     CommitPartComplete one when later.After is null && later.Parent is null && later.AllowFailure is null => one,
                     CommitPartIncrement one when later.After is null && later.Parent is null && later.AllowFailure is null => one,
+                    _ => null,
+                });
+        }
+        if (r.More && r.Flag())
+        {
+            _parts = r.Merge(
+                _parts,
+                r => r.List(r.U32(), 5, Bounds.CommitPartsMax, Bounds.RecordValueMax, ReadCommitPartJobHistory),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    CommitPartPut one when later.ResultFile is null => one,
+                    CommitPartInsert one when later.ResultFile is null => one,
+                    CommitPartRemove one when later.ResultFile is null => one,
+                    CommitPartCheck one when later.ResultFile is null => one,
+                    CommitPartAppend one when later.ResultFile is null => one,
+                    CommitPartSend one when later.ResultFile is null => one,
+                    CommitPartComplete one => one with { ResultFile = later.ResultFile },
+                    CommitPartIncrement one when later.ResultFile is null => one,
                     _ => null,
                 });
         }
@@ -1227,7 +1318,7 @@ internal static partial class Operations
         WaitsForWriter = true,
         Subject = _ => "",
         Check = _ => { },
-        Needs = request => Capability.Commits | (request.Parts.Any(item => item is Wire.CommitPartAppend { Headers: not null }) ? Capability.StreamControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Priority: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Group: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Unique: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Replace: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { RunAt: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { DefaultKeepFinished: not null }) ? Capability.JobEndings : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { After: not null }) ? Capability.Flows : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Parent: not null }) ? Capability.Flows : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { AllowFailure: not null }) ? Capability.Flows : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Token: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Result: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartIncrement) ? Capability.KvControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
+        Needs = request => Capability.Commits | (request.Parts.Any(item => item is Wire.CommitPartAppend { Headers: not null }) ? Capability.StreamControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Priority: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Group: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Unique: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Replace: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { RunAt: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { DefaultKeepFinished: not null }) ? Capability.JobEndings : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { After: not null }) ? Capability.Flows : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Parent: not null }) ? Capability.Flows : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { AllowFailure: not null }) ? Capability.Flows : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Token: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Result: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { ResultFile: not null }) ? Capability.JobHistory : 0) | (request.Parts.Any(item => item is Wire.CommitPartIncrement) ? Capability.KvControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
         Request = new(Codecs.WriteCommitApplyRequest, Codecs.ReadCommitApplyRequest),
         Reply = new(Codecs.WriteCommitApplyReply, Codecs.ReadCommitApplyReply),
     };

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x99cf1a46259bc131;
+    public const ulong SpecFingerprint = 0x1fce61754de8ac8f;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

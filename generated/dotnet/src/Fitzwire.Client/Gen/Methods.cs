@@ -525,8 +525,8 @@ public sealed record QueueJobWait(string Cause)
 /// <param name="Unique">Its unique key, or empty. The limit is 128 bytes (queue_unique_bytes_max).</param>
 /// <param name="LastError">Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is 1024 bytes (queue_reason_bytes_max).</param>
 /// <param name="Progress">What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).</param>
-/// <param name="Result">The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max).</param>
-/// <param name="ResultDropped">Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.</param>
+/// <param name="Result">The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
+/// <param name="ResultDropped">Whether it had a result that is missing here: storage was full, it has no record and ended too long before the wait, or the client is too old for a large result.</param>
 public sealed record QueueJobRecord(ulong Id, QueueJobState State, uint Attempts, uint MaxAttempts, int Priority, string Group, string Unique, string LastError, string Progress, ReadOnlyMemory<byte> Result, bool ResultDropped)
 {
     /// <summary>When the broker accepted it. It is truncated to milliseconds. The default is unset.</summary>
@@ -2486,12 +2486,13 @@ public partial class QueueClient
     /// one that waits later finds the value. The first value stays, so it is safe to call again. It fails with
     /// conn.unsupported if the broker lacks the capability flows.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt.
+    /// queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
+    /// attachment.unsupported.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
     /// <param name="name">The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).</param>
-    /// <param name="value">The value. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).</param>
+    /// <param name="value">The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task<QueueStepValue> SetStepAsync(string route, ulong messageId, string name, ReadOnlyMemory<byte> value, QueueSetStepOptions? options = null, CancellationToken cancellationToken = default)
@@ -2518,7 +2519,7 @@ public partial class QueueClient
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
     /// <param name="name">The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).</param>
-    /// <param name="value">The value. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).</param>
+    /// <param name="value">The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual Task<QueueStepValue> SetStepAsync(string route, ulong messageId, string name, string value, QueueSetStepOptions? options = null, CancellationToken cancellationToken = default) =>
@@ -2548,7 +2549,7 @@ public partial class QueueClient
     /// the handler got it. Each page is read at another moment. It requests each page when the iteration reaches it,
     /// and stops at the first error. It fails with conn.unsupported if the broker lacks the capability flows.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt, queue.no_history.
+    /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
@@ -2597,7 +2598,7 @@ public partial class QueueClient
     /// moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
     /// conn.unsupported if the broker lacks the capability flows.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt, queue.no_history.
+    /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
@@ -2646,12 +2647,12 @@ public partial class QueueClient
     /// order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
     /// conn.unsupported if the broker lacks the capability flow_scope.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error.
+    /// queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
     /// <param name="name">The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).</param>
-    /// <param name="value">The value, as JSON or plain text. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).</param>
+    /// <param name="value">The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task<QueueSignalReceipt> SignalAsync(string route, ulong messageId, string name, ReadOnlyMemory<byte> value, QueueSignalOptions? options = null, CancellationToken cancellationToken = default)
@@ -2680,7 +2681,7 @@ public partial class QueueClient
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
     /// <param name="name">The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).</param>
-    /// <param name="value">The value, as JSON or plain text. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).</param>
+    /// <param name="value">The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual Task<QueueSignalReceipt> SignalAsync(string route, ulong messageId, string name, string value, QueueSignalOptions? options = null, CancellationToken cancellationToken = default) =>

@@ -526,6 +526,12 @@ internal sealed record QueueSettlement
     /// bytes.
     /// </summary>
     public string? Trace { get; init; }
+
+    /// <summary>For complete. A result above queue_result_bytes_max, in place of result.</summary>
+    public QueueValueFile? ResultFile { get; init; }
+
+    /// <summary>For complete. The handler had a result, and storage had no room for its file.</summary>
+    public bool? ResultDropped { get; init; }
 }
 
 internal static partial class Codecs
@@ -687,6 +693,32 @@ internal static partial class Codecs
         string _id = r.Uuid();
         ulong _size = r.U64();
         return new() { Index = _index, IsBody = _isBody, Id = _id, Size = _size };
+    }
+}
+
+/// <summary>A file that holds a step's value, a signal or a result above queue_result_bytes_max.</summary>
+internal sealed record QueueValueFile
+{
+    /// <summary>The ID from CREATE.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>Its length, above queue_result_bytes_max and at most queue_value_bytes_max; in bytes.</summary>
+    public required ulong Size { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueValueFile(Writer w, QueueValueFile v)
+    {
+        w.Uuid(v.Id);
+        w.Field("size", "").U64(v.Size);
+    }
+
+    public static QueueValueFile ReadQueueValueFile(Reader r)
+    {
+        string _id = r.Uuid();
+        ulong _size = r.U64();
+        return new() { Id = _id, Size = _size };
     }
 }
 
@@ -869,7 +901,8 @@ internal sealed record QueueJobRecord
     public required byte[] Result { get; init; }
 
     /// <summary>
-    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+    /// Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
+    /// wait, or the client is too old for a large result.
     /// </summary>
     public required bool ResultDropped { get; init; }
 
@@ -901,6 +934,9 @@ internal sealed record QueueJobRecord
     /// body.
     /// </summary>
     public bool? HistoryDropped { get; init; }
+
+    /// <summary>A result above queue_result_bytes_max, in place of result.</summary>
+    public QueueValueFile? ResultFile { get; init; }
 }
 
 internal static partial class Codecs
@@ -938,42 +974,47 @@ internal static partial class Codecs
         w.Field("progress", "queue_progress_bytes_max").Text(v.Progress, Bounds.QueueProgressBytesMax);
         w.Field("result", "queue_result_bytes_max").Blob(v.Result, Bounds.QueueResultBytesMax);
         w.Flag(v.ResultDropped);
-        if (v.Parent is not null || v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.Parent is not null);
+        if (v.Parent is not null || v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.Parent is not null);
         if (v.Parent is { } _parent)
         {
             WriteQueueParent(w, _parent);
         }
-        if (v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.Depth is not null);
+        if (v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.Depth is not null);
         if (v.Depth is { } _depth)
         {
             w.Field("depth", "").U32(_depth);
         }
-        if (v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.AwaitedStep is not null);
+        if (v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.AwaitedStep is not null);
         if (v.AwaitedStep is { } _awaitedStep)
         {
             w.Field("awaited_step", "queue_step_name_bytes_max").Text(_awaitedStep, Bounds.QueueStepNameBytesMax);
         }
-        if (v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.Waits is not null);
+        if (v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.Waits is not null);
         if (v.Waits is { } _waits)
         {
             w.Field("waits", "queue_wait_causes_max", "queue_waits_bytes_max");
             w.U32((uint)_waits.Count);
             w.List(_waits, Bounds.QueueWaitCausesMax, Bounds.QueueWaitsBytesMax, WriteQueueJobWait);
         }
-        if (v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.Superseded is not null);
+        if (v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.Superseded is not null);
         if (v.Superseded is { } _superseded)
         {
             w.Flag(_superseded);
         }
-        if (v.HistoryKept is not null || v.HistoryDropped is not null) w.Flag(v.HistoryKept is not null);
+        if (v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.HistoryKept is not null);
         if (v.HistoryKept is { } _historyKept)
         {
             w.Flag(_historyKept);
         }
-        if (v.HistoryDropped is not null) w.Flag(v.HistoryDropped is not null);
+        if (v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.HistoryDropped is not null);
         if (v.HistoryDropped is { } _historyDropped)
         {
             w.Flag(_historyDropped);
+        }
+        if (v.ResultFile is not null) w.Flag(v.ResultFile is not null);
+        if (v.ResultFile is { } _resultFile)
+        {
+            WriteQueueValueFile(w, _resultFile);
         }
     }
 
@@ -1001,7 +1042,8 @@ internal static partial class Codecs
         bool? _superseded = r.More && r.Flag() ? r.Flag() : null;
         bool? _historyKept = r.More && r.Flag() ? r.Flag() : null;
         bool? _historyDropped = r.More && r.Flag() ? r.Flag() : null;
-        return new() { Id = _id, State = _state, Attempts = _attempts, MaxAttempts = _maxAttempts, Priority = _priority, Group = _group, Unique = _unique, SentAt = _sentAt, ReadyAt = _readyAt, ExpiresAt = _expiresAt, FinishedAt = _finishedAt, LastError = _lastError, Progress = _progress, Result = _result, ResultDropped = _resultDropped, Parent = _parent, Depth = _depth, AwaitedStep = _awaitedStep, Waits = _waits, Superseded = _superseded, HistoryKept = _historyKept, HistoryDropped = _historyDropped };
+        QueueValueFile? _resultFile = r.More && r.Flag() ? ReadQueueValueFile(r) : null;
+        return new() { Id = _id, State = _state, Attempts = _attempts, MaxAttempts = _maxAttempts, Priority = _priority, Group = _group, Unique = _unique, SentAt = _sentAt, ReadyAt = _readyAt, ExpiresAt = _expiresAt, FinishedAt = _finishedAt, LastError = _lastError, Progress = _progress, Result = _result, ResultDropped = _resultDropped, Parent = _parent, Depth = _depth, AwaitedStep = _awaitedStep, Waits = _waits, Superseded = _superseded, HistoryKept = _historyKept, HistoryDropped = _historyDropped, ResultFile = _resultFile };
     }
 }
 
@@ -1297,6 +1339,9 @@ internal sealed record QueueStep
 
     /// <summary>When a value, a failure or its deadline ended it, if that came after its creation.</summary>
     public ulong? DoneAt { get; init; }
+
+    /// <summary>A value above queue_result_bytes_max, in place of value.</summary>
+    public QueueValueFile? ValueFile { get; init; }
 }
 
 internal static partial class Codecs
@@ -1409,6 +1454,9 @@ internal sealed record QueueStepJob
     /// Why its last attempt failed, or why it is a dead letter. It may be empty; at most queue_reason_bytes_max bytes.
     /// </summary>
     public required string LastError { get; init; }
+
+    /// <summary>A result above queue_result_bytes_max, in place of result.</summary>
+    public QueueValueFile? ResultFile { get; init; }
 }
 
 internal static partial class Codecs
@@ -1818,6 +1866,12 @@ internal sealed record QueueSettlementJobHistory
     /// bytes.
     /// </summary>
     public string? Trace { get; init; }
+
+    /// <summary>For complete. A result above queue_result_bytes_max, in place of result.</summary>
+    public QueueValueFile? ResultFile { get; init; }
+
+    /// <summary>For complete. The handler had a result, and storage had no room for its file.</summary>
+    public bool? ResultDropped { get; init; }
 }
 
 internal static partial class Codecs
@@ -1835,6 +1889,16 @@ internal static partial class Codecs
         {
             w.Field("trace", "queue_trace_bytes_max").Text(_trace, Bounds.QueueTraceBytesMax);
         }
+        w.Flag(v.ResultFile is not null);
+        if (v.ResultFile is { } _resultFile)
+        {
+            WriteQueueValueFile(w, _resultFile);
+        }
+        w.Flag(v.ResultDropped is not null);
+        if (v.ResultDropped is { } _resultDropped)
+        {
+            w.Flag(_resultDropped);
+        }
     }
 
     public static QueueSettlementJobHistory ReadQueueSettlementJobHistory(Reader r)
@@ -1842,7 +1906,9 @@ internal static partial class Codecs
         uint _index = r.U32();
         string? _causes = r.Flag() ? r.Text(Bounds.QueueReasonBytesMax) : null;
         string? _trace = r.Flag() ? r.Text(Bounds.QueueTraceBytesMax) : null;
-        return new() { Index = _index, Causes = _causes, Trace = _trace };
+        QueueValueFile? _resultFile = r.Flag() ? ReadQueueValueFile(r) : null;
+        bool? _resultDropped = r.Flag() ? r.Flag() : null;
+        return new() { Index = _index, Causes = _causes, Trace = _trace, ResultFile = _resultFile, ResultDropped = _resultDropped };
     }
 }
 
@@ -1997,6 +2063,9 @@ internal sealed record QueueStepJobHistory
 
     /// <summary>When a value, a failure or its deadline ended it, if that came after its creation.</summary>
     public ulong? DoneAt { get; init; }
+
+    /// <summary>A value above queue_result_bytes_max, in place of value.</summary>
+    public QueueValueFile? ValueFile { get; init; }
 }
 
 internal static partial class Codecs
@@ -2014,6 +2083,11 @@ internal static partial class Codecs
         {
             w.Field("done_at", "").U64(_doneAt);
         }
+        w.Flag(v.ValueFile is not null);
+        if (v.ValueFile is { } _valueFile)
+        {
+            WriteQueueValueFile(w, _valueFile);
+        }
     }
 
     public static QueueStepJobHistory ReadQueueStepJobHistory(Reader r)
@@ -2021,7 +2095,38 @@ internal static partial class Codecs
         uint _index = r.U32();
         ulong? _createdAt = r.Flag() ? r.U64() : null;
         ulong? _doneAt = r.Flag() ? r.U64() : null;
-        return new() { Index = _index, CreatedAt = _createdAt, DoneAt = _doneAt };
+        QueueValueFile? _valueFile = r.Flag() ? ReadQueueValueFile(r) : null;
+        return new() { Index = _index, CreatedAt = _createdAt, DoneAt = _doneAt, ValueFile = _valueFile };
+    }
+}
+
+/// <summary>The fields of one step_job that need job_history.</summary>
+internal sealed record QueueStepJobJobHistory
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>A result above queue_result_bytes_max, in place of result.</summary>
+    public QueueValueFile? ResultFile { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueStepJobJobHistory(Writer w, QueueStepJobJobHistory v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.ResultFile is not null);
+        if (v.ResultFile is { } _resultFile)
+        {
+            WriteQueueValueFile(w, _resultFile);
+        }
+    }
+
+    public static QueueStepJobJobHistory ReadQueueStepJobJobHistory(Reader r)
+    {
+        uint _index = r.U32();
+        QueueValueFile? _resultFile = r.Flag() ? ReadQueueValueFile(r) : null;
+        return new() { Index = _index, ResultFile = _resultFile };
     }
 }
 
@@ -3201,8 +3306,8 @@ internal static partial class Codecs
         });
         var _settlementsJobHistory_split = Writer.Split(v.Settlements, (item, index) => item switch
         {
-            QueueSettlement one when one.Causes is not null || one.Trace is not null =>
-                new QueueSettlementJobHistory { Index = index, Causes = one.Causes, Trace = one.Trace },
+            QueueSettlement one when one.Causes is not null || one.Trace is not null || one.ResultFile is not null || one.ResultDropped is not null =>
+                new QueueSettlementJobHistory { Index = index, Causes = one.Causes, Trace = one.Trace, ResultFile = one.ResultFile, ResultDropped = one.ResultDropped },
             _ => null,
         });
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
@@ -3291,11 +3396,11 @@ internal static partial class Codecs
         {
             _settlements = r.Merge(
                 _settlements,
-                r => r.List(r.U32(), 6, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueSettlementJobHistory),
+                r => r.List(r.U32(), 8, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueSettlementJobHistory),
                 later => later.Index,
                 (item, later) => item switch
                 {
-                    QueueSettlement one => one with { Causes = later.Causes, Trace = later.Trace },
+                    QueueSettlement one => one with { Causes = later.Causes, Trace = later.Trace, ResultFile = later.ResultFile, ResultDropped = later.ResultDropped },
                     _ => null,
                 });
         }
@@ -5209,6 +5314,9 @@ internal sealed record QueueSetStepRequest
 
     /// <summary>The value. It may be empty; at most queue_result_bytes_max bytes.</summary>
     public required byte[] Value { get; init; }
+
+    /// <summary>A value above queue_result_bytes_max, in place of value.</summary>
+    public QueueValueFile? ValueFile { get; init; }
 }
 
 internal static partial class Codecs
@@ -5219,6 +5327,11 @@ internal static partial class Codecs
         w.Field("message_id", "").U64(v.MessageId);
         w.Field("name", "queue_step_name_bytes_max").Text(v.Name, Bounds.QueueStepNameBytesMax);
         w.Field("value", "queue_result_bytes_max").Blob(v.Value, Bounds.QueueResultBytesMax);
+        if (v.ValueFile is not null) w.Flag(v.ValueFile is not null);
+        if (v.ValueFile is { } _valueFile)
+        {
+            WriteQueueValueFile(w, _valueFile);
+        }
     }
 
     public static QueueSetStepRequest ReadQueueSetStepRequest(Reader r)
@@ -5227,7 +5340,8 @@ internal static partial class Codecs
         ulong _messageId = r.U64();
         string _name = r.Text(Bounds.QueueStepNameBytesMax);
         byte[] _value = r.Blob(Bounds.QueueResultBytesMax);
-        return new() { Route = _route, MessageId = _messageId, Name = _name, Value = _value };
+        QueueValueFile? _valueFile = r.More && r.Flag() ? ReadQueueValueFile(r) : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, Value = _value, ValueFile = _valueFile };
     }
 }
 
@@ -5247,6 +5361,9 @@ internal sealed record QueueSetStepReply
     /// Whether the value came too late, because the job's handler has already seen the step time out.
     /// </summary>
     public required bool TimedOut { get; init; }
+
+    /// <summary>A value above queue_result_bytes_max, in place of value.</summary>
+    public QueueValueFile? ValueFile { get; init; }
 }
 
 internal static partial class Codecs
@@ -5257,6 +5374,11 @@ internal static partial class Codecs
         w.Field("value", "queue_result_bytes_max").Blob(v.Value, Bounds.QueueResultBytesMax);
         w.Flag(v.Duplicate);
         w.Flag(v.TimedOut);
+        if (v.ValueFile is not null) w.Flag(v.ValueFile is not null);
+        if (v.ValueFile is { } _valueFile)
+        {
+            WriteQueueValueFile(w, _valueFile);
+        }
     }
 
     public static QueueSetStepReply ReadQueueSetStepReply(Reader r)
@@ -5265,7 +5387,8 @@ internal static partial class Codecs
         byte[] _value = r.Blob(Bounds.QueueResultBytesMax);
         bool _duplicate = r.Flag();
         bool _timedOut = r.Flag();
-        return new() { Value = _value, Duplicate = _duplicate, TimedOut = _timedOut };
+        QueueValueFile? _valueFile = r.More && r.Flag() ? ReadQueueValueFile(r) : null;
+        return new() { Value = _value, Duplicate = _duplicate, TimedOut = _timedOut, ValueFile = _valueFile };
     }
 }
 
@@ -5354,6 +5477,9 @@ internal sealed record QueueAwaitStepReply
 
     /// <summary>The step's value, or empty; at most queue_result_bytes_max bytes.</summary>
     public required byte[] Value { get; init; }
+
+    /// <summary>A value above queue_result_bytes_max, in place of value.</summary>
+    public QueueValueFile? ValueFile { get; init; }
 }
 
 internal static partial class Codecs
@@ -5363,6 +5489,11 @@ internal static partial class Codecs
         w.U8(0);
         w.Field("state", "").U8((byte)w.Known(v.State));
         w.Field("value", "queue_result_bytes_max").Blob(v.Value, Bounds.QueueResultBytesMax);
+        if (v.ValueFile is not null) w.Flag(v.ValueFile is not null);
+        if (v.ValueFile is { } _valueFile)
+        {
+            WriteQueueValueFile(w, _valueFile);
+        }
     }
 
     public static QueueAwaitStepReply ReadQueueAwaitStepReply(Reader r)
@@ -5370,7 +5501,8 @@ internal static partial class Codecs
         r.Constant(r.U8(), 0);
         QueueAwaitState _state = r.Known((QueueAwaitState)r.U8());
         byte[] _value = r.Blob(Bounds.QueueResultBytesMax);
-        return new() { State = _state, Value = _value };
+        QueueValueFile? _valueFile = r.More && r.Flag() ? ReadQueueValueFile(r) : null;
+        return new() { State = _state, Value = _value, ValueFile = _valueFile };
     }
 }
 
@@ -5456,8 +5588,8 @@ internal static partial class Codecs
         });
         var _stepsJobHistory_split = Writer.Split(v.Steps, (item, index) => item switch
         {
-            QueueStep one when one.CreatedAt is not null || one.DoneAt is not null =>
-                new QueueStepJobHistory { Index = index, CreatedAt = one.CreatedAt, DoneAt = one.DoneAt },
+            QueueStep one when one.CreatedAt is not null || one.DoneAt is not null || one.ValueFile is not null =>
+                new QueueStepJobHistory { Index = index, CreatedAt = one.CreatedAt, DoneAt = one.DoneAt, ValueFile = one.ValueFile },
             _ => null,
         });
         w.Flag(v.Next is not null);
@@ -5505,11 +5637,11 @@ internal static partial class Codecs
         {
             _steps = r.Merge(
                 _steps,
-                r => r.List(r.U32(), 6, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueStepJobHistory),
+                r => r.List(r.U32(), 7, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueStepJobHistory),
                 later => later.Index,
                 (item, later) => item switch
                 {
-                    QueueStep one => one with { CreatedAt = later.CreatedAt, DoneAt = later.DoneAt },
+                    QueueStep one => one with { CreatedAt = later.CreatedAt, DoneAt = later.DoneAt, ValueFile = later.ValueFile },
                     _ => null,
                 });
         }
@@ -5587,6 +5719,12 @@ internal static partial class Codecs
     public static void WriteQueueStepJobsReply(Writer w, QueueStepJobsReply v)
     {
         w.U8(0);
+        var _jobsJobHistory_split = Writer.Split(v.Jobs, (item, index) => item switch
+        {
+            QueueStepJob one when one.ResultFile is not null =>
+                new QueueStepJobJobHistory { Index = index, ResultFile = one.ResultFile },
+            _ => null,
+        });
         w.Flag(v.Next is not null);
         if (v.Next is { } _next)
         {
@@ -5595,6 +5733,13 @@ internal static partial class Codecs
         w.Field("jobs", "queue_batch_max", "reply_value_max");
         w.U32((uint)v.Jobs.Count);
         w.List(v.Jobs, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepJob);
+        if (_jobsJobHistory_split is not null) w.Flag(_jobsJobHistory_split is not null);
+        if (_jobsJobHistory_split is { } _jobsJobHistory)
+        {
+            w.Field("jobs_job_history", "queue_batch_max", "reply_value_max");
+            w.U32((uint)_jobsJobHistory.Count);
+            w.List(_jobsJobHistory, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepJobJobHistory);
+        }
     }
 
     public static QueueStepJobsReply ReadQueueStepJobsReply(Reader r)
@@ -5602,6 +5747,18 @@ internal static partial class Codecs
         r.Constant(r.U8(), 0);
         uint? _next = r.Flag() ? r.U32() : null;
         IReadOnlyList<QueueStepJob> _jobs = r.List(r.U32(), 21, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueStepJob);
+        if (r.More && r.Flag())
+        {
+            _jobs = r.Merge(
+                _jobs,
+                r => r.List(r.U32(), 5, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueStepJobJobHistory),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueStepJob one => one with { ResultFile = later.ResultFile },
+                    _ => null,
+                });
+        }
         return new() { Next = _next, Jobs = _jobs };
     }
 }
@@ -5676,6 +5833,15 @@ internal sealed record QueueFailStepRequest
     /// first; at most queue_step_name_bytes_max bytes.
     /// </summary>
     public string? Follows { get; init; }
+
+    /// <summary>
+    /// The errors that the failure wraps or groups, one on each line. They are stored among the job's failures; at most
+    /// queue_reason_bytes_max bytes.
+    /// </summary>
+    public string? Causes { get; init; }
+
+    /// <summary>The stack trace. It is stored among the job's failures; at most queue_trace_bytes_max bytes.</summary>
+    public string? Trace { get; init; }
 }
 
 internal static partial class Codecs
@@ -5692,6 +5858,16 @@ internal static partial class Codecs
         {
             w.Field("follows", "queue_step_name_bytes_max").Text(_follows, Bounds.QueueStepNameBytesMax);
         }
+        if (v.Causes is not null || v.Trace is not null) w.Flag(v.Causes is not null);
+        if (v.Causes is { } _causes)
+        {
+            w.Field("causes", "queue_reason_bytes_max").Text(_causes, Bounds.QueueReasonBytesMax);
+        }
+        if (v.Trace is not null) w.Flag(v.Trace is not null);
+        if (v.Trace is { } _trace)
+        {
+            w.Field("trace", "queue_trace_bytes_max").Text(_trace, Bounds.QueueTraceBytesMax);
+        }
     }
 
     public static QueueFailStepRequest ReadQueueFailStepRequest(Reader r)
@@ -5702,7 +5878,9 @@ internal static partial class Codecs
         string _name = r.Text(Bounds.QueueStepNameBytesMax);
         QueueStepFailure _failure = ReadQueueStepFailure(r);
         string? _follows = r.Flag() ? r.Text(Bounds.QueueStepNameBytesMax) : null;
-        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Failure = _failure, Follows = _follows };
+        string? _causes = r.More && r.Flag() ? r.Text(Bounds.QueueReasonBytesMax) : null;
+        string? _trace = r.More && r.Flag() ? r.Text(Bounds.QueueTraceBytesMax) : null;
+        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Failure = _failure, Follows = _follows, Causes = _causes, Trace = _trace };
     }
 }
 
@@ -5757,6 +5935,9 @@ internal sealed record QueueSignalRequest
     /// queue_key_bytes_max bytes.
     /// </summary>
     public string? Key { get; init; }
+
+    /// <summary>A value above queue_result_bytes_max, in place of value.</summary>
+    public QueueValueFile? ValueFile { get; init; }
 }
 
 internal static partial class Codecs
@@ -5772,6 +5953,11 @@ internal static partial class Codecs
         {
             w.Field("key", "queue_key_bytes_max").Text(_key, Bounds.QueueKeyBytesMax);
         }
+        if (v.ValueFile is not null) w.Flag(v.ValueFile is not null);
+        if (v.ValueFile is { } _valueFile)
+        {
+            WriteQueueValueFile(w, _valueFile);
+        }
     }
 
     public static QueueSignalRequest ReadQueueSignalRequest(Reader r)
@@ -5781,7 +5967,8 @@ internal static partial class Codecs
         string _name = r.Text(Bounds.QueueStepNameBytesMax);
         byte[] _value = r.Blob(Bounds.QueueResultBytesMax);
         string? _key = r.Flag() ? r.Text(Bounds.QueueKeyBytesMax) : null;
-        return new() { Route = _route, MessageId = _messageId, Name = _name, Value = _value, Key = _key };
+        QueueValueFile? _valueFile = r.More && r.Flag() ? ReadQueueValueFile(r) : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, Value = _value, Key = _key, ValueFile = _valueFile };
     }
 }
 
@@ -6406,7 +6593,7 @@ internal static partial class Operations
         Priority = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Unstarted: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Undecodable: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Pause: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { PauseQueue: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Causes: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Trace: not null }) ? Capability.JobHistory : 0),
+        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Unstarted: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Undecodable: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Pause: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { PauseQueue: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Causes: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Trace: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { ResultFile: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { ResultDropped: not null }) ? Capability.JobHistory : 0),
         Request = new(Codecs.WriteQueueSettleRequest, Codecs.ReadQueueSettleRequest),
         Reply = new(Codecs.WriteQueueSettleReply, Codecs.ReadQueueSettleReply),
     };
@@ -6786,7 +6973,8 @@ internal static partial class Operations
     /// <summary>
     /// Give a step of a job its value, unless it has one.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt.
+    /// queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
+    /// attachment.unsupported.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueSetStepRequest, QueueSetStepReply> QueueSetStep = new()
@@ -6805,7 +6993,7 @@ internal static partial class Operations
     /// <summary>
     /// Return a step that is done, or else end the reservation and suspend the job until it is.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.inflight_expired, queue.backend_error, storage.corrupt.
+    /// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueAwaitStepRequest, QueueAwaitStepReply> QueueAwaitStep = new()
@@ -6825,7 +7013,7 @@ internal static partial class Operations
     /// <summary>
     /// Read one page of a job's steps.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt, queue.no_history.
+    /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueStepsRequest, QueueStepsReply> QueueSteps = new()
@@ -6844,7 +7032,7 @@ internal static partial class Operations
     /// <summary>
     /// Read one page of the jobs of a step.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt, queue.no_history.
+    /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueStepJobsRequest, QueueStepJobsReply> QueueStepJobs = new()
@@ -6901,7 +7089,7 @@ internal static partial class Operations
     /// <summary>
     /// Give a value to a job's next wait with a name.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error.
+    /// queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
     /// Rules: Q-161.
     /// </summary>
     public static readonly Operation<QueueSignalRequest, QueueSignalReply> QueueSignal = new()

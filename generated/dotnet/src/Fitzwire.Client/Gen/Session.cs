@@ -140,8 +140,8 @@ internal enum Capability : ulong
     JobStates = 0x20000000000,
 
     /// <summary>
-    /// The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs, and
-    /// running one again.
+    /// The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs,
+    /// running one again, and large values of steps, signals and results.
     /// </summary>
     JobHistory = 0x40000000000,
 }

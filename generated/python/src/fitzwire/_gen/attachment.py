@@ -22,17 +22,25 @@ class AttachmentCreateRequest:
     """The queue, keyspace, stream or call that the payload is for; at most route_bytes_max bytes."""
     pipe: bool
     """Hand each block to one reader instead of storing it."""
+    value: bool | None = None
+    """The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed
+    the family's limits by half.
+    """
 
 
 def write_attachment_create_request(w: Writer, v: AttachmentCreateRequest) -> None:
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.flag(v.pipe)
+    if v.value is not None:
+        w.flag(True)
+        w.flag(v.value)
 
 
 def read_attachment_create_request(r: Reader) -> AttachmentCreateRequest:
     _route = r.text(ROUTE_BYTES_MAX)
     _pipe = r.flag()
-    return AttachmentCreateRequest(route=_route, pipe=_pipe)
+    _value = r.flag() if r.more and r.flag() else None
+    return AttachmentCreateRequest(route=_route, pipe=_pipe, value=_value)
 
 
 @dataclass(slots=True, kw_only=True)

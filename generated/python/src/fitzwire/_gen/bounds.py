@@ -704,7 +704,10 @@ QUEUE_UNIQUE_BYTES_MAX: Final = 128
 """Bytes, per unique key of a job."""
 
 QUEUE_RESULT_BYTES_MAX: Final = 16384
-"""Bytes, per result of a job."""
+"""Bytes, per value or result within a message."""
+
+QUEUE_VALUE_BYTES_MAX: Final = 16777216
+"""Bytes, per value of a step, signal or result of a job."""
 
 QUEUE_PROGRESS_BYTES_MAX: Final = 256
 """Bytes, per progress of a reservation."""
@@ -859,7 +862,7 @@ ATTACHMENTS_PER_FAMILY_MAX: Final = 100000
 ATTACHMENTS_RELEASED_MAX: Final = 1000000
 """Files that are not packed, have lost their last owner and wait for the sweep, per family."""
 
-ATTACHMENT_PACKED_BYTES_MIN: Final = 32768
+ATTACHMENT_PACKED_BYTES_MIN: Final = 16384
 """Bytes, per file."""
 
 ATTACHMENT_PACKED_BYTES_MAX: Final = 1048576

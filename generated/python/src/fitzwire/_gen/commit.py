@@ -120,6 +120,27 @@ def read_commit_file(r: Reader) -> CommitFile:
 
 
 @dataclass(slots=True, kw_only=True)
+class CommitValueFile:
+    """A file that holds a result above queue_result_bytes_max."""
+
+    id: str
+    """The ID from CREATE."""
+    size: int
+    """Its length, above queue_result_bytes_max and at most queue_value_bytes_max; in bytes."""
+
+
+def write_commit_value_file(w: Writer, v: CommitValueFile) -> None:
+    w.uuid(v.id)
+    w.field("size", "").u64(v.size)
+
+
+def read_commit_value_file(r: Reader) -> CommitValueFile:
+    _id = r.uuid()
+    _size = r.u64()
+    return CommitValueFile(id=_id, size=_size)
+
+
+@dataclass(slots=True, kw_only=True)
 class CommitParent:
     """A step of a job that has other jobs as its children."""
 
@@ -334,6 +355,29 @@ def read_commit_part_flows(r: Reader) -> CommitPartFlows:
     _parent = read_commit_parent(r) if r.flag() else None
     _allow_failure = r.flag() if r.flag() else None
     return CommitPartFlows(index=_index, after=_after, parent=_parent, allow_failure=_allow_failure)
+
+
+@dataclass(slots=True, kw_only=True)
+class CommitPartJobHistory:
+    """The fields of one part that need job_history."""
+
+    index: int
+    """The item, from 0."""
+    result_file: CommitValueFile | None = None
+    """A result above queue_result_bytes_max, in place of result."""
+
+
+def write_commit_part_job_history(w: Writer, v: CommitPartJobHistory) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.result_file is not None)
+    if v.result_file is not None:
+        write_commit_value_file(w, v.result_file)
+
+
+def read_commit_part_job_history(r: Reader) -> CommitPartJobHistory:
+    _index = r.u32()
+    _result_file = read_commit_value_file(r) if r.flag() else None
+    return CommitPartJobHistory(index=_index, result_file=_result_file)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -609,6 +653,8 @@ class CommitPartComplete:
     """The reservation. Without it, the session tells whether the commit comes from the holder."""
     result: bytes | None = None
     """It becomes part of the job's record; at most queue_result_bytes_max bytes."""
+    result_file: CommitValueFile | None = None
+    """A result above queue_result_bytes_max, in place of result."""
 
 
 def write_commit_part_complete(w: Writer, v: CommitPartComplete) -> None:
@@ -816,6 +862,11 @@ def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
         if isinstance(item, CommitPartSend) and (item.after is not None or item.parent is not None or item.allow_failure is not None):
             _parts_flows.append(CommitPartFlows(index=index, after=item.after, parent=item.parent, allow_failure=item.allow_failure))
     _parts_flows = _parts_flows or None
+    _parts_job_history: list[CommitPartJobHistory] | None = []
+    for index, item in enumerate(v.parts):
+        if isinstance(item, CommitPartComplete) and (item.result_file is not None):
+            _parts_job_history.append(CommitPartJobHistory(index=index, result_file=item.result_file))
+    _parts_job_history = _parts_job_history or None
     w.field("parts", "commit_parts_max", "record_value_max")
     w.u32(len(v.parts))
     w.items(v.parts, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part)
@@ -828,39 +879,46 @@ def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_commit_file)
-    elif v.upload is not None or _parts_job_control is not None or _parts_stream_control is not None or _parts_job_endings is not None or _parts_flows is not None:
+    elif v.upload is not None or _parts_job_control is not None or _parts_stream_control is not None or _parts_job_endings is not None or _parts_flows is not None or _parts_job_history is not None:
         w.flag(False)
     if v.upload is not None:
         w.flag(True)
         w.uuid(v.upload)
-    elif _parts_job_control is not None or _parts_stream_control is not None or _parts_job_endings is not None or _parts_flows is not None:
+    elif _parts_job_control is not None or _parts_stream_control is not None or _parts_job_endings is not None or _parts_flows is not None or _parts_job_history is not None:
         w.flag(False)
     if _parts_job_control is not None:
         w.flag(True)
         w.field("parts_job_control", "commit_parts_max", "record_value_max")
         w.u32(len(_parts_job_control))
         w.items(_parts_job_control, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_job_control)
-    elif _parts_stream_control is not None or _parts_job_endings is not None or _parts_flows is not None:
+    elif _parts_stream_control is not None or _parts_job_endings is not None or _parts_flows is not None or _parts_job_history is not None:
         w.flag(False)
     if _parts_stream_control is not None:
         w.flag(True)
         w.field("parts_stream_control", "commit_parts_max", "record_value_max")
         w.u32(len(_parts_stream_control))
         w.items(_parts_stream_control, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_stream_control)
-    elif _parts_job_endings is not None or _parts_flows is not None:
+    elif _parts_job_endings is not None or _parts_flows is not None or _parts_job_history is not None:
         w.flag(False)
     if _parts_job_endings is not None:
         w.flag(True)
         w.field("parts_job_endings", "commit_parts_max", "record_value_max")
         w.u32(len(_parts_job_endings))
         w.items(_parts_job_endings, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_job_endings)
-    elif _parts_flows is not None:
+    elif _parts_flows is not None or _parts_job_history is not None:
         w.flag(False)
     if _parts_flows is not None:
         w.flag(True)
         w.field("parts_flows", "commit_parts_max", "record_value_max")
         w.u32(len(_parts_flows))
         w.items(_parts_flows, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_flows)
+    elif _parts_job_history is not None:
+        w.flag(False)
+    if _parts_job_history is not None:
+        w.flag(True)
+        w.field("parts_job_history", "commit_parts_max", "record_value_max")
+        w.u32(len(_parts_job_history))
+        w.items(_parts_job_history, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_job_history)
 
 
 def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
@@ -926,6 +984,12 @@ def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
                 r.absent(later.after)
                 r.absent(later.parent)
                 r.absent(later.allow_failure)
+    if r.more and r.flag():
+        for later, item in r.later(_parts, lambda: r.items(r.u32(), 5, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, read_commit_part_job_history)):
+            if isinstance(item, CommitPartComplete):
+                item.result_file = later.result_file
+            else:
+                r.absent(later.result_file)
     return CommitApplyRequest(parts=_parts, fence=_fence, wait=_wait, files=_files, upload=_upload)
 
 
@@ -992,7 +1056,7 @@ COMMIT_APPLY: Final[Operation[CommitApplyRequest, CommitApplyReply]] = Operation
     waits_for_writer=True,
     subject=lambda _: "",
     check=lambda _: None,
-    needs=lambda request: Capability.COMMITS | (Capability.STREAM_CONTROL if any(isinstance(item, CommitPartAppend) and item.headers is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.priority is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.group is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.unique is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.replace is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.keep_finished is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.run_at is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.delay_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.expires_after_fraction is not None for item in request.parts) else 0) | (Capability.JOB_ENDINGS if any(isinstance(item, CommitPartSend) and item.default_keep_finished is not None for item in request.parts) else 0) | (Capability.FLOWS if any(isinstance(item, CommitPartSend) and item.after is not None for item in request.parts) else 0) | (Capability.FLOWS if any(isinstance(item, CommitPartSend) and item.parent is not None for item in request.parts) else 0) | (Capability.FLOWS if any(isinstance(item, CommitPartSend) and item.allow_failure is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.token is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.result is not None for item in request.parts) else 0) | (Capability.KV_CONTROL if any(isinstance(item, CommitPartIncrement) for item in request.parts) else 0),
+    needs=lambda request: Capability.COMMITS | (Capability.STREAM_CONTROL if any(isinstance(item, CommitPartAppend) and item.headers is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.priority is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.group is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.unique is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.replace is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.keep_finished is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.run_at is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.delay_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.expires_after_fraction is not None for item in request.parts) else 0) | (Capability.JOB_ENDINGS if any(isinstance(item, CommitPartSend) and item.default_keep_finished is not None for item in request.parts) else 0) | (Capability.FLOWS if any(isinstance(item, CommitPartSend) and item.after is not None for item in request.parts) else 0) | (Capability.FLOWS if any(isinstance(item, CommitPartSend) and item.parent is not None for item in request.parts) else 0) | (Capability.FLOWS if any(isinstance(item, CommitPartSend) and item.allow_failure is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.token is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.result is not None for item in request.parts) else 0) | (Capability.JOB_HISTORY if any(isinstance(item, CommitPartComplete) and item.result_file is not None for item in request.parts) else 0) | (Capability.KV_CONTROL if any(isinstance(item, CommitPartIncrement) for item in request.parts) else 0),
     request=Codec(write=write_commit_apply_request, read=read_commit_apply_request),
     reply=Codec(write=write_commit_apply_reply, read=read_commit_apply_reply),
 )

@@ -454,6 +454,10 @@ class QueueSettlement:
     """For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
     bytes.
     """
+    result_file: QueueValueFile | None = None
+    """For complete. A result above queue_result_bytes_max, in place of result."""
+    result_dropped: bool | None = None
+    """For complete. The handler had a result, and storage had no room for its file."""
 
 
 def write_queue_settlement(w: Writer, v: QueueSettlement) -> None:
@@ -592,6 +596,27 @@ def read_queue_file(r: Reader) -> QueueFile:
     _id = r.uuid()
     _size = r.u64()
     return QueueFile(index=_index, is_body=_is_body, id=_id, size=_size)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueValueFile:
+    """A file that holds a step's value, a signal or a result above queue_result_bytes_max."""
+
+    id: str
+    """The ID from CREATE."""
+    size: int
+    """Its length, above queue_result_bytes_max and at most queue_value_bytes_max; in bytes."""
+
+
+def write_queue_value_file(w: Writer, v: QueueValueFile) -> None:
+    w.uuid(v.id)
+    w.field("size", "").u64(v.size)
+
+
+def read_queue_value_file(r: Reader) -> QueueValueFile:
+    _id = r.uuid()
+    _size = r.u64()
+    return QueueValueFile(id=_id, size=_size)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -744,7 +769,9 @@ class QueueJobRecord:
     result: bytes
     """The result that its handler has set, or empty; at most queue_result_bytes_max bytes."""
     result_dropped: bool
-    """Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."""
+    """Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
+    wait, or the client is too old for a large result.
+    """
     parent: QueueParent | None = None
     """The step that it is a child of, if any."""
     depth: int | None = None
@@ -761,6 +788,8 @@ class QueueJobRecord:
     """Whether it has finished, and keep_history has kept its body, failures and steps."""
     history_dropped: bool | None = None
     """Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body."""
+    result_file: QueueValueFile | None = None
+    """A result above queue_result_bytes_max, in place of result."""
 
 
 def write_queue_job_record(w: Writer, v: QueueJobRecord) -> None:
@@ -790,38 +819,43 @@ def write_queue_job_record(w: Writer, v: QueueJobRecord) -> None:
     if v.parent is not None:
         w.flag(True)
         write_queue_parent(w, v.parent)
-    elif v.depth is not None or v.awaited_step is not None or v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None:
+    elif v.depth is not None or v.awaited_step is not None or v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None:
         w.flag(False)
     if v.depth is not None:
         w.flag(True)
         w.field("depth", "").u32(v.depth)
-    elif v.awaited_step is not None or v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None:
+    elif v.awaited_step is not None or v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None:
         w.flag(False)
     if v.awaited_step is not None:
         w.flag(True)
         w.field("awaited_step", "queue_step_name_bytes_max").text(v.awaited_step, QUEUE_STEP_NAME_BYTES_MAX)
-    elif v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None:
+    elif v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None:
         w.flag(False)
     if v.waits is not None:
         w.flag(True)
         w.field("waits", "queue_wait_causes_max", "queue_waits_bytes_max")
         w.u32(len(v.waits))
         w.items(v.waits, QUEUE_WAIT_CAUSES_MAX, QUEUE_WAITS_BYTES_MAX, write_queue_job_wait)
-    elif v.superseded is not None or v.history_kept is not None or v.history_dropped is not None:
+    elif v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None:
         w.flag(False)
     if v.superseded is not None:
         w.flag(True)
         w.flag(v.superseded)
-    elif v.history_kept is not None or v.history_dropped is not None:
+    elif v.history_kept is not None or v.history_dropped is not None or v.result_file is not None:
         w.flag(False)
     if v.history_kept is not None:
         w.flag(True)
         w.flag(v.history_kept)
-    elif v.history_dropped is not None:
+    elif v.history_dropped is not None or v.result_file is not None:
         w.flag(False)
     if v.history_dropped is not None:
         w.flag(True)
         w.flag(v.history_dropped)
+    elif v.result_file is not None:
+        w.flag(False)
+    if v.result_file is not None:
+        w.flag(True)
+        write_queue_value_file(w, v.result_file)
 
 
 def read_queue_job_record(r: Reader) -> QueueJobRecord:
@@ -847,6 +881,7 @@ def read_queue_job_record(r: Reader) -> QueueJobRecord:
     _superseded = r.flag() if r.more and r.flag() else None
     _history_kept = r.flag() if r.more and r.flag() else None
     _history_dropped = r.flag() if r.more and r.flag() else None
+    _result_file = read_queue_value_file(r) if r.more and r.flag() else None
     return QueueJobRecord(
         id=_id,
         state=_state,
@@ -870,6 +905,7 @@ def read_queue_job_record(r: Reader) -> QueueJobRecord:
         superseded=_superseded,
         history_kept=_history_kept,
         history_dropped=_history_dropped,
+        result_file=_result_file,
     )
 
 
@@ -1102,6 +1138,8 @@ class QueueStep:
     """When it was first stored. For a checkpoint, that is when its function returned."""
     done_at: int | None = None
     """When a value, a failure or its deadline ended it, if that came after its creation."""
+    value_file: QueueValueFile | None = None
+    """A value above queue_result_bytes_max, in place of value."""
 
 
 def write_queue_step(w: Writer, v: QueueStep) -> None:
@@ -1206,6 +1244,8 @@ class QueueStepJob:
     """The result that it was completed with, or empty; at most queue_result_bytes_max bytes."""
     last_error: str
     """Why its last attempt failed, or why it is a dead letter. It may be empty; at most queue_reason_bytes_max bytes."""
+    result_file: QueueValueFile | None = None
+    """A result above queue_result_bytes_max, in place of result."""
 
 
 def write_queue_step_job(w: Writer, v: QueueStepJob) -> None:
@@ -1517,6 +1557,10 @@ class QueueSettlementJobHistory:
     """For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
     bytes.
     """
+    result_file: QueueValueFile | None = None
+    """For complete. A result above queue_result_bytes_max, in place of result."""
+    result_dropped: bool | None = None
+    """For complete. The handler had a result, and storage had no room for its file."""
 
 
 def write_queue_settlement_job_history(w: Writer, v: QueueSettlementJobHistory) -> None:
@@ -1527,13 +1571,27 @@ def write_queue_settlement_job_history(w: Writer, v: QueueSettlementJobHistory) 
     w.flag(v.trace is not None)
     if v.trace is not None:
         w.field("trace", "queue_trace_bytes_max").text(v.trace, QUEUE_TRACE_BYTES_MAX)
+    w.flag(v.result_file is not None)
+    if v.result_file is not None:
+        write_queue_value_file(w, v.result_file)
+    w.flag(v.result_dropped is not None)
+    if v.result_dropped is not None:
+        w.flag(v.result_dropped)
 
 
 def read_queue_settlement_job_history(r: Reader) -> QueueSettlementJobHistory:
     _index = r.u32()
     _causes = r.text(QUEUE_REASON_BYTES_MAX) if r.flag() else None
     _trace = r.text(QUEUE_TRACE_BYTES_MAX) if r.flag() else None
-    return QueueSettlementJobHistory(index=_index, causes=_causes, trace=_trace)
+    _result_file = read_queue_value_file(r) if r.flag() else None
+    _result_dropped = r.flag() if r.flag() else None
+    return QueueSettlementJobHistory(
+        index=_index,
+        causes=_causes,
+        trace=_trace,
+        result_file=_result_file,
+        result_dropped=_result_dropped,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1649,6 +1707,8 @@ class QueueStepJobHistory:
     """When it was first stored. For a checkpoint, that is when its function returned."""
     done_at: int | None = None
     """When a value, a failure or its deadline ended it, if that came after its creation."""
+    value_file: QueueValueFile | None = None
+    """A value above queue_result_bytes_max, in place of value."""
 
 
 def write_queue_step_job_history(w: Writer, v: QueueStepJobHistory) -> None:
@@ -1659,13 +1719,40 @@ def write_queue_step_job_history(w: Writer, v: QueueStepJobHistory) -> None:
     w.flag(v.done_at is not None)
     if v.done_at is not None:
         w.field("done_at", "").u64(v.done_at)
+    w.flag(v.value_file is not None)
+    if v.value_file is not None:
+        write_queue_value_file(w, v.value_file)
 
 
 def read_queue_step_job_history(r: Reader) -> QueueStepJobHistory:
     _index = r.u32()
     _created_at = r.u64() if r.flag() else None
     _done_at = r.u64() if r.flag() else None
-    return QueueStepJobHistory(index=_index, created_at=_created_at, done_at=_done_at)
+    _value_file = read_queue_value_file(r) if r.flag() else None
+    return QueueStepJobHistory(index=_index, created_at=_created_at, done_at=_done_at, value_file=_value_file)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueStepJobJobHistory:
+    """The fields of one step_job that need job_history."""
+
+    index: int
+    """The item, from 0."""
+    result_file: QueueValueFile | None = None
+    """A result above queue_result_bytes_max, in place of result."""
+
+
+def write_queue_step_job_job_history(w: Writer, v: QueueStepJobJobHistory) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.result_file is not None)
+    if v.result_file is not None:
+        write_queue_value_file(w, v.result_file)
+
+
+def read_queue_step_job_job_history(r: Reader) -> QueueStepJobJobHistory:
+    _index = r.u32()
+    _result_file = read_queue_value_file(r) if r.flag() else None
+    return QueueStepJobJobHistory(index=_index, result_file=_result_file)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -2616,8 +2703,8 @@ def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
     _settlements_job_steering = _settlements_job_steering or None
     _settlements_job_history: list[QueueSettlementJobHistory] | None = []
     for index, item in enumerate(v.settlements):
-        if item.causes is not None or item.trace is not None:
-            _settlements_job_history.append(QueueSettlementJobHistory(index=index, causes=item.causes, trace=item.trace))
+        if item.causes is not None or item.trace is not None or item.result_file is not None or item.result_dropped is not None:
+            _settlements_job_history.append(QueueSettlementJobHistory(index=index, causes=item.causes, trace=item.trace, result_file=item.result_file, result_dropped=item.result_dropped))
     _settlements_job_history = _settlements_job_history or None
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("settlements", "queue_batch_max", "record_value_max")
@@ -2674,9 +2761,11 @@ def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
             item.pause = later.pause
             item.pause_queue = later.pause_queue
     if r.more and r.flag():
-        for later, item in r.later(_settlements, lambda: r.items(r.u32(), 6, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_job_history)):
+        for later, item in r.later(_settlements, lambda: r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_job_history)):
             item.causes = later.causes
             item.trace = later.trace
+            item.result_file = later.result_file
+            item.result_dropped = later.result_dropped
     return QueueSettleRequest(route=_route, settlements=_settlements, unconfirmed=_unconfirmed)
 
 
@@ -4199,6 +4288,8 @@ class QueueSetStepRequest:
     """The name of the step. It is not empty; at most queue_step_name_bytes_max bytes."""
     value: bytes
     """The value. It may be empty; at most queue_result_bytes_max bytes."""
+    value_file: QueueValueFile | None = None
+    """A value above queue_result_bytes_max, in place of value."""
 
 
 def write_queue_set_step_request(w: Writer, v: QueueSetStepRequest) -> None:
@@ -4206,6 +4297,9 @@ def write_queue_set_step_request(w: Writer, v: QueueSetStepRequest) -> None:
     w.field("message_id", "").u64(v.message_id)
     w.field("name", "queue_step_name_bytes_max").text(v.name, QUEUE_STEP_NAME_BYTES_MAX)
     w.field("value", "queue_result_bytes_max").blob(v.value, QUEUE_RESULT_BYTES_MAX)
+    if v.value_file is not None:
+        w.flag(True)
+        write_queue_value_file(w, v.value_file)
 
 
 def read_queue_set_step_request(r: Reader) -> QueueSetStepRequest:
@@ -4213,7 +4307,8 @@ def read_queue_set_step_request(r: Reader) -> QueueSetStepRequest:
     _message_id = r.u64()
     _name = r.text(QUEUE_STEP_NAME_BYTES_MAX)
     _value = r.blob(QUEUE_RESULT_BYTES_MAX)
-    return QueueSetStepRequest(route=_route, message_id=_message_id, name=_name, value=_value)
+    _value_file = read_queue_value_file(r) if r.more and r.flag() else None
+    return QueueSetStepRequest(route=_route, message_id=_message_id, name=_name, value=_value, value_file=_value_file)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -4228,6 +4323,8 @@ class QueueSetStepReply:
     """Whether nothing was stored, because the step already had a value or had timed out."""
     timed_out: bool
     """Whether the value came too late, because the job's handler has already seen the step time out."""
+    value_file: QueueValueFile | None = None
+    """A value above queue_result_bytes_max, in place of value."""
 
 
 def write_queue_set_step_reply(w: Writer, v: QueueSetStepReply) -> None:
@@ -4235,6 +4332,9 @@ def write_queue_set_step_reply(w: Writer, v: QueueSetStepReply) -> None:
     w.field("value", "queue_result_bytes_max").blob(v.value, QUEUE_RESULT_BYTES_MAX)
     w.flag(v.duplicate)
     w.flag(v.timed_out)
+    if v.value_file is not None:
+        w.flag(True)
+        write_queue_value_file(w, v.value_file)
 
 
 def read_queue_set_step_reply(r: Reader) -> QueueSetStepReply:
@@ -4242,7 +4342,8 @@ def read_queue_set_step_reply(r: Reader) -> QueueSetStepReply:
     _value = r.blob(QUEUE_RESULT_BYTES_MAX)
     _duplicate = r.flag()
     _timed_out = r.flag()
-    return QueueSetStepReply(value=_value, duplicate=_duplicate, timed_out=_timed_out)
+    _value_file = read_queue_value_file(r) if r.more and r.flag() else None
+    return QueueSetStepReply(value=_value, duplicate=_duplicate, timed_out=_timed_out, value_file=_value_file)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -4320,19 +4421,25 @@ class QueueAwaitStepReply:
     """Whether the handler continues."""
     value: bytes
     """The step's value, or empty; at most queue_result_bytes_max bytes."""
+    value_file: QueueValueFile | None = None
+    """A value above queue_result_bytes_max, in place of value."""
 
 
 def write_queue_await_step_reply(w: Writer, v: QueueAwaitStepReply) -> None:
     w.u8(0)
     w.field("state", "").u8(w.known(v.state, QueueAwaitState))
     w.field("value", "queue_result_bytes_max").blob(v.value, QUEUE_RESULT_BYTES_MAX)
+    if v.value_file is not None:
+        w.flag(True)
+        write_queue_value_file(w, v.value_file)
 
 
 def read_queue_await_step_reply(r: Reader) -> QueueAwaitStepReply:
     r.constant(r.u8(), 0)
     _state = r.known(r.u8(), QueueAwaitState)
     _value = r.blob(QUEUE_RESULT_BYTES_MAX)
-    return QueueAwaitStepReply(state=_state, value=_value)
+    _value_file = read_queue_value_file(r) if r.more and r.flag() else None
+    return QueueAwaitStepReply(state=_state, value=_value, value_file=_value_file)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -4396,8 +4503,8 @@ def write_queue_steps_reply(w: Writer, v: QueueStepsReply) -> None:
     _steps_flow_scope = _steps_flow_scope or None
     _steps_job_history: list[QueueStepJobHistory] | None = []
     for index, item in enumerate(v.steps):
-        if item.created_at is not None or item.done_at is not None:
-            _steps_job_history.append(QueueStepJobHistory(index=index, created_at=item.created_at, done_at=item.done_at))
+        if item.created_at is not None or item.done_at is not None or item.value_file is not None:
+            _steps_job_history.append(QueueStepJobHistory(index=index, created_at=item.created_at, done_at=item.done_at, value_file=item.value_file))
     _steps_job_history = _steps_job_history or None
     w.u8(0)
     w.flag(v.next is not None)
@@ -4430,9 +4537,10 @@ def read_queue_steps_reply(r: Reader) -> QueueStepsReply:
             item.failure = later.failure
             item.any = later.any
     if r.more and r.flag():
-        for later, item in r.later(_steps, lambda: r.items(r.u32(), 6, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_step_job_history)):
+        for later, item in r.later(_steps, lambda: r.items(r.u32(), 7, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_step_job_history)):
             item.created_at = later.created_at
             item.done_at = later.done_at
+            item.value_file = later.value_file
     return QueueStepsReply(next=_next, steps=_steps)
 
 
@@ -4488,6 +4596,11 @@ class QueueStepJobsReply:
 
 
 def write_queue_step_jobs_reply(w: Writer, v: QueueStepJobsReply) -> None:
+    _jobs_job_history: list[QueueStepJobJobHistory] | None = []
+    for index, item in enumerate(v.jobs):
+        if item.result_file is not None:
+            _jobs_job_history.append(QueueStepJobJobHistory(index=index, result_file=item.result_file))
+    _jobs_job_history = _jobs_job_history or None
     w.u8(0)
     w.flag(v.next is not None)
     if v.next is not None:
@@ -4495,12 +4608,20 @@ def write_queue_step_jobs_reply(w: Writer, v: QueueStepJobsReply) -> None:
     w.field("jobs", "queue_batch_max", "reply_value_max")
     w.u32(len(v.jobs))
     w.items(v.jobs, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_job)
+    if _jobs_job_history is not None:
+        w.flag(True)
+        w.field("jobs_job_history", "queue_batch_max", "reply_value_max")
+        w.u32(len(_jobs_job_history))
+        w.items(_jobs_job_history, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_job_job_history)
 
 
 def read_queue_step_jobs_reply(r: Reader) -> QueueStepJobsReply:
     r.constant(r.u8(), 0)
     _next = r.u32() if r.flag() else None
     _jobs = r.items(r.u32(), 21, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_step_job)
+    if r.more and r.flag():
+        for later, item in r.later(_jobs, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_step_job_job_history)):
+            item.result_file = later.result_file
     return QueueStepJobsReply(next=_next, jobs=_jobs)
 
 
@@ -4557,6 +4678,12 @@ class QueueFailStepRequest:
     """The step whose result the handler got last before this failure. The failure is listed directly after it, or else
     first; at most queue_step_name_bytes_max bytes.
     """
+    causes: str | None = None
+    """The errors that the failure wraps or groups, one on each line. They are stored among the job's failures; at most
+    queue_reason_bytes_max bytes.
+    """
+    trace: str | None = None
+    """The stack trace. It is stored among the job's failures; at most queue_trace_bytes_max bytes."""
 
 
 def write_queue_fail_step_request(w: Writer, v: QueueFailStepRequest) -> None:
@@ -4568,6 +4695,14 @@ def write_queue_fail_step_request(w: Writer, v: QueueFailStepRequest) -> None:
     w.flag(v.follows is not None)
     if v.follows is not None:
         w.field("follows", "queue_step_name_bytes_max").text(v.follows, QUEUE_STEP_NAME_BYTES_MAX)
+    if v.causes is not None:
+        w.flag(True)
+        w.field("causes", "queue_reason_bytes_max").text(v.causes, QUEUE_REASON_BYTES_MAX)
+    elif v.trace is not None:
+        w.flag(False)
+    if v.trace is not None:
+        w.flag(True)
+        w.field("trace", "queue_trace_bytes_max").text(v.trace, QUEUE_TRACE_BYTES_MAX)
 
 
 def read_queue_fail_step_request(r: Reader) -> QueueFailStepRequest:
@@ -4577,6 +4712,8 @@ def read_queue_fail_step_request(r: Reader) -> QueueFailStepRequest:
     _name = r.text(QUEUE_STEP_NAME_BYTES_MAX)
     _failure = read_queue_step_failure(r)
     _follows = r.text(QUEUE_STEP_NAME_BYTES_MAX) if r.flag() else None
+    _causes = r.text(QUEUE_REASON_BYTES_MAX) if r.more and r.flag() else None
+    _trace = r.text(QUEUE_TRACE_BYTES_MAX) if r.more and r.flag() else None
     return QueueFailStepRequest(
         route=_route,
         message_id=_message_id,
@@ -4584,6 +4721,8 @@ def read_queue_fail_step_request(r: Reader) -> QueueFailStepRequest:
         name=_name,
         failure=_failure,
         follows=_follows,
+        causes=_causes,
+        trace=_trace,
     )
 
 
@@ -4626,6 +4765,8 @@ class QueueSignalRequest:
     """An idempotency key. If the job has a signal with this name and key, nothing is stored; at most
     queue_key_bytes_max bytes.
     """
+    value_file: QueueValueFile | None = None
+    """A value above queue_result_bytes_max, in place of value."""
 
 
 def write_queue_signal_request(w: Writer, v: QueueSignalRequest) -> None:
@@ -4636,6 +4777,9 @@ def write_queue_signal_request(w: Writer, v: QueueSignalRequest) -> None:
     w.flag(v.key is not None)
     if v.key is not None:
         w.field("key", "queue_key_bytes_max").text(v.key, QUEUE_KEY_BYTES_MAX)
+    if v.value_file is not None:
+        w.flag(True)
+        write_queue_value_file(w, v.value_file)
 
 
 def read_queue_signal_request(r: Reader) -> QueueSignalRequest:
@@ -4644,7 +4788,15 @@ def read_queue_signal_request(r: Reader) -> QueueSignalRequest:
     _name = r.text(QUEUE_STEP_NAME_BYTES_MAX)
     _value = r.blob(QUEUE_RESULT_BYTES_MAX)
     _key = r.text(QUEUE_KEY_BYTES_MAX) if r.flag() else None
-    return QueueSignalRequest(route=_route, message_id=_message_id, name=_name, value=_value, key=_key)
+    _value_file = read_queue_value_file(r) if r.more and r.flag() else None
+    return QueueSignalRequest(
+        route=_route,
+        message_id=_message_id,
+        name=_name,
+        value=_value,
+        key=_key,
+        value_file=_value_file,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -5148,7 +5300,7 @@ QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation
     priority=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.unstarted is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.undecodable is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause_queue is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.causes is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.trace is not None for item in request.settlements) else 0),
+    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.unstarted is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.undecodable is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause_queue is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.causes is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.trace is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.result_file is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.result_dropped is not None for item in request.settlements) else 0),
     request=Codec(write=write_queue_settle_request, read=read_queue_settle_request),
     reply=Codec(write=write_queue_settle_reply, read=read_queue_settle_reply),
 )
@@ -5502,7 +5654,8 @@ QUEUE_SET_STEP: Final[Operation[QueueSetStepRequest, QueueSetStepReply]] = Opera
 )
 """Give a step of a job its value, unless it has one.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.backend_error, storage.corrupt.
+queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
+attachment.unsupported.
 Rules: Q-130, Q-131, Q-143.
 """
 
@@ -5520,7 +5673,7 @@ QUEUE_AWAIT_STEP: Final[Operation[QueueAwaitStepRequest, QueueAwaitStepReply]] =
 )
 """Return a step that is done, or else end the reservation and suspend the job until it is.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.inflight_expired, queue.backend_error, storage.corrupt.
+queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
 Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163.
 """
 
@@ -5537,7 +5690,7 @@ QUEUE_STEPS: Final[Operation[QueueStepsRequest, QueueStepsReply]] = Operation(
 )
 """Read one page of a job's steps.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.backend_error, storage.corrupt, queue.no_history.
+queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
 Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
 """
 
@@ -5554,7 +5707,7 @@ QUEUE_STEP_JOBS: Final[Operation[QueueStepJobsRequest, QueueStepJobsReply]] = Op
 )
 """Read one page of the jobs of a step.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.backend_error, storage.corrupt, queue.no_history.
+queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
 Rules: Q-134, Q-138, Q-208.
 """
 
@@ -5604,7 +5757,7 @@ QUEUE_SIGNAL: Final[Operation[QueueSignalRequest, QueueSignalReply]] = Operation
 )
 """Give a value to a job's next wait with a name.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.backend_error.
+queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
 Rules: Q-161.
 """
 

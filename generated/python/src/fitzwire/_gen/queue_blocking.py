@@ -513,11 +513,13 @@ class BlockingQueueMethods(Domain):
         and one that waits later finds the value. The first value stays, so it is safe to call again. It fails with
         conn.unsupported if the broker lacks the capability flows.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt.
+        queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
+        attachment.unsupported.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
-        value: The value. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
+        value: The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+        (queue_result_bytes_max) with a broker that lacks the capability job_history.
         """
         return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value))
 
@@ -527,7 +529,7 @@ class BlockingQueueMethods(Domain):
         reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
         flows.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt, queue.no_history.
+        queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
         route: The job's queue.
         message_id: The ID of the job.
         name: Only the step with this name, if the job has it. The limit is 128 bytes (queue_step_name_bytes_max).
@@ -543,7 +545,7 @@ class BlockingQueueMethods(Domain):
         moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
         conn.unsupported if the broker lacks the capability flows.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt, queue.no_history.
+        queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
@@ -557,11 +559,12 @@ class BlockingQueueMethods(Domain):
         the order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
         conn.unsupported if the broker lacks the capability flow_scope.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error.
+        queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
-        value: The value, as JSON or plain text. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
+        value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+        (queue_result_bytes_max) with a broker that lacks the capability job_history.
         key: An idempotency key. If the job has a signal with this name and key, nothing is stored. The limit is 128
         bytes (queue_key_bytes_max). The default is empty.
         """

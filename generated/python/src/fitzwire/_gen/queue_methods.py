@@ -811,9 +811,13 @@ class QueueJobRecord:
     progress: str
     """What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max)."""
     result: bytes
-    """The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max)."""
+    """The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes
+    (queue_result_bytes_max) with a broker that lacks the capability job_history.
+    """
     result_dropped: bool
-    """Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."""
+    """Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
+    wait, or the client is too old for a large result.
+    """
     sent_at: Instant | None = None
     """When the broker accepted it. It is truncated to milliseconds. The default is unset."""
     ready_at: Instant | None = None
@@ -1925,11 +1929,13 @@ class QueueMethods:
         and one that waits later finds the value. The first value stays, so it is safe to call again. It fails with
         conn.unsupported if the broker lacks the capability flows.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt.
+        queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
+        attachment.unsupported.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
-        value: The value. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
+        value: The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+        (queue_result_bytes_max) with a broker that lacks the capability job_history.
         """
         with _naming(QUEUE_SET_STEP, route):
             _request = WireQueueSetStepRequest(
@@ -1946,7 +1952,7 @@ class QueueMethods:
         reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
         flows.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt, queue.no_history.
+        queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
         route: The job's queue.
         message_id: The ID of the job.
         name: Only the step with this name, if the job has it. The limit is 128 bytes (queue_step_name_bytes_max).
@@ -1978,7 +1984,7 @@ class QueueMethods:
         moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
         conn.unsupported if the broker lacks the capability flows.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt, queue.no_history.
+        queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
@@ -2008,11 +2014,12 @@ class QueueMethods:
         the order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
         conn.unsupported if the broker lacks the capability flow_scope.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error.
+        queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
-        value: The value, as JSON or plain text. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
+        value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+        (queue_result_bytes_max) with a broker that lacks the capability job_history.
         key: An idempotency key. If the job has a signal with this name and key, nothing is stored. The limit is 128
         bytes (queue_key_bytes_max). The default is empty.
         """

@@ -109,8 +109,8 @@ class Capability(IntFlag):
     waiting jobs.
     """
     JOB_HISTORY = 0x40000000000
-    """The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs, and
-    running one again.
+    """The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs,
+    running one again, and large values of steps, signals and results.
     """
 
 

@@ -1,0 +1,113 @@
+package queue
+
+import (
+	"fmt"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// This file has the large values of requests and replies, which are files.
+
+// parseValue validates the three fields of a request that carry a value. The value aliases the request.
+func (d *Domain) parseValue(inline []byte, named wire.QueueValueFile, hasFile bool) (rows.Value, *domain.Rejection) {
+	switch file := store.File(named); {
+	case !hasFile:
+		return rows.Value{Inline: inline}, nil
+	case len(inline) > 0:
+		return rows.Value{}, reject(wire.CodeAttachmentBadRequest, "a value cannot be both inline and a file")
+	case !rows.ValidFile(file):
+		return rows.Value{}, reject(wire.CodeAttachmentBadRequest, fmt.Sprintf(
+			"the file of a value needs an ID, and a size above queue_result_bytes_max (%d) and up to queue_value_bytes_max (%d)",
+			bounds.QueueResultBytesMax, bounds.QueueValueBytesMax))
+	default:
+		return rows.Value{File: file}, d.Require(wire.CapJobHistory)
+	}
+}
+
+// holdValue keeps the file of a large value until the caller releases the hold, after it has submitted the value's row.
+// The hold of any other value is nil.
+func (f *family) holdValue(v rows.Value) (*store.Hold, *domain.Rejection) {
+	if !v.File.Present() {
+		return nil, nil
+	}
+	hold, code, text := f.Store.Hold(v.File)
+	if code != 0 {
+		return nil, reject(code, text)
+	}
+	return hold, nil
+}
+
+// offerFile reports whether a reply may name a value's file, which may be absent. It keeps the file readable.
+func (f *family) offerFile(s peer.Session, file store.File) bool {
+	if !file.Present() {
+		return true
+	}
+	if !s.Wants(wire.CapJobHistory) || !s.Wants(wire.CapTransfer) {
+		return false
+	}
+	f.Store.Keep(store.Files{Body: file})
+	return true
+}
+
+// offerOrReject is offerFile that answers the request if it may not. The client would take the value for an empty one.
+func (f *family) offerOrReject(s peer.Session, call peer.Call, file store.File) bool {
+	offered := f.offerFile(s, file)
+	if !offered {
+		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, fmt.Sprintf(
+			"a step's value or a result has %d bytes, and this client reads at most %d; upgrade its SDK",
+			file.Size, bounds.QueueResultBytesMax))
+	}
+	return offered
+}
+
+// result is what a completion has for the job's record and for the steps that name the job.
+type result struct {
+	rows.Value
+	dropped bool // the handler had one that is not here
+}
+
+// resultOf returns the result of a completion whose file, if any, is valid.
+func resultOf(x *wire.QueueSettlementView) result {
+	if x.ResultDropped {
+		return result{dropped: true}
+	}
+	r := result{Value: rows.Value{Inline: x.Result}}
+	if x.HasResultFile {
+		r.File = store.File(x.ResultFile.Owned())
+	}
+	return r
+}
+
+// storable returns the result as a row can have it.
+func (r result) storable(noRoom bool) result {
+	if noRoom && r.Size() > 0 {
+		return result{dropped: true}
+	}
+	return r
+}
+
+// holdResult keeps the file of a completion, as holdValue does.
+func (f *family) holdResult(x *wire.QueueSettlementView) (*store.Hold, *domain.Rejection) {
+	if !x.HasResultFile || x.Outcome != wire.QueueOutcomeComplete {
+		return nil, nil
+	}
+	v, rejection := f.domain.parseValue(x.Result, x.ResultFile.Owned(), true)
+	if rejection != nil {
+		return nil, rejection
+	}
+	return f.holdValue(v)
+}
+
+// withoutFile changes a completion whose file cannot be named. Its job runs again, because a client could not tell which
+// result of a batch to upload again. If the job has left its queue, only the result is lost.
+func withoutFile(x *wire.QueueSettlementView, jobRemains bool, why *domain.Rejection) {
+	x.Result, x.HasResultFile, x.ResultDropped = nil, false, true
+	if jobRemains {
+		x.Outcome, x.Reason = wire.QueueOutcomeRetry, []byte("the result cannot be stored: "+why.Text)
+	}
+}

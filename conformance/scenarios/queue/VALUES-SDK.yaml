@@ -1,0 +1,48 @@
+# yaml-language-server: $schema=../schema.json
+id: VALUES-SDK
+title: a step's value and a signal above 16 KiB are uploaded, and every read returns them whole
+subject: client
+transports: [tcp]
+time: virtual
+auth: [anonymous]
+auth_reason: "VALUES-LARGE sends the same requests with a JWT"
+proves: [Q-218, Q-219]
+refuses: [Q-218, Q-219]
+needs: [queue, methods, transfer, workers]
+small_bodies: "it tests a size limit"
+budget_ms: 60000
+vars:
+  R: "queue://$REALM/a/b"
+  inline: {$repeat: {text: x, times: 16384}}
+  least: {$repeat: {text: x, times: 16385}}
+  draft: {$repeat: {text: "79", times: 70000}}
+steps:
+  - connect: c1
+  - {do: queue.send, on: c1, args: {route: $R}, save: {a: message}}
+  - {do: method.call, on: c1, args: {method: queue.set_step, values: {route: $R, message_id: $a, name: small, value: $inline}}}
+  - count: {link: c1, dir: up, message: attachment.create, is: 0}
+  - {do: method.call, on: c1, args: {method: queue.set_step, values: {route: $R, message_id: $a, name: note, value: $least}}, ok: {values: {value: $least, duplicate: "false"}}}
+  - {do: method.call, on: c1, args: {method: queue.set_step, values: {route: $R, message_id: $a, name: note, value: other}}, ok: {values: {value: $least, duplicate: "true"}}}
+  - {do: method.call, on: c1, args: {method: queue.signal, values: {route: $R, message_id: $a, name: review, value: $least}}}
+  - do: method.call
+    on: c1
+    args: {method: queue.steps, values: {route: $R, message_id: $a}}
+    ok: {values: [{name: small, value: $inline}, {name: note, value: $least}, {name: review, value: $least}]}
+  # A handler's step runs once, and a later attempt gets its value.
+  - {do: queue.consume, on: c1, as: k1, args: {selector: $R}}
+  - event: {of: k1, ev: queue.message, where: {message: $a, attempt: 1}}
+  - {do: queue.step, args: {message: $a, name: draft, bytes: $draft}, ok: {ran: true, bytes: $draft}}
+  - {do: queue.snooze, args: {message: $a, delay_ms: 100}}
+  - {do: queue.finish, of: k1, args: {message: $a}}
+  - settle: all
+  - advance: {ms: 200}
+  - event: {of: k1, ev: queue.message, where: {message: $a, attempt: 1}}
+  - {do: queue.step, args: {message: $a, name: draft, bytes: "01"}, ok: {ran: false, bytes: $draft}}
+  - {do: queue.wait_step, args: {message: $a, name: review}, ok: {state: done, bytes: {$repeat: {text: "78", times: 16385}}}}
+  - {do: queue.finish, of: k1, args: {message: $a}}
+  - {do: queue.drain, of: k1}
+  # With an older broker the limit stays 16 KiB, and nothing is sent.
+  - {link: c2, hides: [job_history]}
+  - connect: c2
+  - {do: method.call, on: c2, args: {method: queue.set_step, values: {route: $R, message_id: $a, name: note, value: $least}}, err: config.invalid}
+  - count: {link: c2, dir: up, message: queue.set_step, is: 0}
