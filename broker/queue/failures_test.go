@@ -72,7 +72,7 @@ func TestCaughtStepFailureKeepsItsTrace(t *testing.T) {
 
 		s = w.stepper()
 		equal(t, s.record(d.MessageID).Attempts, 0)
-		s.settle(outcome(d, complete, ""))
+		equal(t, s.beginForce(d.MessageID).Result(nil), 0)
 		w.hasRowsIn("")
 	}
 }

@@ -2,7 +2,6 @@ package queue
 
 import (
 	"slices"
-	"time"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
@@ -31,8 +30,7 @@ func (f *family) erase(batch *store.Batch, j *backlog.Job, r *rows.Record) {
 // reportDroppedHistory counts one, and warns at most once a minute.
 func (f *family) reportDroppedHistory() {
 	f.domain.metrics.HistoriesDroppedTotal.Inc()
-	if now := f.Clock.Now(); now >= f.nextHistoryWarning {
-		f.nextHistoryWarning = now.Add(time.Minute)
+	if f.historyWarning.Take(f.Clock.Now()) {
 		f.Then(func() {
 			f.Log.Warn("histories of finished jobs are not kept", "family", f.Number, "reason", "storage is nearly full",
 				"remedy", "shorten keep_finished, purge finished jobs, or add storage")

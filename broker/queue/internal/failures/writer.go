@@ -3,7 +3,6 @@ package failures
 import (
 	"time"
 
-	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
@@ -11,8 +10,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/metrics"
 )
 
-// quietTime is the least time between two warnings, and the time after which a sweep that has failed is repeated.
-const quietTime = time.Minute
+// retryPause is the time after which a sweep that has failed is repeated.
+const retryPause = time.Minute
 
 // Writer adds failures to batches. It is a timer.Task, which sweeps.
 //
@@ -28,7 +27,7 @@ type Writer struct {
 	measured bool   // a sweep has ended since the family was loaded
 	bytes    int64  // what the last sweep has left, and all that was added since it began
 	sweep    *sweep // nil unless one runs
-	warnedAt clock.Instant
+	warning  timer.Reminder
 }
 
 // NewWriter returns a writer that is idle until Add.
@@ -94,7 +93,7 @@ func (w *Writer) proceed() { w.wheel.Set(w, 0) }
 
 func (w *Writer) giveUp() {
 	w.sweep = nil
-	w.wheel.Set(w, w.family.Clock.Now().Add(quietTime))
+	w.wheel.Set(w, w.family.Clock.Now().Add(retryPause))
 }
 
 const textLimit = "queue_failure_bytes_max, or an eighth of the family's storage, is reached"
@@ -102,8 +101,7 @@ const textLimit = "queue_failure_bytes_max, or an eighth of the family's storage
 // reportDropped counts failures that were deleted early or not stored, and warns of that now and then.
 func (w *Writer) reportDropped(n int, reason string) {
 	w.metrics.FailuresDroppedTotal.Add(float64(n))
-	if f, now := w.family, w.family.Clock.Now(); w.warnedAt == 0 || now.Sub(w.warnedAt) >= quietTime {
-		w.warnedAt = max(now, 1)
+	if f := w.family; w.warning.Take(f.Clock.Now()) {
 		f.Then(func() { f.Log.Warn("failures of jobs are dropped", "family", f.Number, "reason", reason) })
 	}
 }

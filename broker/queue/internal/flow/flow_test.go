@@ -97,7 +97,7 @@ func (x *fixture) signal(j *backlog.Job, step, value string) *Step {
 }
 
 func (x *fixture) complete(j *backlog.Job) {
-	x.Complete(&x.batch, j, []byte("result"))
+	x.Complete(&x.batch, j, rows.Value{Inline: []byte("result")})
 	x.remove(j)
 }
 
@@ -242,7 +242,7 @@ func TestParentResumesWhenItsLastChildIsDurablyCompleted(t *testing.T) {
 	parent, first, last := x.send(parents), x.send(children), x.send(children)
 	s := x.awaitJobs(parent, "s", false, first, last)
 	x.complete(first)
-	x.Complete(&x.batch, last, nil)
+	x.Complete(&x.batch, last, rows.Value{})
 	x.Observe(last)
 	x.expectJob(parent, backlog.Suspended)
 	if s.JobState(0) != wire.QueueJobStateCompleted || s.JobState(1) != wire.QueueJobStateReady {
@@ -389,7 +389,7 @@ func TestOutcomeHasAResultOnlyIfAStepNamesItsJob(t *testing.T) {
 	got := map[uint64]string{}
 	for _, j := range []*backlog.Job{child, parent, plain} {
 		var batch store.Batch
-		x.Complete(&batch, j, []byte("result"))
+		x.Complete(&batch, j, rows.Value{Inline: []byte("result")})
 		for _, op := range batch {
 			row, _ := rows.DecodeOutcome(store.Split(op.Key), op.Value)
 			got[row.ID] = string(row.Result)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -15,9 +16,9 @@ func TestEndingsKeepTheLatestAndNeverAnotherJobsResult(t *testing.T) {
 	var x Endings
 	resultOf := func(id uint64) string { return strings.Repeat(fmt.Sprint(id, ";"), int(id%97)) }
 	const last = 3*bounds.QueueEndingsMax + 5
-	x.Add("r/a/q", last+1, Ending{State: wire.QueueJobStateCancelled, Token: 1}, "", "", nil)
+	x.Add("r/a/q", last+1, Ending{State: wire.QueueJobStateCancelled, Token: 1}, "", "", rows.Value{})
 	for id := uint64(1); id <= last; id++ {
-		x.Add("r/a/q", id, completion, "", "", []byte(resultOf(id)))
+		x.Add("r/a/q", id, completion, "", "", rows.Value{Inline: []byte(resultOf(id))})
 	}
 	if x.Find("r/a/q", last-bounds.QueueEndingsMax) != nil || x.Find("r/a/other", last) != nil {
 		t.Error("an ending is too old or of another queue")
@@ -46,7 +47,7 @@ func TestFullEndingsAllocateNothing(t *testing.T) {
 	result := make([]byte, 200)
 	fill := func() {
 		for id := range uint64(bounds.QueueEndingsMax) {
-			x.Add("r/a/q", id+1, completion, "group", "key", result)
+			x.Add("r/a/q", id+1, completion, "group", "key", rows.Value{Inline: result})
 		}
 	}
 	if n := testing.AllocsPerRun(1, fill); n != 0 { // after one run that is not counted

@@ -15,8 +15,7 @@ import (
 
 const (
 	// sweepHorizon is the longest time between two looks at the wall clock, which may step. It is
-	// also the time after which a sweep that could not read is repeated, and the least between two
-	// warnings.
+	// also the time after which a sweep that could not read is repeated.
 	sweepHorizon = time.Minute
 	sweepRetry   = time.Second // while the store takes no writes
 )
@@ -24,15 +23,15 @@ const (
 // Sweeper deletes records. It is a timer.Task.
 type Sweeper struct {
 	timer.Deadline
-	family   *domain.Base
-	index    *Index
-	wheel    *timer.Wheel
-	metrics  *metrics.Queue
-	running  bool
-	purges   []*purge
-	late     amendments
-	copies   stepCopies
-	warnedAt clock.Instant // of evictions; 0 for never
+	family  *domain.Base
+	index   *Index
+	wheel   *timer.Wheel
+	metrics *metrics.Queue
+	running bool
+	purges  []*purge
+	late    amendments
+	copies  stepCopies
+	warning timer.Reminder // of evictions
 }
 
 // purge is a queue whose records from an id on are still to be deleted.
@@ -195,8 +194,7 @@ func (s *Sweeper) erase(due []rows.Expiry, within time.Duration, done func()) {
 // reportEvicted counts records that were deleted before their time, and warns of that now and then.
 func (s *Sweeper) reportEvicted(n int) {
 	s.metrics.RecordsEvictedTotal.Add(float64(n))
-	if f, now := s.family, s.family.Clock.Now(); n > 0 && (s.warnedAt == 0 || now.Sub(s.warnedAt) >= sweepHorizon) {
-		s.warnedAt = max(now, 1)
+	if f := s.family; n > 0 && s.warning.Take(f.Clock.Now()) {
 		f.Then(func() {
 			f.Log.Warn("records of finished jobs are deleted early", "family", f.Number,
 				"reason", "queue_records_max is reached", "remedy", "shorten keep_finished, or raise the limit")
