@@ -369,7 +369,7 @@ paths:
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: before, type: u64, example: "900", doc: "Lists the jobs with a lower ID: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
-      - {name: max_bytes, type: u32, example: "200", doc: "Cuts each result to this many bytes, at least 1. By default it is complete."}
+      - {name: max_bytes, type: u32, example: "200", doc: "Cuts each result to this many bytes, at least 1. The default and the maximum are queue_result_bytes_max."}
     answers:
       - status: 200
         type: queue_jobs
@@ -1397,7 +1397,7 @@ types:
       - {name: unique, type: string, optional: true, doc: "Its unique key."}
       - {name: last_error, type: string, doc: "Why its last failed attempt failed. It is a worker's text, and may be empty."}
       - {name: progress, type: string, optional: true, doc: "What its handler has last reported."}
-      - {name: result, type: string, optional: true, doc: "Its result in base64, cut to max_bytes."}
+      - {name: result, type: string, optional: true, doc: "Its result in base64, cut to max_bytes and to queue_result_bytes_max."}
       - {name: result_size, type: u64, optional: true, doc: "Bytes of the complete result."}
       - {name: result_dropped, type: bool, optional: true, doc: "True if its result was not stored because storage was full."}
       - {name: max_attempts, type: u32, optional: true, doc: "Its limit of attempts."}
@@ -1439,7 +1439,8 @@ types:
       - {name: cancelled_causes, type: u64, doc: "Cancelled jobs that break the flow for good."}
       - {name: partial, type: bool, doc: "Whether the flow is too large to examine, so that the counts are lower bounds."}
       - {name: jobs, type: list<flow_job>, doc: "By ID: the requested job, five causes of each kind, five failing jobs, the jobs above them, and five jobs of each step, failed and unfinished ones first."}
-      - {name: value, type: string, optional: true, doc: "The value of the requested step in base64."}
+      - {name: value, type: string, optional: true, doc: "The value of the requested step in base64, cut to queue_result_bytes_max."}
+      - {name: value_size, type: u64, optional: true, doc: "Bytes of the complete value."}
       - {name: failure, type: string, optional: true, doc: "The failure of the requested step: the type of its error, and the reason."}
   flow_job:
     doc: One job of a flow.

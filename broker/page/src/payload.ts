@@ -34,3 +34,9 @@ export function payloadFacts(title: string, item: Item): Fact[] {
 export function bodyContent(title: string, base64: string, item: Item): Record<string, string> {
   return isLarge(item) ? {} : { [title]: base64 };
 }
+
+/** Returns the inspector's content for a step's value or a result. Its title says so if it is only the start. */
+export function valueContent(title: string, base64: string, wholeSize = 0): Record<string, string> {
+  const shown = fromBase64(base64).length;
+  return { [shown < wholeSize ? `${title}: the first ${size(shown)} of ${size(wholeSize)}` : title]: base64 };
+}

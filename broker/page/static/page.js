@@ -1596,7 +1596,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x1fce61754de8ac8fn;
+var specFingerprint = 0x5fc60647be1a375fn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -8988,6 +8988,10 @@ function payloadFacts(title, item) {
 function bodyContent(title, base64, item) {
   return isLarge(item) ? {} : { [title]: base64 };
 }
+function valueContent(title, base64, wholeSize = 0) {
+  const shown = fromBase64(base64).length;
+  return { [shown < wholeSize ? `${title}: the first ${size(shown)} of ${size(wholeSize)}` : title]: base64 };
+}
 
 // src/views/failures.ts
 var failuresKept = 5;
@@ -9645,7 +9649,7 @@ function finishedDetail(job) {
     facts,
     ...job.headers && { headers: job.headers.map(({ name, value }) => [name, value]) },
     contents: {
-      ...job.result && { Result: job.result },
+      ...job.result && valueContent("Result", job.result, job.result_size),
       ...job.history_kept && bodyContent("Body", job.body ?? "", payload)
     }
   };
@@ -9741,7 +9745,7 @@ var FinishedView = class extends ContentView {
   }
   describe(job) {
     const detail = finishedDetail(job);
-    const parts = [this.#flowSection, ...hasFailed(job) ? [this.#failures] : []];
+    const parts = [this.#flowSection, ...hasFailed(job) || job.history_kept ? [this.#failures] : []];
     const sections = parts.map((section) => section.of(this.get("route"), job.id));
     return { ...detail, sections, facts: [["Outcome", `It ${outcome(job)}.`], ...detail.facts, ...historyFacts(job)] };
   }
@@ -10055,7 +10059,7 @@ var FlowView = class extends View {
         ...step ? [["Step", step.name]] : [],
         ...step?.has_failure ? [["Failure", flow2.failure ?? ""]] : []
       ],
-      contents: step?.has_value ? { Value: flow2.value ?? "" } : {}
+      contents: step?.has_value ? valueContent("Value", flow2.value ?? "", flow2.value_size) : {}
     };
   }
 };
@@ -10774,7 +10778,7 @@ var JobsView = class extends ContentView {
     }
     if (job.held_slot)
       facts.push(["Worker", "Its session has ended. The job holds its slot until its reservation expires."]);
-    const sections = [...hasFailed(job) ? [this.#failures] : [], ...job.in_flow ? [this.#flowSection] : []];
+    const sections = job.in_flow ? [this.#failures, this.#flowSection] : hasFailed(job) ? [this.#failures] : [];
     return {
       title: `Job ${job.id}`,
       badge: jobBadge(job),

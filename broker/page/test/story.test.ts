@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { Client } from 'sdk/browser.js';
-import { QueueOutcome, queueSettle, queueTake } from 'sdk/gen/queue.js';
+import { QueueOutcome, queueFailStep, queueSettle, queueTake } from 'sdk/gen/queue.js';
 import { queue } from 'sdk/queue.js';
 import { eventually, expectAccessibleTwice, launch, rows, text } from './harness.js';
 import { change, mail, press, startOpen, unlock } from './operator.js';
@@ -149,6 +149,28 @@ test('a timeline has each step with its value, each failed attempt and each chil
   await eventually(() => page.locator('.flow-job').count(), 3);
   await press(page, 'Lock');
   await eventually(async () => /onerror|no carrier/.test(await page.content()), false);
+});
+
+test('a flow shows the start of a large value, and the trace of a step failure that it has caught', async (t) => {
+  const world = await startOpen(t);
+  const client = await world.client();
+  const jobs = queue(client);
+  await jobs.send(orders, 'order');
+  await jobs.setStep(orders, 1n, 'draft', markup.padEnd(40_000, '.'));
+  const take = { selector: orders, reservation: 3600n, batch: 1, wait: 60n, settles: true };
+  const [{ messageId, token } = assert.fail('no job')] = (await client.engine.exchange(queueTake, take)).deliveries;
+  const flags = { timedOut: false, stillRunning: false, abandoned: false };
+  const failure = { errorType: 'Error', reason: 'no carrier', ranFor: 0n, ...flags };
+  const trace = 'at ship (ship.js:7)';
+  await client.engine.exchange(queueFailStep, { route: orders, messageId, token, name: 'ship', failure, trace });
+
+  const page = await world.open(browser, `#/jobs?route=${orders}`);
+  await unlock(page);
+  await eventually(text(page, '#jobs .failures details[open]'), /step "ship" failed: Error: no carrier.*ship\.js:7/s);
+  await follow(page, 'Show the timeline');
+  await follow(page, 'draft');
+  await eventually(text(page, '#flow .viewer'), /Value: the first 16.* of (39|40).*<img src=x/s);
+  assert.equal(await markupElements(page), 0);
 });
 
 test('a finished flow is found by its body, shows what it did, and runs again', async (t) => {

@@ -629,7 +629,7 @@ type QueueJob struct {
 	LastError string `json:"last_error"`
 	// What its handler has last reported.
 	Progress string `json:"progress,omitempty"`
-	// Its result in base64, cut to max_bytes.
+	// Its result in base64, cut to max_bytes and to queue_result_bytes_max.
 	Result string `json:"result,omitempty"`
 	// Bytes of the complete result.
 	ResultSize uint64 `json:"result_size,omitempty"`
@@ -720,8 +720,10 @@ type Flow struct {
 	// By ID: the requested job, five causes of each kind, five failing jobs, the jobs above them, and five jobs of each
 	// step, failed and unfinished ones first.
 	Jobs []FlowJob `json:"jobs"`
-	// The value of the requested step in base64.
+	// The value of the requested step in base64, cut to queue_result_bytes_max.
 	Value string `json:"value,omitempty"`
+	// Bytes of the complete value.
+	ValueSize uint64 `json:"value_size,omitempty"`
 	// The failure of the requested step: the type of its error, and the reason.
 	Failure string `json:"failure,omitempty"`
 }

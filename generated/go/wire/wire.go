@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x1fce61754de8ac8f
+	SpecFingerprint uint64 = 0x5fc60647be1a375f
 	HelloVersion           = 1
 )
 

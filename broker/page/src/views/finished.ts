@@ -7,7 +7,7 @@ import { find, onTyped } from '../dom.js';
 import { count, counted, instant, moment, printable } from '../format.js';
 import { type Answers, queueFinishedPath, queueJobPath } from '../gen/admin.js';
 import type { Detail, Fact } from '../inspector.js';
-import { bodyContent, payloadFacts } from '../payload.js';
+import { bodyContent, payloadFacts, valueContent } from '../payload.js';
 import { link } from '../view.js';
 import { FailureSection, hasFailed } from './failures.js';
 import { historyNeeds } from './flow_parts.js';
@@ -52,7 +52,7 @@ export function finishedDetail(job: Job): Detail {
     facts,
     ...(job.headers && { headers: job.headers.map(({ name, value }): Fact => [name, value]) }),
     contents: {
-      ...(job.result && { Result: job.result }),
+      ...(job.result && valueContent('Result', job.result, job.result_size)),
       ...(job.history_kept && bodyContent('Body', job.body ?? '', payload)),
     },
   };
@@ -157,7 +157,7 @@ export class FinishedView extends ContentView<Job> {
 
   protected describe(job: Job): Detail {
     const detail = finishedDetail(job);
-    const parts = [this.#flowSection, ...(hasFailed(job) ? [this.#failures] : [])];
+    const parts = [this.#flowSection, ...(hasFailed(job) || job.history_kept ? [this.#failures] : [])];
     const sections = parts.map((section) => section.of(this.get('route'), job.id));
     return { ...detail, sections, facts: [['Outcome', `It ${outcome(job)}.`], ...detail.facts, ...historyFacts(job)] };
   }

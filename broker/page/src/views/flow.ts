@@ -4,6 +4,7 @@ import { element, find, redraw, setText } from '../dom.js';
 import { count, counted, printable } from '../format.js';
 import { type Answers, queueJobPath } from '../gen/admin.js';
 import { type Detail, drawDetail } from '../inspector.js';
+import { valueContent } from '../payload.js';
 import { View } from '../view.js';
 import { FailureSection } from './failures.js';
 import { FlowActions } from './flow_actions.js';
@@ -148,7 +149,7 @@ export class FlowView extends View {
         ...(step ? [['Step', step.name] as const] : []),
         ...(step?.has_failure ? [['Failure', flow.failure ?? ''] as const] : []),
       ],
-      contents: step?.has_value ? { Value: flow.value ?? '' } : {},
+      contents: step?.has_value ? valueContent('Value', flow.value ?? '', flow.value_size) : {},
     };
   }
 }

@@ -301,7 +301,8 @@ export class JobsView extends ContentView<Job> {
     }
     if (job.held_slot)
       facts.push(['Worker', 'Its session has ended. The job holds its slot until its reservation expires.']);
-    const sections = [...(hasFailed(job) ? [this.#failures] : []), ...(job.in_flow ? [this.#flowSection] : [])];
+    // A flow may have caught the failure of a step.
+    const sections = job.in_flow ? [this.#failures, this.#flowSection] : hasFailed(job) ? [this.#failures] : [];
     return {
       title: `Job ${job.id}`,
       badge: jobBadge(job),

@@ -66,6 +66,7 @@ func addChosenValue(picture *adminapi.Flow, f *state.Family, row *rows.Step) {
 		picture.Failure = failureText(row)
 	} else {
 		picture.Value = base64.StdEncoding.EncodeToString(startOf(f, row.Content(), bounds.QueueResultBytesMax))
+		picture.ValueSize = uint64(row.Content().Size())
 	}
 }
 

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0x1FCE61754DE8AC8F
+SPEC_FINGERPRINT: Final = 0x5FC60647BE1A375F
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
