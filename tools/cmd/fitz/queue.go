@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"os"
 	"os/signal"
 	"strconv"
@@ -241,11 +242,21 @@ func (c *purgeCmd) Run(a *app) error {
 				changed.Count += q.Ready + q.Delayed + q.Blocked + q.Reserved + q.Dead
 				return nil
 			})
+			c.warnOfRecords(ctx, a, k)
 		}
 		if err != nil {
 			return err
 		}
 		return a.showRemoval(c.Confirm.Yes, changed.Count, "message", c.Route)
+	})
+}
+
+// warnOfRecords says so if the queue has records of finished jobs. A broker that cannot list them has none.
+func (c *purgeCmd) warnOfRecords(ctx context.Context, a *app, k *asker) {
+	query := url.Values{"route": {c.Route}, "limit": {"1"}, "max_bytes": {"1"}}
+	_ = listing(ctx, k, settings.AdminPathQueueFinished, query, func(adminapi.QueueJob) error {
+		a.note("the records and histories of its finished jobs would be removed too; --finished counts them")
+		return nil
 	})
 }
 

@@ -302,6 +302,7 @@ func TestPurgeOfFinishedJobsKeepsTheOthers(t *testing.T) {
 	s.steps(
 		step{line: "queue receive queue://r/a/k", out: "a\n"},
 		step{line: "queue purge queue://r/a/k --finished --family 2 --yes", code: exitUsage, message: "is in family 1"},
+		step{line: "queue purge queue://r/a/k @", out: "would remove 1 message of queue://r/a/k in family 1; add --yes to confirm\n", message: "records and histories"},
 		step{line: "queue purge queue://r/a/k --finished", out: "would remove 1 record of queue://r/a/k in family 1; add --yes to confirm\n"},
 		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 1 record of queue://r/a/k in family 1\n"},
 		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 0 records of queue://r/a/k in family 1\n"},

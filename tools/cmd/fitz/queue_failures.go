@@ -8,15 +8,18 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
-// addFailures adds a job's failed attempts, unless the client may not read them.
+// addFailures adds a job's failed attempts and steps, unless the client may not read them.
 func (j *jobArgs) addFailures(ctx context.Context, queue *fitz.QueueClient, f *facts, r fitz.QueueJobRecord) error {
-	if r.Attempts == 0 && r.LastError == "" {
+	if r.State == fitz.QueueJobStateUnknown {
 		return nil
 	}
 	failures, err := queue.Failures(ctx, j.Route, j.ID, nil)
 	switch fitz.CodeOf(err) {
 	case fitz.CodeConnUnsupported, fitz.CodeQueueMessageNotFound, fitz.CodeQueueUnauthorized:
 		return nil
+	}
+	if err == nil && len(failures) == 0 && r.Attempts > 0 {
+		f.line("failures", "not stored: storage was full, queue_failure_bytes_max was reached, or they preceded an upgrade")
 	}
 	var objects []any
 	for _, failure := range failures {

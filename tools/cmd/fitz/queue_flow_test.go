@@ -52,7 +52,7 @@ func TestBadFlowInputNamesItsCauseAndStoresNothing(t *testing.T) {
 	s.steps(
 		step{line: sendChild + "s --lines", input: tooMany, code: exitUsage, message: "at most 1024 lines"},
 		step{line: sendChild + "s --lines --hex", input: "00\nzz\n", code: exitUsage, message: "line 2"},
-		step{line: onQueue("signal 1 s -"), input: tooLong, code: exitUsage, message: "at most 16384"},
+		step{line: onQueue("signal 1 s - --replace @"), input: tooLong, code: exitUsage, message: "at most 16384"},
 		step{line: send + "--parent queue://r/a/k#9/s", code: exitFailure, message: "queue.message_not_found"},
 		step{line: onQueue("signal 9 s"), code: exitFailure, message: "queue.message_not_found"},
 		step{line: onQueue("steps 9"), code: exitFailure, message: "queue.message_not_found"},

@@ -69,7 +69,8 @@ func (j *jobArgs) show(ctx context.Context, a *app, queue *fitz.QueueClient, r f
 	addIfSet(&f, "history_dropped", r.HistoryDropped)
 	if len(r.Result) > 0 {
 		withBytes(f.object, "result", r.Result)
-		f.line("result", j.Output.Encoding.word(string(r.Result)))
+		word := func(data []byte) string { return j.Output.Encoding.word(string(data)) }
+		f.line("result", shortValue(r.Result, word, "--raw"))
 	}
 	if err := j.addFlow(ctx, a, queue, &f, r); err != nil {
 		return err

@@ -30,7 +30,7 @@ type signalCmd struct {
 // Help is the long help text.
 func (*signalCmd) Help() string {
 	return `A job that waits or sleeps under this name continues. A signal may also precede the wait. A value holds at most
-16 KiB (queue_result_bytes_max). A flow reads JSON, or else plain text.
+16 MiB (queue_value_bytes_max), or 16 KiB with --replace. A flow reads JSON, or else plain text.
 
 A step keeps its first value. The exit code is 0 when this value is on the broker's disk, so the command is safe to
 repeat. It is 1 if another value was stored first, if the wait has timed out, or if the job has finished or does not
@@ -53,7 +53,11 @@ func (c *signalCmd) Run(a *app) error {
 	if c.Key.given && !c.Next {
 		return usage("--key needs --next")
 	}
-	value, err := a.body("value", c.Value, c.Encoding, bounds.QueueResultBytesMax)
+	most := bounds.QueueValueBytesMax
+	if c.Replace {
+		most = bounds.QueueResultBytesMax
+	}
+	value, err := a.body("value", c.Value, c.Encoding, most)
 	if err != nil {
 		return err
 	}
@@ -75,7 +79,7 @@ func (c *signalCmd) Run(a *app) error {
 			a.note("step %q of job %d has timed out or failed, so the value is not stored; --next sends it to a later wait", name, c.ID)
 		case !bytes.Equal(stored.Value, value):
 			a.note("step %q of job %d keeps another value, which was stored first: %q; --replace corrects it, and --next sends another",
-				name, c.ID, c.Encoding.encode(stored.Value))
+				name, c.ID, shortValue(stored.Value, c.Encoding.encode, "--json"))
 		case stored.Duplicate:
 			a.note("step %q of job %d already has this value; --next sends another signal", name, c.ID)
 			return a.done(object)

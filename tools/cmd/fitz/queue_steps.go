@@ -81,7 +81,7 @@ func (c *stepsCmd) cell(data []byte) string {
 	if len(data) == 0 {
 		return "-"
 	}
-	return c.Output.Encoding.encode(data)
+	return shortValue(data, c.Output.Encoding.encode, "--json")
 }
 
 // printOne prints a step with its jobs.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/tools/internal/cli/job"
 )
 
@@ -25,8 +27,11 @@ type workCmd struct {
 	PauseOn       []int           `name:"pause-on" placeholder:"STATUS" help:"These statuses mean that another service asks for a pause, as with a 429. The job uses no attempt, and its group, or the queue if it has none, is paused."`
 	PauseFor      time.Duration   `name:"pause-for" default:"10s" placeholder:"DURATION" help:"The length of that pause, from 1ms to 1d (default 10s)."`
 	Result        bool            `help:"Store the standard output of a command that succeeds as the job's result."`
+	ResultMax     string          `name:"result-max" placeholder:"SIZE" help:"With --result, cut the output at this size, from 16KiB (the default) to 16MiB."`
 	NoTraces      bool            `name:"no-traces" help:"Do not store a failed command's standard error as the failure's trace. The reason still has its end."`
 	Attachments   attachmentsFlag `embed:""`
+
+	resultBytes int
 }
 
 // Help is the long help text.
@@ -46,8 +51,8 @@ the reservation expires, or if fitz is killed, the command and its children are 
 with the same ID, so the work may be done twice.
 
 "fitz queue get" and "fitz queue wait" print the result of --result, which lasts for the job's or the queue's
---keep-finished. Output above 16 KiB (queue_result_bytes_max) is cut, and the job still completes. The result's last
-line and standard error then say so.
+--keep-finished. Output above 16 KiB (queue_result_bytes_max), or above --result-max, is cut, and the job still
+completes. The result's last line and standard error then say so.
 
 ` + attachmentsHelp + "\n\n" + workerHelp
 }
@@ -75,11 +80,30 @@ func (c *workCmd) Run(a *app) error {
 				job.CodeMax(), status)
 		}
 	}
-	if err := c.checkPause(a); err != nil {
+	if err := cmp.Or(c.checkPause(a), c.checkResultMax()); err != nil {
 		return err
 	}
 	a.environ = withoutHeaders(a.environ)
 	return a.work(c.Command, c.consume)
+}
+
+// checkResultMax sets the size at which output is cut.
+func (c *workCmd) checkResultMax() error {
+	c.resultBytes = bounds.QueueResultBytesMax
+	if c.ResultMax == "" {
+		return nil
+	}
+	switch size, err := input.Size(c.ResultMax); {
+	case !c.Result:
+		return usage("--result-max needs --result")
+	case err != nil:
+		return usage("--result-max: %v", err)
+	case size < bounds.QueueResultBytesMax || size > bounds.QueueValueBytesMax:
+		return usage("--result-max must be from 16KiB to 16MiB (queue_value_bytes_max)")
+	default:
+		c.resultBytes = int(size)
+		return nil
+	}
 }
 
 // checkPause checks the flags of a pause, and rounds its length.
@@ -137,7 +161,7 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 		limited, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
-	var output resultBuffer
+	output := resultBuffer{limit: c.resultBytes}
 	pass := w.printLines
 	if c.Result {
 		pass = func(r io.Reader) error { return w.printLines(io.TeeReader(r, &output)) }
@@ -188,6 +212,6 @@ func setResult(log *workerLog, m *fitz.QueueMessage, output *resultBuffer) {
 		log.note(fmt.Sprintf("%s is not stored: %v", what, err), object)
 	} else if cut {
 		object["result_cut_from"] = output.total
-		log.note(fmt.Sprintf("%s is cut from %d bytes to fit queue_result_bytes_max", what, output.total), object)
+		log.note(fmt.Sprintf("%s is cut from %d bytes to fit %s", what, output.total, output.limitName()), object)
 	}
 }
