@@ -74,13 +74,13 @@ func escapeRoute(route string) string {
 // keepResult makes the body of a successful answer the job's result. One that cannot be stored makes a dead letter, as
 // in the SDKs, because a retry would repeat the work and fail again.
 func keepResult(ctx context.Context, body io.Reader, job kind.Job) error {
-	result, err := io.ReadAll(io.LimitReader(body, bounds.QueueResultBytesMax+1))
+	result, err := io.ReadAll(io.LimitReader(body, bounds.QueueValueBytesMax+1))
 	switch {
 	case err != nil:
 		return unanswered(ctx, &url.Error{Err: err}, true)
-	case len(result) > bounds.QueueResultBytesMax:
-		return kind.Reject(fmt.Errorf("the receiver succeeded, but its answer exceeds the %d bytes of a result (queue_result_bytes_max)",
-			bounds.QueueResultBytesMax))
+	case len(result) > bounds.QueueValueBytesMax:
+		return kind.Reject(fmt.Errorf("the receiver succeeded, but its answer exceeds the %d bytes of a result (queue_value_bytes_max)",
+			bounds.QueueValueBytesMax))
 	}
 	if err := job.SetResult(result); err != nil {
 		return kind.Reject(fmt.Errorf("the receiver succeeded, but its answer cannot be the result: %w", err))

@@ -39,7 +39,7 @@ func sendKept(t *testing.T, rig *connecttest.Rig, body string, headers fitz.Head
 func TestAnswerBecomesTheResult(t *testing.T) {
 	t.Parallel()
 	var seen sync.Map
-	longest := strings.Repeat("x", bounds.QueueResultBytesMax)
+	large := strings.Repeat("x", bounds.QueueResultBytesMax+1)
 	r := newReceiver(t, func(w http.ResponseWriter, body string) {
 		_, repeated := seen.LoadOrStore(body, true)
 		switch {
@@ -48,6 +48,8 @@ func TestAnswerBecomesTheResult(t *testing.T) {
 		case body == "cut once" && !repeated:
 			w.Header().Set("Content-Length", "100")
 			body = "half"
+		case body == "too long":
+			body = strings.Repeat("x", bounds.QueueValueBytesMax+1)
 		}
 		_, _ = io.WriteString(w, body)
 	})
@@ -66,13 +68,13 @@ func TestAnswerBecomesTheResult(t *testing.T) {
 	if want := fmt.Sprintf("[[%s] [%d] [1] [] [%[1]s] [%d] [2] []]", connecttest.Queue, id); fmt.Sprint(got) != want {
 		t.Errorf("the headers are %v, want %s", got, want)
 	}
-	for _, body := range []string{"cut once", longest, "\xff\x00", ""} {
+	for _, body := range []string{"cut once", large, "\xff\x00", ""} {
 		if _, await := sendKept(t, rig, body, nil); string(await().Result) != body || await().State != fitz.QueueJobStateCompleted {
 			t.Errorf("%.20q: %.200v", body, await())
 		}
 	}
-	_, await = sendKept(t, rig, longest+"x", nil)
-	if job := await(); job.State != fitz.QueueJobStateDead || !strings.Contains(job.LastError, "queue_result_bytes_max") {
+	_, await = sendKept(t, rig, "too long", nil)
+	if job := await(); job.State != fitz.QueueJobStateDead || !strings.Contains(job.LastError, "queue_value_bytes_max") {
 		t.Errorf("an answer that is too long: %+v", job)
 	}
 }

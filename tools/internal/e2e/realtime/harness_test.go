@@ -31,11 +31,17 @@ func (a addresses) webSocket() string { return "ws://" + a["http"] + "/ws" }
 // startFitzd runs a broker on free ports until the test ends.
 func startFitzd(tb testing.TB) addresses {
 	tb.Helper()
+	return startFitzdWith(tb, "--storage", "memory")
+}
+
+func startFitzdWith(tb testing.TB, flags ...string) addresses {
+	tb.Helper()
 	bin, err := testtool.Build("broker/cmd/fitzd")
 	if err != nil {
 		tb.Fatal(err)
 	}
-	cmd := exec.Command(bin, "--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--log-format", "json", "--storage", "memory")
+	cmd := exec.Command(bin, "--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--log-format", "json")
+	cmd.Args = append(cmd.Args, flags...)
 	log, err := cmd.StderrPipe()
 	if err != nil {
 		tb.Fatal(err)
