@@ -108,8 +108,13 @@ func methodDoc(m *descriptor.Method) []string {
 	return doc
 }
 
-// ask returns the expression that carries out a method. The list files never shows: the called function fills or reads it.
+// ask returns the expression that carries out a method, and whose value is its reply.
 func (f *file) ask(m *descriptor.Method, operation string) string {
+	return f.fetched(m.Reply, operation, f.uploading(m, operation, f.sending(m, operation)))
+}
+
+// sending returns the call that sends a method's request. The list files never shows: the called function fills or reads it.
+func (f *file) sending(m *descriptor.Method, operation string) string {
 	arguments := operation + ", _request"
 	if m.Attaches() {
 		arguments += ", attachment"
@@ -119,19 +124,19 @@ func (f *file) ask(m *descriptor.Method, operation string) string {
 	}
 	switch {
 	case m.SendsMessages():
-		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._durable.sending", "ask_sending"), arguments)
+		return fmt.Sprintf("%s(self._engine, %s)", f.helper(".._durable.sending", "ask_sending"), arguments)
 	case m.WaitsForWriter && m.Stores && m.Wait != nil && !m.Attaches():
-		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._durable.writing", "ask_writing"), arguments)
+		return fmt.Sprintf("%s(self._engine, %s)", f.helper(".._durable.writing", "ask_writing"), arguments)
 	case m.Attaches():
 		files := m.Request.Fields[slices.IndexFunc(m.Request.Fields, (*descriptor.Field).NamesFiles)]
-		return fmt.Sprintf("await %s(self._engine, %s, field=%s, file=%s)", f.helper(".._durable.sending", "ask_attaching"),
+		return fmt.Sprintf("%s(self._engine, %s, field=%s, file=%s)", f.helper(".._durable.sending", "ask_attaching"),
 			arguments, quoted(local(files.Name)), f.wire(files.Elem.Record.Domain, typeName(files.Elem.Record)))
 	case m.Reply != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
-		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._transfer.bodies", "ask_body"), arguments)
+		return fmt.Sprintf("%s(self._engine, %s)", f.helper(".._transfer.bodies", "ask_body"), arguments)
 	case m.Domain.Name == "queue" && len(m.Idempotent) > 0: // resent like a send with a key
-		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._durable.sending", "ask_resending"), arguments)
+		return fmt.Sprintf("%s(self._engine, %s)", f.helper(".._durable.sending", "ask_resending"), arguments)
 	}
-	return fmt.Sprintf("await self._engine.ask(%s)", arguments)
+	return fmt.Sprintf("self._engine.ask(%s)", arguments)
 }
 
 // waitSeconds returns the expression for how long the broker may park the request of a long poll.
@@ -166,6 +171,7 @@ func (f *file) method(m *descriptor.Method) {
 		f.P("        return %s(%s)", f.converter("decode", m.Result), f.ask(m, operation))
 	case m.Returns != nil:
 		f.P("        _reply = %s", f.ask(m, operation))
+		f.fetchInto("        ", m.Returns.Field.Record, operation, "_reply."+local(m.Returns.Name))
 		f.P("        return %s", f.decodeField(m.Returns, "_reply"))
 	default:
 		f.P("        %s", f.ask(m, operation))
@@ -214,5 +220,6 @@ func (f *file) pages(pager *descriptor.Pager, operation string) {
 	f.P("            following=lambda r: %s,", next)
 	f.P("        ):")
 	f.P("            for _one in _page.%s:", local(pager.Items.Name))
+	f.fetchInto("                ", pager.Items.Field.Elem.Record, operation, "_one")
 	f.P("                yield %s", f.decode(pager.Items.Elem, "_one"))
 }

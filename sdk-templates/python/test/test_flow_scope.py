@@ -550,7 +550,11 @@ async def test_values_are_typed_and_alike_in_every_run(site: Site) -> None:
 @pytest.mark.asyncio
 @pytest.mark.parametrize(
     ("value", "advice"),
-    [(b"x", "Pass type=bytes"), (datetime.now(UTC), "pass its class or codec as type"), ("x" * 16384, "16386 bytes")],
+    [
+        (b"x", "Pass type=bytes"),
+        (datetime.now(UTC), "pass its class or codec as type"),
+        ("x" * (16 << 20), "16777218 bytes"),
+    ],
     ids=["bytes", "class", "size"],
 )
 async def test_a_value_that_cannot_be_stored_is_rejected(site: Site, value: object, advice: str) -> None:

@@ -19,6 +19,7 @@ from test_durable import route
 
 import fitzwire
 from fitzwire import Client, Commit, QueueEntry, QueueMessage, sync, typed
+from fitzwire._gen.bounds import QUEUE_VALUE_BYTES_MAX
 from fitzwire._gen.queue import QUEUE_AWAIT_STEP, QUEUE_KEEP, QUEUE_SETTLE
 from fitzwire.testing import settle
 from fitzwire.typed import sync as blocking
@@ -186,7 +187,7 @@ async def test_a_gathered_wait_does_not_hide_the_error_of_a_step(broker: dict[st
 
 @pytest.mark.asyncio
 @pytest.mark.parametrize("step", [QueueMessage.step, typed.step])
-@pytest.mark.parametrize("value", ["x" * 20_000, object()], ids=["large", "object"])
+@pytest.mark.parametrize("value", ["x" * (QUEUE_VALUE_BYTES_MAX + 1), object()], ids=["large", "object"])
 async def test_a_value_that_cannot_be_stored_is_not_made_again(broker: dict[str, str], step: Any, value: Any) -> None:
     async with (
         fitzwire.connect(broker["tcp"]) as client,

@@ -13,7 +13,12 @@ from fitzd import fitzd
 from test_durable import connected, route
 
 from fitzwire import Client, Commit, ConfigError, FitzError, OutboxCounts, QueueEntry, QueueMessage, connect, sync
-from fitzwire._gen.bounds import QUEUE_DELAY_SECS_MAX, QUEUE_PROGRESS_BYTES_MAX, QUEUE_RESULT_BYTES_MAX
+from fitzwire._gen.bounds import (
+    QUEUE_DELAY_SECS_MAX,
+    QUEUE_PROGRESS_BYTES_MAX,
+    QUEUE_RESULT_BYTES_MAX,
+    QUEUE_VALUE_BYTES_MAX,
+)
 from fitzwire._gen.commit import COMMIT_APPLY
 from fitzwire._gen.queue import QUEUE_ENQUEUE, QUEUE_ENQUEUE_BATCH, QUEUE_SETTLE, QUEUE_WAIT, QueueOutcome
 from fitzwire._gen.session import Capability
@@ -127,8 +132,8 @@ async def test_only_a_completion_or_a_commit_carries_the_result(broker: dict[str
         await client.queue.send_many(queue, [QueueEntry("", keep_finished=60)] * 3)
         completed, committed, rejected = messages = await client.queue.receive(queue, count=3)
         for message in messages:
-            with pytest.raises(ConfigError, match="queue_result_bytes_max"):
-                message.set_result(bytes(QUEUE_RESULT_BYTES_MAX + 1))
+            with pytest.raises(ConfigError, match="queue_value_bytes_max"):
+                message.set_result(bytes(QUEUE_VALUE_BYTES_MAX + 1))
             await message.progress("x" * (QUEUE_PROGRESS_BYTES_MAX + 1))
             assert (await client.queue.get(queue, message.id)).progress == "x" * QUEUE_PROGRESS_BYTES_MAX
             message.set_result("done")

@@ -11,12 +11,12 @@ from faults import faulty
 from test_durable import route
 
 from fitzwire import FitzError, QueueEntry, QueueMessage, connect, sync, typed
-from fitzwire._gen.bounds import QUEUE_RESULT_BYTES_MAX
+from fitzwire._gen.bounds import QUEUE_VALUE_BYTES_MAX
 from fitzwire._gen.queue import QUEUE_ENQUEUE, QUEUE_ENQUEUE_BATCH, QUEUE_SETTLE
 from fitzwire._gen.session import Capability
 from fitzwire.typed import sync as blocking
 
-TOO_LARGE = bytes(QUEUE_RESULT_BYTES_MAX + 1)
+TOO_LARGE = bytes(QUEUE_VALUE_BYTES_MAX + 1)
 DAY_MS = 86_400_000
 
 
@@ -96,4 +96,4 @@ def test_a_blocking_handler_does_not_repeat_its_work_for_a_report(broker: dict[s
         with client.queue.consume(queue, handle):
             record = client.queue.wait(queue, job, 30)
     assert (record.state, record.attempts) == ("dead", 1)
-    assert "queue_result_bytes_max" in record.last_error
+    assert "queue_value_bytes_max" in record.last_error

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import nullcontext, suppress
 from typing import Any, NoReturn
 
 import pytest
@@ -10,7 +11,18 @@ from faults import faulty
 from fitzd import fitzd
 from test_durable import route
 
-from fitzwire import Client, QueueEntry, QueueHandler, QueueJobFailure, QueueMessage, connect, sync, typed
+from fitzwire import (
+    Client,
+    FinalError,
+    QueueEntry,
+    QueueHandler,
+    QueueJobFailure,
+    QueueMessage,
+    StepFailed,
+    connect,
+    sync,
+    typed,
+)
 from fitzwire._gen.bounds import QUEUE_TRACE_BYTES_MAX
 from fitzwire._gen.queue import QUEUE_SETTLE
 from fitzwire._gen.session import Capability
@@ -34,19 +46,20 @@ def raising(error: Exception, cause: Exception) -> QueueHandler:
     return handle
 
 
-async def failure_of(client: Client, queue: str, job: int) -> QueueJobFailure:
-    """Waits until a job is a dead letter, and returns its only failure."""
+async def failure_of(client: Client, queue: str, job: int, stored_steps: int = 0) -> QueueJobFailure:
+    """Waits until a job is a dead letter, and returns its only failure besides those of steps."""
     record = await client.queue.wait(queue, job, 60)
-    [failure] = await client.queue.failures(queue, job)
+    *steps, failure = await client.queue.failures(queue, job)
+    assert len(steps) == stored_steps
     assert (record.state, record.last_error) == ("dead", failure.reason)
     return failure
 
 
-async def fail(broker: dict[str, str], handler: QueueHandler, **options: Any) -> QueueJobFailure:
+async def fail(broker: dict[str, str], handler: QueueHandler, stored_steps: int = 0, **options: Any) -> QueueJobFailure:
     async with connect(f"tcp://{broker['tcp']}") as client:
         job = await client.queue.send(queue := route("queue"), "", max_attempts=1)
         async with client.queue.consume(queue, handler, **options):
-            return await failure_of(client, queue, job)
+            return await failure_of(client, queue, job, stored_steps)
 
 
 @pytest.mark.asyncio
@@ -87,7 +100,7 @@ async def test_500_jobs_that_fail_at_once_with_long_traces_are_all_settled(broke
         async with client.queue.consume(queue, raising(OSError("top"), OSError("€" * 9000)), concurrency=500):
             for job in range(receipt.first_id, receipt.first_id + 500):
                 failure = await failure_of(client, queue, job)
-                assert failure.causes == "OSError: " + "€" * 338
+                assert failure.causes == "OSError: " + "€" * 82
                 assert "€\n...\n€" in failure.trace and failure.trace.endswith("OSError: top")
                 assert len(failure.trace.encode()) > QUEUE_TRACE_BYTES_MAX - 8
 
@@ -130,8 +143,52 @@ async def test_the_trace_of_a_failed_step_shows_its_function(broker: dict[str, s
                 if refunds:  # this stores the failure
                     await flow.step("refund", lambda: 1)
 
-    failure = await fail(broker, handle)
+    failure = await fail(broker, handle, stored_steps=int(refunds))
     assert failure.causes == "ConnectionRefusedError: db:5432" and "in charge_card" in failure.trace
+
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize("case", ["usual", "traces off", "earlier release", "smallest frame"])
+async def test_a_caught_step_failure_has_its_causes_and_trace(broker: dict[str, str], case: str) -> None:
+    def charge() -> None:
+        try:
+            charge_card()
+        except OSError as error:
+            raise FinalError("x" * 9000) from error
+
+    async def handle(message: QueueMessage) -> None:
+        async with message.flow() as flow:
+            if case == "earlier release":
+                session.capabilities &= ~int(Capability.JOB_HISTORY)
+            with suppress(StepFailed):
+                await flow.step("charge", charge)
+        session.capabilities |= int(Capability.JOB_HISTORY)
+        failures.put_nowait(await client.queue.failures(message.route, message.id))
+
+    failures = asyncio.Queue[Any]()
+    with fitzd("fitzd", "--limit=frame_recv_max=4644") if case == "smallest frame" else nullcontext(broker) as used:
+        async with connect(f"tcp://{used['tcp']}") as client:
+            session: Any = client._engine.latest  # pyright: ignore[reportPrivateUsage]
+            await client.queue.send(queue := route("queue"), "")
+            async with client.queue.consume(queue, handle, traces=case != "traces off"):
+                [failure] = await asyncio.wait_for(failures.get(), 60)
+    assert failure.reason.startswith('step "charge" failed: FinalError: xxx')
+    if case in ("usual", "smallest frame"):
+        assert failure.causes == "ConnectionRefusedError: db:5432" and "in charge_card" in failure.trace
+    else:
+        assert (failure.causes, failure.trace) == ("", "")
+
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize(("count", "size", "kept"), [(1, 900, 1), (1, 5000, 1), (9, 5000, 3), (2000, 1, 91)])
+async def test_long_causes_leave_the_root_cause(broker: dict[str, str], count: int, size: int, kept: int) -> None:
+    cause: Exception = OSError("disk full")
+    for _ in range(count):
+        outer = OSError("x" * size)
+        outer.__cause__, cause = cause, outer
+    line = f"OSError: {'x' * size}"
+    causes = (await fail(broker, raising(OSError("top"), cause))).causes
+    assert causes.split("\n") == [line if size < 1000 else line[:255]] * kept + ["OSError: disk full"]
 
 
 @pytest.mark.asyncio

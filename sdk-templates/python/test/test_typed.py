@@ -44,14 +44,14 @@ def connect(broker: dict[str, str]) -> fitzwire.connect:
 
 
 def receipt_for(order: Order) -> Any:
-    return {"large": Receipt("x" * 20_000), "wrong": 7}.get(order.item, Receipt(order.item * order.quantity))
+    return {"large": Receipt("x" * (16 << 20)), "wrong": 7}.get(order.item, Receipt(order.item * order.quantity))
 
 
 def check_outcomes(jobs: list[typed.Job[Receipt]], log: str) -> None:
     good, large, wrong, own, bad = jobs
     assert (good.state, good.result) == ("completed", Receipt("teatea"))
     assert [(job.state, job.result) for job in jobs[1:]] == [("dead", None)] * 4
-    assert "queue_result_bytes_max" in large.last_error and "expected Receipt, got int" in wrong.last_error
+    assert "queue_value_bytes_max" in large.last_error and "expected Receipt, got int" in wrong.last_error
     assert own.last_error == "not on the menu"
     assert bad.last_error == "payload.invalid: the job does not decode: field quantity: expected an integer, got str"
     assert sum("the job is a dead letter" in line for line in log.splitlines() if line.startswith("WARNING")) == 3

@@ -31,6 +31,7 @@ from .._core.window import Data, bytes_of as _bytes_of
 from .._durable.sending import ask_resending as _ask_resending, ask_sending as _ask_sending
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import ask_body as _ask_body
+from .._transfer.values import ask_uploading as _ask_uploading, fetched as _fetched
 from .bounds import QUEUE_DELAY_SECS_MAX
 from .queue import (
     QUEUE_CANCEL_GROUP,
@@ -120,6 +121,7 @@ from .queue import (
     QueueStoppedGroupsReply as WireQueueStoppedGroupsReply,
     QueueStoppedGroupsRequest as WireQueueStoppedGroupsRequest,
     QueueUnpauseRequest as WireQueueUnpauseRequest,
+    QueueValueFile as WireQueueValueFile,
     QueueWaitRequest as WireQueueWaitRequest,
 )
 
@@ -1707,6 +1709,7 @@ class QueueMethods:
                 message_id=_encode_id("message_id", message_id),
             )
         _reply = await self._engine.ask(QUEUE_GET, _request)
+        _reply.record = await _fetched(self._engine, QUEUE_GET.subject(_request), _reply.record, "result")
         return _queue_job_record_decode(_reply.record)
 
     async def wait(self, route: str, message_id: int | str, wait: Seconds | timedelta, *, known_for: Seconds | timedelta | None = 0) -> QueueJobRecord:
@@ -1735,6 +1738,7 @@ class QueueMethods:
                 known_for=_encode_duration("known_for", (0 if known_for is None else known_for), 1) or None,
             )
         _reply = await self._engine.ask(QUEUE_WAIT, _request, wait=_request.wait / 1000)
+        _reply.record = await _fetched(self._engine, QUEUE_WAIT.subject(_request), _reply.record, "result")
         return _queue_job_record_decode(_reply.record)
 
     async def get_unique(self, route: str, unique: str, *, finished: bool | None = False) -> QueueJobRecord:
@@ -1755,6 +1759,7 @@ class QueueMethods:
                 finished=finished or None,
             )
         _reply = await self._engine.ask(QUEUE_GET_UNIQUE, _request)
+        _reply.record = await _fetched(self._engine, QUEUE_GET_UNIQUE.subject(_request), _reply.record, "result")
         return _queue_job_record_decode(_reply.record)
 
     async def cancel_unique(self, route: str, unique: str, *, force: bool | None = False, free_slots: bool | None = False) -> int:
@@ -1944,7 +1949,7 @@ class QueueMethods:
                 name=name,
                 value=_bytes_of(value, "value"),
             )
-        return _queue_step_value_decode(await _ask_resending(self._engine, QUEUE_SET_STEP, _request))
+        return _queue_step_value_decode(await _fetched(self._engine, QUEUE_SET_STEP.subject(_request), await _ask_uploading(self._engine, QUEUE_SET_STEP, _request, "value", WireQueueValueFile, lambda _request: _ask_resending(self._engine, QUEUE_SET_STEP, _request)), "value"))
 
     async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False) -> AsyncGenerator[QueueStep, None]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
@@ -1976,6 +1981,7 @@ class QueueMethods:
             following=lambda r: r.next,
         ):
             for _one in _page.steps:
+                _one = await _fetched(self._engine, QUEUE_STEPS.subject(_request), _one, "value")
                 yield _queue_step_decode(_one)
 
     async def step_jobs(self, route: str, message_id: int | str, name: str, *, finished: bool | None = False) -> AsyncGenerator[QueueStepJob, None]:
@@ -2007,6 +2013,7 @@ class QueueMethods:
             following=lambda r: r.next,
         ):
             for _one in _page.jobs:
+                _one = await _fetched(self._engine, QUEUE_STEP_JOBS.subject(_request), _one, "result")
                 yield _queue_step_job_decode(_one)
 
     async def signal(self, route: str, message_id: int | str, name: str, value: Data, *, key: str | None = "") -> QueueSignalReceipt:
@@ -2031,7 +2038,7 @@ class QueueMethods:
                 value=_bytes_of(value, "value"),
                 key=key or None,
             )
-        return _queue_signal_receipt_decode(await self._engine.ask(QUEUE_SIGNAL, _request))
+        return _queue_signal_receipt_decode(await _ask_uploading(self._engine, QUEUE_SIGNAL, _request, "value", WireQueueValueFile, lambda _request: self._engine.ask(QUEUE_SIGNAL, _request)))
 
     async def retry_dead(self, route: str, message_id: int | str) -> None:
         """Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If

@@ -15,8 +15,11 @@ from .._gen.bounds import QUEUE_REASON_BYTES_MAX, QUEUE_TRACE_BYTES_MAX
 
 CUT: Final = "\n...\n"
 
-CAUSES_MAX: Final = QUEUE_REASON_BYTES_MAX // 2
-"""More lines cannot fit."""
+CAUSES_MAX: Final = 10_000
+"""Ends a chain whose errors make up their causes on demand."""
+
+CUT_LINE_BYTES: Final = 255
+"""What is left of each cause if they do not all fit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,9 +32,24 @@ class Diagnosis:
 
 def diagnose(error: BaseException, trace: str | None = None) -> Diagnosis:
     """Describes an error. trace replaces its own, which is lost when an error comes from another process."""
-    causes = "\n".join(line_of(cause) for cause in islice(causes_of(error), CAUSES_MAX))
+    causes = fit_causes([line_of(cause) for cause in islice(causes_of(error), CAUSES_MAX)])
     trace = trace_of(error) if trace is None else trace
-    return Diagnosis(fit_text(causes, QUEUE_REASON_BYTES_MAX), cut_middle(trace.rstrip("\n"), QUEUE_TRACE_BYTES_MAX))
+    return Diagnosis(causes, cut_middle(trace.rstrip("\n"), QUEUE_TRACE_BYTES_MAX))
+
+
+def fit_causes(lines: list[str]) -> str:
+    """Joins lines within the limit. It keeps the last one, which is the root cause."""
+    whole = SURROGATE.sub("\ufffd", "\n".join(lines))
+    if len(whole.encode()) <= QUEUE_REASON_BYTES_MAX:
+        return whole
+    *outer, root = [fit_text(line, CUT_LINE_BYTES) for line in lines]
+    kept, room = list[str](), QUEUE_REASON_BYTES_MAX - len(root.encode())
+    for line in outer:
+        room -= len(line.encode()) + 1
+        if room < 0:
+            break
+        kept.append(line)
+    return "\n".join([*kept, root])
 
 
 def causes_of(error: BaseException) -> Iterator[BaseException]:

@@ -5,11 +5,14 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
-from contextlib import nullcontext
+from collections.abc import Awaitable, Callable, Generator
+from contextlib import contextmanager, nullcontext
 from contextvars import ContextVar
+from dataclasses import replace
 from datetime import timedelta
+from functools import partial
 from inspect import isawaitable
+from math import inf
 from typing import TYPE_CHECKING, Final, TypeAlias, TypeVar
 
 from .._base.clock import Bell, Seconds, first
@@ -26,6 +29,9 @@ from .._gen.bounds import QUEUE_RETRY_DELAY_MS_MAX
 from .._gen.defaults import QUEUE_FAILURE_JOIN_MAX, QUEUE_WAIT_JOIN_MAX, RETRY_BACKOFF
 from .._gen.queue_methods import QueueParent
 from .._gen.session import Capability
+from .._transfer.values import ask_uploading, fetch_value
+from .diagnosis import diagnose
+from .settle_size import fit_diagnosis, settle_room
 from .stale import StaleMessages
 from .step_history import StepHistory
 
@@ -60,6 +66,10 @@ def not_a_checkpoint(name: str) -> FitzError:
     return invalid(f"step {name!r} has jobs or has timed out, so it cannot store a value: use another name")
 
 
+def has_value(step: wire.QueueStep) -> bool:
+    return step.value is not None or step.value_file is not None
+
+
 class StepRequests:
     """Sends a delivery's step requests in whatever session there is. It is made on first use."""
 
@@ -73,6 +83,8 @@ class StepRequests:
         self._awaiting = asyncio.Lock()  # a job waits for one step at a time
         self._suspended_at: str | None = None
         self._running_steps = 0
+        self._fetches = 0  # in flight
+        self._fetched_at: Seconds = -inf
         self._step_failed = False
         self._step_ended = Bell()
         self._handler_failed = False
@@ -149,9 +161,10 @@ class StepRequests:
             self._check_call(name)
             with self.history.requesting(name):
                 if (step := await self.read_step(name)) is not None:
-                    if step.value is not None:
+                    if has_value(step):
+                        value = await self.value_of(step)
                         self.history.call_returned(name)
-                        return step.value
+                        return value
                     if step.jobs or step.state is not wire.QueueStepState.OPEN:
                         raise not_a_checkpoint(name)
                 self._check_still_open()
@@ -160,6 +173,27 @@ class StepRequests:
             self.history.admit(name)  # a concurrent step may have been interrupted meanwhile
         self.history.function_began(name)
         return None
+
+    @contextmanager
+    def fetching(self) -> Generator[None]:
+        """Runs a read of values that may be large."""
+        self._fetches += 1
+        try:
+            with self._message.fetching(self._job):
+                yield
+        finally:
+            self._fetches -= 1
+            self._fetched_at = self._engine.clock.now()
+
+    def has_fetched_after(self, instant: Seconds) -> bool:
+        return self._fetches > 0 or self._fetched_at > instant
+
+    async def value_of(self, holder: wire.QueueStep | wire.QueueSetStepReply | wire.QueueAwaitStepReply) -> bytes:
+        """Returns the value of a step or a reply, and fetches it if it is large."""
+        if holder.value_file is None:
+            return holder.value or b""
+        with self.fetching():
+            return await fetch_value(self._engine, self._route, holder.value_file)
 
     async def read_step(self, name: str) -> wire.QueueStep | None:
         request = wire.QueueStepsRequest(route=self._route, message_id=self._id, name=name)
@@ -194,20 +228,28 @@ class StepRequests:
                 body = b"" if value is None else bytes_of(value, f"the value of step {name!r}")
                 request = wire.QueueSetStepRequest(route=self._route, message_id=self._id, name=name, value=body)
                 try:
-                    encode(wire.QUEUE_SET_STEP, request)
+                    reply = await self._send_value(request)
                 except FitzError as error:
-                    raise invalid(f"step {name!r}: {error.text}") from None
-                reply = await self._send_result(wire.QUEUE_SET_STEP, request)
+                    if error.code != "config.invalid":
+                        raise
+                    raise invalid(f"step {name!r}: {error.text}") from error.__cause__
                 if reply.timed_out:
                     raise not_a_checkpoint(name)
-                return reply.value
+                return await self.value_of(reply)
         except FitzError as error:
             if error.code in ("config.invalid", "queue.bad_request"):
                 self.mark_unstorable(error)
             raise
 
-    async def fail_step(self, name: str, details: wire.QueueStepFailure, follows: str | None) -> bool:
-        """Stores a failure. Returns false if the step has another result."""
+    async def _send_value(self, request: wire.QueueSetStepRequest) -> wire.QueueSetStepReply:
+        op, repeat = wire.QUEUE_SET_STEP, None if self._job is None else self._job.uploads.repeat
+        send = partial(self._send_result, op)
+        return await ask_uploading(self._engine, op, request, "value", wire.QueueValueFile, send, repeat)
+
+    async def fail_step(
+        self, name: str, details: wire.QueueStepFailure, follows: str | None, original: BaseException | None
+    ) -> bool:
+        """Stores a failure, with its error's causes and trace. Returns false if the step has another result."""
         request = wire.QueueFailStepRequest(
             route=self._route,
             message_id=self._id,
@@ -217,7 +259,21 @@ class StepRequests:
             follows=follows,
         )
         with self._engine.operating(wire.QUEUE_FAIL_STEP, self._route):
+            if original is not None and self._job is not None and self._job.traces:
+                try:
+                    return (await self._send_result(wire.QUEUE_FAIL_STEP, self._explained(request, original))).stored
+                except FitzError as error:
+                    if error.code != "conn.unsupported":  # or a broker without job_history has taken over
+                        raise
             return (await self._send_result(wire.QUEUE_FAIL_STEP, request)).stored
+
+    def _explained(self, request: wire.QueueFailStepRequest, error: BaseException) -> wire.QueueFailStepRequest:
+        """Returns a request with as much of an error's causes and trace as the broker takes (Q-204)."""
+        session, diagnosis = self._engine.latest or self._message.session, diagnose(error)
+        explained = replace(request, causes=diagnosis.causes, trace=diagnosis.trace)
+        room = settle_room(session, self._route) - len(encode(wire.QUEUE_FAIL_STEP, request))
+        fit_diagnosis(session, explained, room)
+        return explained
 
     async def _send_result(self, op: Operation[Q, T], request: Q) -> T:
         """Sends a step's result. A handler's is resent through any outage, because an error would deny its work."""
@@ -271,8 +327,10 @@ class StepRequests:
             with self.history.requesting(name):
                 reply = await self._await_or_suspend(self._await_request(name, timeout))
             self._check_still_open()
+            with self.history.requesting(name):
+                value = None if reply.state is wire.QueueAwaitState.TIMED_OUT else await self.value_of(reply)
         self.history.call_returned(name)
-        return None if reply.state is wire.QueueAwaitState.TIMED_OUT else reply.value
+        return value
 
     async def _join_steps(self) -> None:
         """Lets concurrent steps finish. A suspension would cancel them halfway, and the signal may depend on them."""

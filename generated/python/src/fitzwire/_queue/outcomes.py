@@ -23,6 +23,7 @@ from .._gen.session import Capability
 from .message import Reserved, reservation_ended
 from .reporter import Reporter
 from .settle_size import (
+    LARGE_RESULT_BYTES,
     PAUSE_BYTES,
     RESULT_BYTES,
     SETTLEMENT_BYTES,
@@ -52,6 +53,10 @@ class Outcome:
     late: Seconds = inf
     """When it is abandoned."""
 
+    @property
+    def has_large_result(self) -> bool:
+        return self.settlement.result_file is not None or self.settlement.result_dropped is not None
+
 
 def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[QueueSettleRequest, list[Outcome]]]:
     """Groups outcomes by queue into as few requests as the limits allow."""
@@ -67,6 +72,8 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
             size = SETTLEMENT_BYTES + (len(reason.encode()) if reason else 0) + TOKEN_BYTES * outcome.unconfirmed
             if result is not None:
                 size += RESULT_BYTES + len(result)
+            elif outcome.message.large_result is not None and outcome.has_large_result:
+                size += LARGE_RESULT_BYTES
             elif outcome.settlement.pause is not None:
                 size += PAUSE_BYTES
             if not session.capabilities & Capability.JOB_ENDINGS:
@@ -130,6 +137,8 @@ class Outcomes:
         if session is None or not session.capabilities & Capability.JOBS:
             return
         ready, self._ready = self._ready, []
+        if not session.capabilities & Capability.JOB_HISTORY:
+            self._reject_large_results(ready)
         if not session.capabilities & Capability.JOB_CONTROL:
             self._drop_results(ready)
         if not session.capabilities & Capability.JOB_STEERING:
@@ -139,6 +148,16 @@ class Outcomes:
             session.submit(call)
             self._latest = call
             self._engine.spawn(self._await_reply(session, call, request.route, part))
+
+    def _reject_large_results(self, outcomes: list[Outcome]) -> None:
+        """Makes dead letters after a reconnect to a broker for which their results are too large (Q-218)."""
+        text = "the result exceeds queue_result_bytes_max, and the broker lacks the capability job_history"
+        for outcome in outcomes:
+            if outcome.has_large_result:
+                outcome.settlement = outcome.message.settlement(QueueOutcome.REJECT, text)
+                self._report_unsupported(outcome, text)
+                if outcome.answered is not None and not outcome.answered.done():
+                    outcome.answered.set_exception(failure("conn.unsupported", text))
 
     def _drop_results(self, outcomes: list[Outcome]) -> None:
         """Lets jobs complete after a reconnect to a broker that keeps no records, and reports their lost results."""

@@ -9,9 +9,10 @@ from typing import Final
 from .._base.codec import cut_text
 from .._base.failures import invalid
 from .._core.session import Session
-from .._gen.bounds import QUEUE_RESULT_BYTES_MAX, RECORD_VALUE_MAX
-from .._gen.queue import QueueSettlement
+from .._gen.bounds import RECORD_VALUE_MAX
+from .._gen.queue import QueueFailStepRequest, QueueSettlement
 from .._gen.session import Capability
+from .._transfer.values import check_value, is_large
 from .diagnosis import cut_middle
 
 SETTLEMENT_BYTES: Final = 39
@@ -31,8 +32,11 @@ UNDECODABLE_BYTES: Final = 15
 PAUSE_BYTES: Final = 23
 """At most what a pause adds to a SETTLE: its index, flags and values, and the start of their list."""
 
-DIAGNOSIS_BYTES: Final = 23
+DIAGNOSIS_BYTES: Final = 25
 """At most what causes and a trace add to a SETTLE besides their texts, including the start of their list."""
+
+LARGE_RESULT_BYTES: Final = 41
+"""At most what a large result adds to a SETTLE: its index, flags and file, and the start of their list."""
 
 REQUEST_BYTES: Final = 37
 """Room for what a SETTLE adds to its route and settlements: lengths, record headers and the correlation ID."""
@@ -43,22 +47,20 @@ def settle_room(session: Session, route: str) -> float:
     return min(RECORD_VALUE_MAX, session.frame_max) - REQUEST_BYTES - len(route.encode())
 
 
-def fit_diagnosis(session: Session, settlement: QueueSettlement, room: float) -> int:
-    """Cuts a settlement's causes and trace to the room that is left in an empty SETTLE, and returns their size.
+def fit_diagnosis(session: Session, failed: QueueSettlement | QueueFailStepRequest, room: float) -> int:
+    """Cuts a failure's causes and trace to the room that is left in its request, and returns their size.
 
     It removes them for a broker without the capability job_history.
     """
     left = int(room) - DIAGNOSIS_BYTES if session.capabilities & Capability.JOB_HISTORY else 0
-    causes = cut_text(settlement.causes or "", max(left, 0))
-    trace = cut_middle(settlement.trace or "", max(left - len(causes.encode()), 0))
-    settlement.causes, settlement.trace = causes or None, trace or None
+    causes = cut_text(failed.causes or "", max(left, 0))
+    trace = cut_middle(failed.trace or "", max(left - len(causes.encode()), 0))
+    failed.causes, failed.trace = causes or None, trace or None
     return DIAGNOSIS_BYTES + len(causes.encode()) + len(trace.encode()) if causes or trace else 0
 
 
 def check_result(session: Session, route: str, result: bytes) -> None:
     """Rejects a result with which the completion could never be sent, so that its job would run forever."""
-    if len(result) > QUEUE_RESULT_BYTES_MAX:
-        limit = f"at most {QUEUE_RESULT_BYTES_MAX} bytes (queue_result_bytes_max)"
-        raise invalid(f"a result has {limit}, not {len(result)}")
-    if SETTLEMENT_BYTES + RESULT_BYTES + len(result) > settle_room(session, route):
+    check_value(session.engine, "a result", result)
+    if not is_large(result) and SETTLEMENT_BYTES + RESULT_BYTES + len(result) > settle_room(session, route):
         raise invalid(f"a result of {len(result)} bytes does not fit the broker's frame_recv_max")

@@ -17,15 +17,18 @@ from .._base.error import FitzError
 from .._base.failures import code_of, failure, invalid
 from .._base.logging import describe
 from .._base.telemetry import FitzEvent
-from .._commit.client import Commit
+from .._commit.client import Draft
 from .._core.session import Session
+from .._gen.commit import CommitFence
 from .._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, QUEUE_TIMEOUT_GRACE
 from .._gen.names import EventName
 from .._gen.queue import QueueOutcome, QueueSettlement
+from .._transfer.attachment import Attachment
 from .diagnosis import diagnose
 from .message import QueueMessage, Reserved, delay_ms
 from .outcomes import Outcome
 from .renewal import Renewal
+from .uploads import Uploads
 
 if TYPE_CHECKING:
     from .consumer import Consumer
@@ -39,6 +42,7 @@ class Job:
 
     # Initial values are on the class, because a short job changes hardly any.
     _renewal: Renewal | None = None
+    _uploads: Uploads | None = None
     _cancelled = False
     _started = False
     _fetching = False  # the handler has not been called, because its large body is still missing
@@ -107,6 +111,31 @@ class Job:
         self._returned = True
         if done is not None:
             done(self._timeout_error(None) if self._timed_out and not (self._chose or self.trusted) else None)
+        if self._message.large_result is not None:  # here, so that renewals cover it
+            await self._upload_after_return()
+
+    async def _upload_after_return(self) -> None:
+        """Uploads a large result if the handler's return completes the message. No later cancellation changes that."""
+        self.trusted = self.trusted or not self._cancelled
+        try:
+            await asyncio.sleep(0)
+        except asyncio.CancelledError:  # it came after the handler's last await
+            self.trusted = True
+        if self.trusted and not self._chose and self._message.interruption is None:
+            await self._upload_result()
+
+    async def _upload_result(self) -> bool:
+        """Uploads the large result, if there is one. Returns whether that has absorbed the handler's cancellation."""
+        absorbed = False
+        while (large := self._message.large_result) is not None and not large.ready and large.error is None:
+            absorbed |= await self.uploads.upload_result(large)  # `set_result` may replace it meanwhile
+        return absorbed
+
+    @property
+    def uploads(self) -> Uploads:
+        if self._uploads is None:
+            self._uploads = Uploads(self._message, self, self._task)
+        return self._uploads
 
     async def _await_keep(self) -> None:
         """Stores the reservation before the handler can block the event loop. The timeout counts from then on."""
@@ -147,6 +176,8 @@ class Job:
         if not self._cancelled and not self._task.done():
             self._cancelled = True
             self._task.cancel()
+            if self._uploads is not None:
+                self._uploads.note_cancellation()
             if self._message.scope is not None:
                 self._message.scope.life.end_for_cancellation()
 
@@ -243,13 +274,34 @@ class Job:
     async def complete(self) -> None:
         self._consumer.engine.check_process()
         self.check_open()
-        await self.settle(self._message.settlement(QueueOutcome.COMPLETE))
+        absorbed = await self._upload_result()
+        try:
+            self.check_open()
+            if (large := self._message.large_result) is not None and large.error is not None:
+                self._chose = True
+                self._fail_upload(large.error)
+                raise large.error
+            await self.settle(self._message.settlement(QueueOutcome.COMPLETE))
+        finally:
+            if absorbed:
+                raise asyncio.CancelledError
 
-    async def commit(self, commit: Commit) -> list[int]:
+    def _fail_upload(self, error: FitzError | None) -> None:
+        """Settles a message whose large result was not uploaded. Without an error, the program is exiting (Q-218)."""
+        message = self._message
+        if message.outcome is not None:
+            return
+        if error is None:
+            return self._deliver(message.settlement(QueueOutcome.RELEASE))
+        self._explain(error)
+        outcome = QueueOutcome.REJECT if message.failed_of_result(error) else QueueOutcome.RETRY
+        self._deliver(message.settlement(outcome, describe(error)))
+
+    async def commit(self, parts: tuple[Draft, ...], fence: CommitFence | None, file: Attachment | None) -> list[int]:
         """Sends the handler's commit. If that completes the message, the renewals end and nothing else is sent."""
         with self.renewal.postponing_rejections():
             try:
-                return await self._message.commit(commit)
+                return await self._message.commit(parts, fence, file)
             finally:
                 if self._message.outcome is QueueOutcome.COMPLETE:
                     self._chose = True
@@ -338,6 +390,10 @@ class Job:
             return self._return_interrupted()
         if self._chose:
             return
+        if confirmed and (large := self._message.large_result) is not None and not large.ready:
+            if large.error is not None and self._message.failed_of_result(large.error):
+                self._report(large.error)
+            return self._fail_upload(large.error)
         if confirmed:
             return self._deliver(self._message.settlement(QueueOutcome.COMPLETE))
         if self._timed_out and not self._abandoned:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
-from contextlib import AbstractAsyncContextManager
+from collections.abc import AsyncGenerator, Callable, Generator, Iterable, Mapping
+from contextlib import AbstractAsyncContextManager, aclosing, contextmanager
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, cast
@@ -25,15 +25,17 @@ from .._gen.bounds import (
     QUEUE_RETRY_DELAY_MS_MAX,
     QUEUE_WORKER_PAUSE_MS_MAX,
 )
-from .._gen.commit import CommitPartComplete
+from .._gen.commit import CommitFence, CommitPartComplete, CommitValueFile
 from .._gen.defaults import QUEUE_FETCH_PAUSE, QUEUE_UNDECODABLE_ATTEMPTS
 from .._gen.queue import QueueOutcome, QueueSettlement
 from .._gen.queue_methods import QueueMethods, QueueParent, QueueStepJob
 from .._gen.session import Capability
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import NO_PAYLOADS, Payloads, fetch_body
+from .._transfer.values import is_failed_fetch, is_large, send_value
 from .diagnosis import Diagnosis
 from .flow import StepFunction, StepRequests
+from .large_result import LargeResult
 from .scope.flow import Flow, FlowBlock
 from .scope.run import Run, open_run
 from .settle_size import SETTLEMENT_BYTES, UNDECODABLE_BYTES, check_result, fit_diagnosis, settle_room
@@ -69,6 +71,8 @@ class Reserved:
     """The outcome that the message was given."""
     result: bytes | None = None
     """What its completion carries for the job's record."""
+    large_result: LargeResult | None = None
+    """It takes the place of `result`."""
     result_error: FitzError | None = None
     """Why `set_result` last could not take a result, or `step` a value."""
     given_up: bool = False
@@ -102,6 +106,8 @@ class Reserved:
             reason=reason,
             result=self.result if outcome is QueueOutcome.COMPLETE else None,
         )
+        if self.large_result is not None and outcome is QueueOutcome.COMPLETE:
+            self.large_result.add_to(settlement)
         if reason is not None and self.diagnosis is not None:
             settlement.causes, settlement.trace = self.diagnosis.causes, self.diagnosis.trace
         return settlement
@@ -122,6 +128,20 @@ class Reserved:
         if code_of(error) == "attachment.corrupt":
             return self.settlement(QueueOutcome.REJECT, "attachment.corrupt")
         return self.settlement(QueueOutcome.SNOOZE, delay=delay_ms(QUEUE_FETCH_PAUSE))
+
+    @contextmanager
+    def fetching(self, job: Job | None) -> Generator[None]:
+        """Runs a read of values. If a fetch fails, a handler can no longer choose the outcome (Q-219)."""
+        try:
+            yield
+        except FitzError as error:
+            ended = self.outcome is not None or (self.scope is not None and self.scope.life.cause is not None)
+            if job is None or ended or self.interruption is not None or not is_failed_fetch(error):
+                raise
+            self.rejected = error.code == "attachment.corrupt"
+            text = f"{error.code}: {error.text}" if self.rejected else "a value was not fetched, so the job goes back"
+            self.interruption = failure("handle.stale", text, error)
+            raise
 
     def failed_of_result(self, error: BaseException | None) -> bool:
         """Whether a handler's error is that of `set_result`, was raised from it, or is a group with it."""
@@ -184,9 +204,14 @@ class Reserved:
 
     async def complete(self) -> None:
         engine, one = self.session.engine, self.delivery
-        if self.result:  # COMPLETE cannot carry it
+        if self.result or self.large_result:  # COMPLETE cannot carry it
             engine.check_process()
             self.check_open()
+            uploaded = None
+            while (large := self.large_result) is not None and large is not uploaded:  # `set_result` may replace it
+                await large.upload(engine, self.route)
+                uploaded = large
+                self.check_open()
             return await self.settle(self.settlement(QueueOutcome.COMPLETE))
         with engine.operating(wire.QUEUE_COMPLETE, self.route):
             engine.check_process()
@@ -200,16 +225,19 @@ class Reserved:
                 raise
             self.outcome = QueueOutcome.COMPLETE
 
-    async def commit(self, commit: Commit) -> list[int]:
-        """Sends a commit whose last part completes the message, in whatever session there is (X-24)."""
-        parts, fence = contents(commit)
+    async def commit(self, parts: tuple[Draft, ...], fence: CommitFence | None, file: Attachment | None) -> list[int]:
+        """Sends a commit whose last part completes the message, in whatever session there is (X-24).
+
+        file holds the large result.
+        """
         engine, one = self.session.engine, self.delivery
         complete = CommitPartComplete(
             route=self.route,
             message_id=one.message_id,
             sent_at=one.sent_at,
             token=one.token if engine.offers(Capability.JOB_CONTROL) else None,
-            result=self.result,
+            result=self.result if file is None else None,
+            result_file=None if file is None else CommitValueFile(id=file.id, size=file.size),
         )
         try:
             results = await apply(engine, (*parts, Draft(complete)), fence)
@@ -295,10 +323,14 @@ class QueueMessage:
         """Sets the result for the job's record, which `QueueClient.get` and `QueueClient.wait` return.
 
         It sends nothing: the last result is stored when the message is completed or committed, and is discarded with
-        any other outcome. It fails with `config.invalid` above 16 KiB (queue_result_bytes_max), with `handle.stale`
+        any other outcome. It fails with `config.invalid` above 16 MiB (queue_value_bytes_max), with `handle.stale`
         once the delivery has an outcome, and with `conn.unsupported` if the broker lacks the capability job_control.
         If the first or the last of these errors escapes a handler, its job becomes a dead letter, because a retry would
         repeat the work and fail again.
+
+        A result above 16 KiB (queue_result_bytes_max) is uploaded before the completion, and is too large for a broker
+        without the capability job_history. If storage has no room for it, the record says `result_dropped`. A commit
+        cannot drop it: in a handler it waits for room, and elsewhere it fails with `attachment.full`.
         """
         reserved = self._reserved
         try:
@@ -312,7 +344,8 @@ class QueueMessage:
             raise
         with naming(wire.QUEUE_SETTLE, self.route):
             (self._job or reserved).check_open()
-            reserved.result = result or None
+            reserved.large_result = LargeResult(result) if is_large(result) else None
+            reserved.result = None if is_large(result) else result or None
 
     async def progress(self, text: str) -> None:
         """Reports how far the job has come, for `QueueClient.get`, and returns when the broker has answered.
@@ -342,10 +375,21 @@ class QueueMessage:
         `queue.message_not_found`. After that error or a success, a handler's result settles nothing. After any other
         error the delivery has no outcome yet, and you can commit again.
         """
+        engine, holder = self._reserved.session.engine, self._job or self._reserved
         with naming(COMMIT, self.route):
-            self._reserved.session.engine.check_process()
-            (self._job or self._reserved).check_open()
-        return await (self._job or self._reserved).commit(commit)
+            engine.check_process()
+            holder.check_open()
+        parts, fence = contents(commit)
+        if (large := self._reserved.large_result) is None:
+            return await holder.commit(parts, fence, None)
+
+        async def send(file: Attachment) -> list[int]:
+            with naming(COMMIT, self.route):
+                holder.check_open()
+            return await holder.commit(parts, fence, file)
+
+        repeat = None if self._job is None else self._job.uploads.repeat
+        return await send_value(engine, self.route, large.value, send, repeat, part=len(parts))
 
     async def retry(
         self, reason: str, *, delay: Seconds | timedelta | None = 0, undecodable: bool | None = False
@@ -448,14 +492,15 @@ class QueueMessage:
         before its value is stored repeats it. If it raises, nothing is stored. It does not run once the delivery has an
         outcome or the handler is cancelled (`handle.stale`), or without the capability flows (`conn.unsupported`).
 
-        A value above 16 KiB (queue_result_bytes_max) fails with `config.invalid`, and a step beyond queue_steps_max
+        A value above 16 MiB (queue_value_bytes_max) fails with `config.invalid`, and a step beyond queue_steps_max
         with `queue.bad_request`. If either escapes a handler, its job becomes a dead letter, because a retry would
-        repeat the work and fail again.
+        repeat the work and fail again. The limit is 16 KiB if the broker lacks the capability job_history.
 
         In a handler, the value is resent through an outage until the handler is cancelled. If a request of `step`,
         `wait` or `sleep` fails with a transient error, that step is interrupted and has not failed. Until a call with
         its name succeeds, calls with other names raise `handle.stale`. After such a call the job is redelivered in 5 s
-        (queue_step_pause) without using an attempt, whatever the handler returns.
+        (queue_step_pause) without using an attempt, whatever the handler returns. The same follows at once if a value
+        above 16 KiB cannot be fetched.
 
         A retry runs a failed step again. To act on a failure, as with a refund, let fn return it as a value.
         """
@@ -488,12 +533,15 @@ class QueueMessage:
         flow = flow_of(self)
         await flow.cancelling(flow.sleep(name, duration))
 
-    def results(self, name: str) -> AsyncGenerator[QueueStepJob, None]:
+    async def results(self, name: str) -> AsyncGenerator[QueueStepJob, None]:
         """Yields the jobs of a step with their states and results, in the order of sending. It waits for none of them.
 
         The jobs that a commit's `after` names are the step "after".
         """
-        return QueueMethods(self._reserved.session.engine).step_jobs(self.route, self.id, name)
+        async with aclosing(QueueMethods(self._reserved.session.engine).step_jobs(self.route, self.id, name)) as jobs:
+            with self._reserved.fetching(self._job):
+                async for job in jobs:
+                    yield job
 
     async def _settle(
         self, outcome: QueueOutcome, reason: str | None, delay: int | None, undecodable: bool = False

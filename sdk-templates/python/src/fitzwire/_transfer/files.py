@@ -35,10 +35,10 @@ class Created:
     pipe: bool
 
 
-async def create(transfer: Transfer, pipe: bool) -> Created:
+async def create(transfer: Transfer, pipe: bool, is_value: bool = False) -> Created:
     """Sends CREATE, again after a transient error until the request timeout."""
     link, engine, op = transfer.link, transfer.link.engine, part_of(transfer.op, transfer.route, wire.ATTACHMENT_CREATE)
-    request = wire.AttachmentCreateRequest(route=transfer.route, pipe=pipe)
+    request = wire.AttachmentCreateRequest(route=transfer.route, pipe=pipe, value=is_value or None)
     late, attempt = engine.clock.now() + engine.request_timeout, 0
 
     def unwanted(value: bytes) -> None:
@@ -75,15 +75,15 @@ async def fill(transfer: Transfer, target: Created, data: bytes, blocks: Blocks)
         return block * ATTACHMENT_BLOCK_BYTES + len(data)
 
 
-async def upload(engine: Engine, route: str, source: Content, *, is_body: bool) -> Attachment:
-    """Stores a source as a file."""
+async def upload(engine: Engine, route: str, source: Content, *, is_body: bool, is_value: bool = False) -> Attachment:
+    """Stores a source as a file. is_value marks that of a step, a signal or a result (Q-215)."""
     link = link_of(engine)
     with link.running(UPLOAD, route) as transfer:
         async with transfer.scope:
             blocks = Blocks(source)
             data = await blocks.next()  # a source that has nothing yet holds no slot
             await transfer.take_slot("upload", is_body)
-            file = await create(transfer, pipe=False)
+            file = await create(transfer, pipe=False, is_value=is_value)
             try:
                 return Attachment(file.id, await fill(transfer, file, data, blocks))
             except BaseException:

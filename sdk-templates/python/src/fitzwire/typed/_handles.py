@@ -98,7 +98,7 @@ class Queue(QueueBase[Client, T, R]):
 
         A job that does not decode fails without a call of the handler, with a reason that names the field. It is
         retried, so that a newer worker can take it, and without a limit of attempts becomes a dead letter after an hour
-        of that. A job whose result does not encode or exceeds 16 KiB (queue_result_bytes_max) becomes one at once. If
+        of that. A job whose result does not encode or exceeds 16 MiB (queue_value_bytes_max) becomes one at once. If
         the handler has settled or committed the message itself, what it returns is ignored.
         """
         deliver = async_handler(handler, self._payload, self._result, self._reject_undecodable)

@@ -119,7 +119,7 @@ class Failures:
             await asyncio.wait([one.unwinding])
         self._life.check_live()
         try:
-            one.stored = await self._requests.fail_step(one.step, one.details, one.follows)
+            one.stored = await self._requests.fail_step(one.step, one.details, one.follows, one.original)
         except Exception as error:
             self._life.end_for(error, one.step)  # before the lock lets another call try
             raise Stopped from None

@@ -19,6 +19,10 @@ A result takes two turns to pass each nested `gather`, `wait`, `wait_for` or `Ta
 """
 
 
+class Arrival(asyncio.Future[bytes]):
+    """Takes the place of a large value in the queue."""
+
+
 class Order:
     """The queue of results that are ready."""
 
@@ -41,6 +45,13 @@ class Order:
         if position is not None:  # the call for an earlier position may be about to begin
             self._postpone()
         self._start()
+
+    def reserve(self, future: asyncio.Future[Any], position: int | None) -> Arrival:
+        """Queues a value that is being fetched. Later results wait for it, unless its call is cancelled (Q-219)."""
+        arrival = Arrival()
+        future.add_done_callback(lambda _: arrival.cancel())
+        self.offer(future, arrival, position)
+        return arrival
 
     def note_returned(self, step: str) -> None:
         self.returned += 1
@@ -71,8 +82,11 @@ class Order:
         if not self._ready:
             self._busy = False
             return self._became_idle.ring()
-        _, _, future, result = heappop(self._ready)
+        _, _, future, result = self._ready[0]
+        if isinstance(result, Arrival) and not result.done():
+            return result.add_done_callback(lambda _: self._return_next())
+        heappop(self._ready)
         if not future.done():
-            future.set_result(result)
+            future.set_result(result.result() if isinstance(result, Arrival) else result)
             self._postpone()
         asyncio.get_running_loop().call_soon(self._return_next)

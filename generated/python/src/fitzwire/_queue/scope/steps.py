@@ -9,6 +9,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
+from ..._base.clock import Seconds
 from ..._core.method import SECOND_MS
 from ..._gen.defaults import (
     FLOW_ABANDONED_GRACE,
@@ -18,8 +19,11 @@ from ..._gen.defaults import (
 )
 from ..._gen.queue import QueueStep, QueueStepState
 from ..._gen.queue_methods import QueueParent
+from ..._transfer.values import value_limit
+from ..flow import has_value
 from .errors import Rejected, Stopped
 from .failures import Failure, abandoned
+from .order import Arrival
 from .tries import Function, Limits
 from .values import Values
 
@@ -110,13 +114,33 @@ class StepCall:
 
     def _answer(self, stored: QueueStep, position: int | None) -> bool:
         """Offers a step's stored result. Returns false if it has none."""
-        life, result = self._run.life, stored_result(stored)
+        if stored.value_file is not None:
+            arrival = self._run.order.reserve(self._result, position)
+            self._run.life.spawn(self._step, partial(self._fetch, stored, arrival))
+            return True
+        result = stored_result(stored)
         if isinstance(result, Failure) and result.details.abandoned:
-            reject = partial(life.end_for, Rejected(self._step, FLOW_NOT_ABANDONED_MESSAGE), self._step)
-            self._stop_timer = life.clock.call_later(result.details.ran_for / SECOND_MS + FLOW_ABANDONED_GRACE, reject)
+            self._expect_cancellation(result.details.ran_for / SECOND_MS + FLOW_ABANDONED_GRACE)
         elif result is not None:
             self._run.order.offer(self._result, result, position)
         return result is not None
+
+    def _expect_cancellation(self, limit: Seconds) -> None:
+        """Rejects an abandoned step unless it is cancelled in time. A fetch may delay the winner, and restarts that."""
+        life, began = self._run.life, self._run.life.clock.now()
+
+        def expire() -> None:
+            if self._run.requests.has_fetched_after(began):
+                return self._expect_cancellation(limit)
+            life.end_for(Rejected(self._step, FLOW_NOT_ABANDONED_MESSAGE), self._step)
+
+        self._stop_timer = life.clock.call_later(limit, expire)
+
+    async def _fetch(self, stored: QueueStep, arrival: Arrival) -> None:
+        """Fetches a large value. A failure ends the scope, which cancels the call and so the arrival."""
+        value = await self._run.requests.value_of(stored)
+        if not arrival.done():
+            arrival.set_result(value)
 
     async def _work(self) -> None:
         run, step, function = self._run, self._step, self._function
@@ -132,7 +156,7 @@ class StepCall:
                 return run.order.offer(self._result, last)
         if run.life.may_have_settled(step):
             return run.life.check_live()
-        body, results_before = self._values.encode(step, last.value), run.order.returned
+        body, results_before = self._values.encode(step, last.value, value_limit(run.engine)), run.order.returned
         async with run.storing:
             await run.order.idle()
             if function.abandoned and run.order.returned > results_before:  # it has lost a tie
@@ -144,7 +168,7 @@ def has_children(step: QueueStep | None) -> bool:
     """Whether a send has made a step. An empty batch makes one that is done, and has nothing else."""
     if step is None or (not step.jobs and step.state is QueueStepState.OPEN):
         return False
-    if not step.jobs and (step.value is not None or step.timed_out):
+    if not step.jobs and (has_value(step) or step.timed_out):
         raise Rejected(step.name, FLOW_OTHER_KIND_MESSAGE)
     return True
 

@@ -10,9 +10,9 @@ from inspect import iscoroutine
 from typing import Any, Final, Generic, TypeVar
 
 from ..._base.error import FitzError
-from ..._gen.bounds import QUEUE_RESULT_BYTES_MAX
 from ..._gen.names import OperationName
 from ..._gen.queue_methods import QueueStepJob
+from ..._transfer.values import ValueLimit
 from ..._values.codec import JsonCodec, Payload, reject_constant
 from ..._values.scalars import expect
 from .errors import Rejected
@@ -89,7 +89,7 @@ class Values:
         self._payload = flow_payload(kind, route)
         self._untyped = kind is None
 
-    def encode(self, step: str, value: object) -> bytes:
+    def encode(self, step: str, value: object, most: ValueLimit) -> bytes:
         """Encodes what a step's function has returned."""
         if iscoroutine(value):
             value.close()
@@ -101,8 +101,8 @@ class Values:
         except FitzError as error:
             advice = ". Unless a value is plain JSON, pass its class or codec as type" if self._untyped else ""
             raise Rejected(step, f"returned {error.text}{advice}") from error.__cause__
-        if len(body) > QUEUE_RESULT_BYTES_MAX:
-            limit = f"the limit is {QUEUE_RESULT_BYTES_MAX} (queue_result_bytes_max)"
+        if len(body) > most.size:
+            limit = f"the limit is {most.size} ({most.name})"
             raise Rejected(step, f"returned {len(body)} bytes, and {limit}. Store them elsewhere, and return their key")
         return body
 

@@ -84,9 +84,9 @@ class WaitCall:
         if (listed := run.listed.get(step)) is not None and listed.closed:
             if listed.failure is not None:
                 raise Rejected(step, FLOW_OTHER_KIND_MESSAGE)
-            return None if listed.timed_out else listed.value or b""
+            return None if listed.timed_out else await run.requests.value_of(listed)
         await run.failures.store(run.failures.count)
         self._check_wanted()
         reply = await run.requests.await_in_scope(step, timeout, any_of)
         run.life.check_live()
-        return None if reply.state is QueueAwaitState.TIMED_OUT else reply.value
+        return None if reply.state is QueueAwaitState.TIMED_OUT else await run.requests.value_of(reply)

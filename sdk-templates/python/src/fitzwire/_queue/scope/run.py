@@ -181,7 +181,8 @@ class Run:
 
             async def work() -> None:
                 jobs = QueueMethods(self.engine).step_jobs(message.route, message.delivery.message_id, step)
-                self.order.offer(result, [values.child(job) async for job in jobs])
+                with self.requests.fetching():
+                    self.order.offer(result, [values.child(job) async for job in jobs])
 
             self.life.spawn(step, work)
             return await self.life.receive(result)
