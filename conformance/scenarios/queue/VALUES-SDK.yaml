@@ -18,19 +18,19 @@ vars:
   draft: {$repeat: {text: "79", times: 70000}}
 steps:
   - connect: c1
-  - {do: queue.send, on: c1, args: {route: $R}, save: {a: message}}
-  - {do: method.call, on: c1, args: {method: queue.set_step, values: {route: $R, message_id: $a, name: small, value: $inline}}}
+  - {do: method.call, on: c1, args: {method: queue.send, values: {route: $R, body: order}}, save: {id: values}}
+  - {do: method.call, on: c1, args: {method: queue.set_step, values: {route: $R, message_id: $id, name: small, value: $inline}}}
   - count: {link: c1, dir: up, message: attachment.create, is: 0}
-  - {do: method.call, on: c1, args: {method: queue.set_step, values: {route: $R, message_id: $a, name: note, value: $least}}, ok: {values: {value: $least, duplicate: "false"}}}
-  - {do: method.call, on: c1, args: {method: queue.set_step, values: {route: $R, message_id: $a, name: note, value: other}}, ok: {values: {value: $least, duplicate: "true"}}}
-  - {do: method.call, on: c1, args: {method: queue.signal, values: {route: $R, message_id: $a, name: review, value: $least}}}
+  - {do: method.call, on: c1, args: {method: queue.set_step, values: {route: $R, message_id: $id, name: note, value: $least}}, ok: {values: {value: $least, duplicate: "false"}}}
+  - {do: method.call, on: c1, args: {method: queue.set_step, values: {route: $R, message_id: $id, name: note, value: other}}, ok: {values: {value: $least, duplicate: "true"}}}
+  - {do: method.call, on: c1, args: {method: queue.signal, values: {route: $R, message_id: $id, name: review, value: $least}}}
   - do: method.call
     on: c1
-    args: {method: queue.steps, values: {route: $R, message_id: $a}}
+    args: {method: queue.steps, values: {route: $R, message_id: $id}}
     ok: {values: [{name: small, value: $inline}, {name: note, value: $least}, {name: review, value: $least}]}
   # A handler's step runs once, and a later attempt gets its value.
   - {do: queue.consume, on: c1, as: k1, args: {selector: $R}}
-  - event: {of: k1, ev: queue.message, where: {message: $a, attempt: 1}}
+  - event: {of: k1, ev: queue.message, where: {attempt: 1}, save: {a: message}}
   - {do: queue.step, args: {message: $a, name: draft, bytes: $draft}, ok: {ran: true, bytes: $draft}}
   - {do: queue.snooze, args: {message: $a, delay_ms: 100}}
   - {do: queue.finish, of: k1, args: {message: $a}}
@@ -44,5 +44,5 @@ steps:
   # With an older broker the limit stays 16 KiB, and nothing is sent.
   - {link: c2, hides: [job_history]}
   - connect: c2
-  - {do: method.call, on: c2, args: {method: queue.set_step, values: {route: $R, message_id: $a, name: note, value: $least}}, err: config.invalid}
+  - {do: method.call, on: c2, args: {method: queue.set_step, values: {route: $R, message_id: $id, name: note, value: $least}}, err: config.invalid}
   - count: {link: c2, dir: up, message: queue.set_step, is: 0}
