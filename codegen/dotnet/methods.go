@@ -24,6 +24,7 @@ func (f *file) methods() error {
 		f.P("}")
 	}
 	f.conversions()
+	f.fetchers()
 	return nil
 }
 
@@ -96,20 +97,18 @@ func (f *file) method(m *descriptor.Method) {
 	f.P("    public virtual %s%s %s", async, returnType(m), signature)
 	f.P("    {")
 	f.request(m)
-	call := "AskAsync(" + operation + ", Request()"
-	if m.Attaches() {
-		call = "AskWithFilesAsync(" + operation + ", Request(), options.Attachment"
-	} else if slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles) {
-		call = "AskWithFilesAsync(" + operation + ", Request(), null"
-	} else if m.Domain.Name == "kv" && m.WaitsForWriter { // retried while the broker is busy, like a put
-		call = "WriteAsync(" + operation + ", Request()"
-	} else if m.Domain.Name == "queue" && len(m.Operation.Idempotent) > 0 { // resent like a send with a key
-		call = "AskResendingAsync(" + operation + ", Request()"
+	call := asking(m, operation, "Request()")
+	if large, found := m.Request.LargeValue(); found {
+		call = f.offer(m, large, operation)
 	}
-	ask := "await Engine." + call + ", cancellationToken).ConfigureAwait(Loop.IsCurrent)"
+	ask := "await " + call + ".ConfigureAwait(Loop.IsCurrent)"
+	if namesLargeValue(m.Reply) {
+		f.P("        Wire.%s _named = %s;", typeName(m.Reply), ask)
+		ask = whole(m, "_named", "cancellationToken")
+	}
 	switch {
 	case m.Pager != nil:
-		f.pages(m.Pager, operation)
+		f.pages(m, operation)
 	case m.Result != nil:
 		f.P("        return Conversions.%s(%s);", decoderName(m.Result), ask)
 	case m.Returns != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
@@ -124,6 +123,22 @@ func (f *file) method(m *descriptor.Method) {
 		f.P("        %s;", ask)
 	}
 	f.P("    }")
+}
+
+// asking returns the call that sends a request of a method.
+func asking(m *descriptor.Method, operation, request string) string {
+	method := "AskAsync"
+	switch {
+	case m.Attaches():
+		method, request = "AskWithFilesAsync", request+", options.Attachment"
+	case slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles):
+		method, request = "AskWithFilesAsync", request+", null"
+	case m.Domain.Name == "kv" && m.WaitsForWriter: // retried while the broker is busy, like a put
+		method = "WriteAsync"
+	case m.Domain.Name == "queue" && len(m.Operation.Idempotent) > 0: // resent like a send with a key
+		method = "AskResendingAsync"
+	}
+	return fmt.Sprintf("Engine.%s(%s, %s, cancellationToken)", method, operation, request)
 }
 
 // stringOverload writes the twin of a method that takes strings in place of bytes.
@@ -184,21 +199,35 @@ func (f *file) request(m *descriptor.Method) {
 	f.P("        });")
 }
 
-func (f *file) pages(pager *descriptor.Pager, operation string) {
+func (f *file) pages(m *descriptor.Method, operation string) {
+	pager := m.Pager
+	if !namesLargeValue(pager.Items.Field.Elem.Record) {
+		f.walk("return", pager, operation, decodeField(pager.Items, "r"), "cancellationToken")
+		return
+	}
+	f.walk("var _listed =", pager, operation, "r."+wireProperty(pager.Items.Field), "CancellationToken.None")
+	f.P("        return Pages.Convert(")
+	f.P("            _listed,")
+	f.P("            async (_item, _token) => %s,", decode(pager.Items.Elem, whole(m, "_item", "_token")))
+	f.P("            cancellationToken);")
+}
+
+// walk writes the statement that lists the items of all pages. items is their expression for the reply r.
+func (f *file) walk(start string, pager *descriptor.Pager, operation, items, token string) {
 	next, cursor := "r."+wireProperty(pager.Next), wireProperty(pager.Cursor)
 	more := next + " is not null"
 	if pager.More != nil {
 		more = "r." + wireProperty(pager.More)
 	}
-	f.P("        return Pages.Walk(")
+	f.P("        %s Pages.Walk(", start)
 	f.P("            Engine,")
 	f.P("            %s,", operation)
 	f.P("            Request,")
-	f.P("            items: r => %s,", decodeField(pager.Items, "r"))
+	f.P("            items: r => %s,", items)
 	f.P("            more: r => %s,", more)
 	f.P("            resume: (request, r) => request with { %s = %s },", cursor, next)
 	f.P("            cursor: request => request.%s,", cursor)
-	f.P("            cancellationToken);")
+	f.P("            %s);", token)
 }
 
 // wait writes how long the broker may park the request of a generated method, and how a resend
@@ -239,7 +268,7 @@ func (f *file) wait(op *descriptor.Operation) {
 func (f *file) needs(op *descriptor.Operation) {
 	needs := op.RequestNeeds()
 	for _, field := range op.Request.Fields {
-		if field.NamesUpload() && field.Needs != "" { // the SDK sets it, so it is no option of a method
+		if (field.NamesUpload() || field.NamesLargeValue()) && field.Needs != "" { // the SDK sets it, so it is no option of a method
 			needs = append(needs, descriptor.Need{Capability: field.Needs, Field: field})
 		}
 	}

@@ -221,7 +221,7 @@ public sealed partial class FlowScopeTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("large", 1, "step \"a\": 20000 bytes")]
+    [InlineData("large", 1, "step \"a\": 16777217 bytes, but at most 16777216 bytes fit (queue_value_bytes_max)")]
     [InlineData("infinite", 1, "step \"a\" has a value that cannot be encoded")]
     [InlineData("untyped", 1, "Write StepAsync<byte[]>")]
     [InlineData("attempts", 1, "step \"a\" is rejected: Attempts")]
@@ -235,7 +235,7 @@ public sealed partial class FlowScopeTests : IAsyncLifetime
             {
                 await Record.ExceptionAsync(() => what switch
                 {
-                    "large" => flow.StepAsync("a", _ => Task.FromResult(new byte[20_000])),
+                    "large" => flow.StepAsync("a", _ => Task.FromResult(new byte[Bounds.QueueValueBytesMax + 1])),
                     "infinite" => flow.StepAsync("a", _ => Task.FromResult(double.NaN)),
                     "untyped" => flow.StepAsync("a", _ => Task.FromResult<object>(new byte[1])),
                     "attempts" => flow.StepAsync("a", Done, new() { Attempts = -1 }),

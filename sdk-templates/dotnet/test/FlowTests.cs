@@ -191,14 +191,15 @@ public sealed class FlowTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("queue_result_bytes_max")]
+    [InlineData("queue_value_bytes_max")]
     [InlineData("payload.invalid")]
     [InlineData("queue_steps_max")]
     public async Task AValueThatCannotBeStoredMakesADeadLetter(string cause)
     {
         await Queue.ConsumeAsync(Jobs, (job, token) => cause switch
         {
-            "queue_result_bytes_max" => job.StepAsync("a", _ => Task.FromResult(new byte[20_000]), token),
+            "queue_value_bytes_max" =>
+                job.StepAsync("a", _ => Task.FromResult(new byte[Wire.Bounds.QueueValueBytesMax + 1]), token),
             "payload.invalid" => TypedSteps.StepAsync(job, "a", _ => Task.FromResult(double.NaN), token),
             _ => Task.WhenAll("abcdef".Select(name => job.StepAsync($"{name}", _ => Task.CompletedTask, token))),
         });

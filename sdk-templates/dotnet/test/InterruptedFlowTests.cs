@@ -103,7 +103,7 @@ public sealed partial class InterruptedStepTests
             Abandoned = true,
             RanFor = 2000,
         };
-        await new Checkpoint(earlier.Reservation!, null, "ship").FailAsync(failure, null, default);
+        await new Checkpoint(earlier.Reservation!, null, "ship").FailAsync(failure, null, null, default);
         await earlier.SnoozeAsync(TimeSpan.Zero);
 
         var awaited = new Deferred<Task>();

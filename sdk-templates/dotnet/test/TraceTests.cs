@@ -54,16 +54,20 @@ public sealed class TraceTests : IAsyncLifetime
     private static Task<ulong> SendAsync(FitzClient client) =>
         client.Queue.SendAsync(Jobs, "", new() { MaxAttempts = 1 });
 
-    private static async Task<QueueJobFailure> FailureAsync(FitzClient client, ulong id)
+    private static async Task<QueueJobFailure> FailureAsync(
+        FitzClient client, ulong id, int count = 1, int? index = null)
     {
         Assert.Equal(QueueJobState.Dead, (await client.Queue.WaitAsync(Jobs, id, Patience)).State);
-        return Assert.Single(await client.Queue.FailuresAsync(Jobs, id));
+        IReadOnlyList<QueueJobFailure> failures = await client.Queue.FailuresAsync(Jobs, id);
+        Assert.Equal(count, failures.Count);
+        return failures[index ?? count - 1];
     }
 
-    private async Task<QueueJobFailure> FailureAsync(QueueHandler handler, ConsumeOptions? options = null)
+    private async Task<QueueJobFailure> FailureAsync(
+        QueueHandler handler, ConsumeOptions? options = null, int count = 1)
     {
         await using QueueConsumer consumer = await _client.Queue.ConsumeAsync(Jobs, handler, options);
-        return await FailureAsync(_client, await SendAsync(_client));
+        return await FailureAsync(_client, await SendAsync(_client), count);
     }
 
     [Fact]
@@ -84,11 +88,50 @@ public sealed class TraceTests : IAsyncLifetime
     {
         var error = new IOException("\ud800", new IOException(string.Concat(Enumerable.Repeat("😀", 5000))));
         QueueJobFailure failure = await FailureAsync((_, _) => throw error);
-        Assert.Equal("IOException: " + string.Concat(Enumerable.Repeat("😀", 252)), failure.Causes);
+        Assert.Equal("IOException: " + string.Concat(Enumerable.Repeat("😀", 60)), failure.Causes);
         Assert.InRange(Encoding.UTF8.GetByteCount(failure.Trace), 8180, Bounds.QueueTraceBytesMax);
         string[] parts = failure.Trace.Split("\n...\n");
         Assert.StartsWith(parts[0], error.ToString().Replace('\ud800', '\ufffd'), StringComparison.Ordinal);
         Assert.EndsWith(parts[1], error.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(10, 4)]
+    [InlineData(600, 4)]
+    public async Task LongCausesLeaveTheRootCause(int wrappers, int lines)
+    {
+        Exception error = new FormatException("root");
+        for (int i = 0; i <= wrappers; i++) error = new IOException(new string('x', 2000), error);
+        QueueJobFailure failure = await FailureAsync((_, _) => throw error);
+        string cut = "IOException: ".PadRight(255, 'x');
+        Assert.Equal([.. Enumerable.Repeat(cut, lines - 1), "FormatException: root"], failure.Causes.Split('\n'));
+    }
+
+    [Theory]
+    [InlineData(true, Bounds.FrameRecvMax)]
+    [InlineData(false, Bounds.FrameRecvMax)]
+    [InlineData(true, 5000)]
+    public async Task ACaughtStepFailureHasItsTraceIfThatIsOnAndFits(bool traces, int frameMax)
+    {
+        using var broker = BrokerProcess.Start(RealBroker.Binary, [$"--limit=frame_recv_max={frameMax}"]);
+        await using FitzClient client = await ConnectAsync(broker);
+        await client.Queue.ConsumeAsync(Jobs, (job, _) => job.FlowAsync(RunAsync), new() { Traces = traces });
+        QueueJobFailure failure = await FailureAsync(client, await SendAsync(client), count: 2, index: 0);
+        Assert.Equal("step \"pay\" failed: IOException: declined", failure.Reason);
+        bool sent = traces && frameMax > Bounds.QueueTraceBytesMax;
+        Assert.Equal(sent ? "FormatException: ".PadRight(255, 'x') : "", failure.Causes);
+        Assert.Equal(sent, failure.Trace.Contains(nameof(Decline), StringComparison.Ordinal));
+
+        static Task Decline(CancellationToken _) =>
+            throw new IOException("declined", new FormatException(new string('x', 9000)));
+
+        static async Task RunAsync(Flow flow)
+        {
+            await Record.ExceptionAsync(() => flow.StepAsync("pay", Decline));
+            await flow.StepAsync("undo", _ => Task.CompletedTask);
+            throw new IOException("undone");
+        }
     }
 
     [Fact]
@@ -125,7 +168,7 @@ public sealed class TraceTests : IAsyncLifetime
                 await flow.StepAsync("undo", _ => Task.CompletedTask);
                 throw;
             }
-        }));
+        }), count: compensates ? 2 : 1);
         Assert.Equal("IOException: declined\nFormatException: expired", failure.Causes);
         Assert.Contains("TraceTests.Charge", failure.Trace, StringComparison.Ordinal);
     }

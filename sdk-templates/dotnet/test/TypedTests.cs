@@ -90,7 +90,7 @@ public sealed class TypedTests : IAsyncLifetime
 
     [Theory]
     [InlineData(double.NaN, 0, "finite")]
-    [InlineData(1, Wire.Bounds.QueueResultBytesMax, "16384")]
+    [InlineData(1, Wire.Bounds.QueueValueBytesMax, "queue_value_bytes_max")]
     public async Task AResultThatCannotBeStoredIsADeadLetter(double total, int size, string cause)
     {
         var orders = new TypedQueue<Order, Receipt>(_client, Jobs);

@@ -36,4 +36,16 @@ internal static class Pages
             request = next;
         }
     }
+
+    /// <summary>Converts each item of a listing when the reader reaches it. The token cancels both.</summary>
+    public static async IAsyncEnumerable<TItem> Convert<TListed, TItem>(
+        IAsyncEnumerable<TListed> listed,
+        Func<TListed, CancellationToken, ValueTask<TItem>> convert,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (TListed item in listed.WithCancellation(cancellationToken).ConfigureAwait(Loop.IsCurrent))
+        {
+            yield return await convert(item, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        }
+    }
 }

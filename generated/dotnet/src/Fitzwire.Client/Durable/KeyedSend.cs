@@ -22,6 +22,18 @@ internal static class KeyedSend
         engine.OperationAsync(
             operation, operation.Subject(request), () => ExchangeAsync(engine, operation, request, cancellationToken));
 
+    /// <summary>
+    /// Drops the causes and the trace of a step's failure if the broker does not know them, or its frames are too small
+    /// for them. The failure matters more.
+    /// </summary>
+    private static TRequest KnownTo<TRequest>(Session session, Operation<TRequest> operation, TRequest request)
+    {
+        if (request is not QueueFailStepRequest { Trace: not null } failed) return request;
+        bool isTaken = session.Capabilities.HasFlag(Capability.JobHistory)
+            && Packing.Size(operation, request) <= session.Engine.ValueMax;
+        return isTaken ? request : (TRequest)(object)(failed with { Causes = null, Trace = null });
+    }
+
     public static async Task<TReply> ExchangeAsync<TRequest, TReply>(
         Engine engine, Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken)
     {
@@ -36,7 +48,8 @@ internal static class KeyedSend
             {
                 int bytes = engine.WaitingSize(operation, request);
                 Session session = await engine.ReadyAsync(cancellationToken, bytes, until: notAfter);
-                call = session.Submit(operation, request, cancellationToken, one => one with { NotAfter = notAfter });
+                TRequest known = KnownTo(session, operation, request);
+                call = session.Submit(operation, known, cancellationToken, one => one with { NotAfter = notAfter });
                 using IDisposable? late = lost is null ? null : clock.After(timeout - clock.Now, () =>
                     session.GiveUp(call, Failures.Of(ErrorCodes.RequestTimeout, "no reply in time")));
                 return session.Read(operation, await session.ReplyAsync(call, cancellationToken));

@@ -24,6 +24,9 @@ internal sealed class FlowCall(string name, bool isOrdered, Action<FlowCall, Exc
     /// <summary>The step's value. It is null after a wait's timeout.</summary>
     public byte[]? Value { get; set; }
 
+    /// <summary>The file of the step's value, until that is fetched. Later results wait for it.</summary>
+    public Wire.QueueValueFile? Unfetched { get; set; }
+
     /// <summary>The step's failure, or that of its last try while it has no result.</summary>
     public StepFailedException? Failure { get; set; }
 

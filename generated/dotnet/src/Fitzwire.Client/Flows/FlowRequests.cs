@@ -31,12 +31,14 @@ internal sealed class FlowRequests(FlowScope scope)
         {
             await TakeResultAsync(call, listed);
             Journal.AddListed(call);
+            await FetchAsync(call);
             return;
         }
         if (await ReadAsync(call) is { } stored && !IsUnused(stored))
         {
             await TakeResultAsync(call, stored);
             Journal.AddNew(call);
+            await FetchAsync(call);
             return;
         }
         (byte[]? value, call.Failure) = await tries.RunAsync();
@@ -61,7 +63,23 @@ internal sealed class FlowRequests(FlowScope scope)
             throw FlowCall.Rejection(call.Step, Defaults.FlowNotAbandonedMessage);
         }
         if (stored.Failure is { } failure) call.Failure = new(call.Step, failure) { IsStored = true };
+        else if (stored.ValueFile is { } file) call.Unfetched = file;
         else call.Value = stored.Value ?? throw OtherKind(call);
+    }
+
+    /// <summary>Fetches a large value. Its call is already queued, so the speed of this decides no race.</summary>
+    private async Task FetchAsync(FlowCall call)
+    {
+        if (call.Unfetched is not { } file) return;
+        try
+        {
+            call.Value = await ValuesOf(call).FetchAsync(file, scope.Open);
+            call.Unfetched = null;
+        }
+        catch (OperationCanceledException) when (scope.Open.IsCancellationRequested)
+        {
+            // No call returns any more, and the step itself has finished.
+        }
     }
 
     public async Task SendAsync(FlowCall call, Func<QueueParent, CancellationToken, Task>? function)
@@ -130,11 +148,7 @@ internal sealed class FlowRequests(FlowScope scope)
         call.Kind = FlowCallKind.Results;
         Journal.AddChildren(call);
         List<QueueStepJob> children = [];
-        var queue = new QueueClient(scope.Engine);
-        await foreach (QueueStepJob child in queue.StepJobsAsync(Held.Route, Held.Id, call.Step, null, scope.Open))
-        {
-            children.Add(child);
-        }
+        await foreach (QueueStepJob child in ValuesOf(call).JobsAsync(scope.Open)) children.Add(child);
         call.Children = children;
     }
 
@@ -144,6 +158,7 @@ internal sealed class FlowRequests(FlowScope scope)
         if (Journal.Listed(call.Step) is { Closed: true } listed)
         {
             if (listed.Failure is not null) throw OtherKind(call);
+            if (listed.ValueFile is { } file) return await ValuesOf(call).FetchAsync(file, scope.Open);
             return listed.TimedOut ? null : listed.Value ?? [];
         }
         call.FailuresSeen = Journal.FailureCount; // also those that were returned while the wait held back
@@ -168,12 +183,14 @@ internal sealed class FlowRequests(FlowScope scope)
 
     private Checkpoint CheckpointOf(FlowCall call) => new(Held, scope.Job, call.Step);
 
+    private StepValues ValuesOf(FlowCall call) => new(Held, scope.Job, call.Step);
+
     /// <summary>Whether only a wait has named the step, so that it can still get a value or children.</summary>
     private static bool IsUnused(Wire.QueueStep step) => step is { State: Wire.QueueStepState.Open, Jobs: 0 };
 
     /// <summary>Whether a send has made the step. An empty batch makes one that is done without a value.</summary>
     private static bool HasChildren(Wire.QueueStep step) =>
-        step is { Jobs: > 0 } or { State: Wire.QueueStepState.Done, Value: null, TimedOut: false };
+        step is { Jobs: > 0 } or { State: Wire.QueueStepState.Done, Value: null, ValueFile: null, TimedOut: false };
 
     private static FitzException OtherKind(FlowCall call) =>
         FlowCall.Rejection(call.Step, Defaults.FlowOtherKindMessage);

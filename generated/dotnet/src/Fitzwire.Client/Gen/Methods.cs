@@ -2026,7 +2026,8 @@ public partial class QueueClient
                 MessageId = messageId,
             };
         });
-        Wire.QueueGetReply _reply = await Engine.AskAsync(Wire.Operations.QueueGet, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Wire.QueueGetReply _named = await Engine.AskAsync(Wire.Operations.QueueGet, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Wire.QueueGetReply _reply = await LargeValues.WholeAsync(Engine, route, _named, null, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         return Conversions.Decode(_reply.Record);
     }
 }
@@ -2073,7 +2074,8 @@ public partial class QueueClient
                 KnownFor = Conversions.UnlessZero(Units.Of<ulong>("KnownFor", options.KnownFor, 1)),
             };
         });
-        Wire.QueueWaitReply _reply = await Engine.AskAsync(Wire.Operations.QueueWait, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Wire.QueueWaitReply _named = await Engine.AskAsync(Wire.Operations.QueueWait, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Wire.QueueWaitReply _reply = await LargeValues.WholeAsync(Engine, route, _named, null, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         return Conversions.Decode(_reply.Record);
     }
 }
@@ -2113,7 +2115,8 @@ public partial class QueueClient
                 Finished = Conversions.UnlessZero(options.Finished),
             };
         });
-        Wire.QueueGetUniqueReply _reply = await Engine.AskAsync(Wire.Operations.QueueGetUnique, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Wire.QueueGetUniqueReply _named = await Engine.AskAsync(Wire.Operations.QueueGetUnique, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Wire.QueueGetUniqueReply _reply = await LargeValues.WholeAsync(Engine, route, _named, null, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         return Conversions.Decode(_reply.Record);
     }
 }
@@ -2507,7 +2510,16 @@ public partial class QueueClient
                 Value = value.ToArray(),
             };
         });
-        return Conversions.DecodeQueueStepValue(await Engine.AskResendingAsync(Wire.Operations.QueueSetStep, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        Wire.QueueSetStepRequest _request = Request();
+        var _offered = new OfferedValue(Engine, route, _request.Value);
+        Task<Wire.QueueSetStepReply> _asked = _offered.AskAsync(
+            Wire.Operations.QueueSetStep,
+            _request,
+            naming: _file => _request with { Value = [], ValueFile = _file },
+            ask: _one => Engine.AskResendingAsync(Wire.Operations.QueueSetStep, _one, cancellationToken),
+            cancellationToken);
+        Wire.QueueSetStepReply _named = await _asked.ConfigureAwait(Loop.IsCurrent);
+        return Conversions.DecodeQueueStepValue(await LargeValues.WholeAsync(Engine, route, _named, _offered, cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 
     /// <summary>
@@ -2568,14 +2580,18 @@ public partial class QueueClient
                 Finished = Conversions.UnlessZero(options.Finished),
             };
         });
-        return Pages.Walk(
+        var _listed = Pages.Walk(
             Engine,
             Wire.Operations.QueueSteps,
             Request,
-            items: r => r.Steps.Select(item => Conversions.Decode(item)).ToArray(),
+            items: r => r.Steps,
             more: r => r.Next is not null,
             resume: (request, r) => request with { After = r.Next },
             cursor: request => request.After,
+            CancellationToken.None);
+        return Pages.Convert(
+            _listed,
+            async (_item, _token) => Conversions.Decode(await LargeValues.WholeAsync(Engine, route, _item, null, _token).ConfigureAwait(Loop.IsCurrent)),
             cancellationToken);
     }
 }
@@ -2618,14 +2634,18 @@ public partial class QueueClient
                 Finished = Conversions.UnlessZero(options.Finished),
             };
         });
-        return Pages.Walk(
+        var _listed = Pages.Walk(
             Engine,
             Wire.Operations.QueueStepJobs,
             Request,
-            items: r => r.Jobs.Select(item => Conversions.Decode(item)).ToArray(),
+            items: r => r.Jobs,
             more: r => r.Next is not null,
             resume: (request, r) => request with { Start = r.Next },
             cursor: request => request.Start,
+            CancellationToken.None);
+        return Pages.Convert(
+            _listed,
+            async (_item, _token) => Conversions.Decode(await LargeValues.WholeAsync(Engine, route, _item, null, _token).ConfigureAwait(Loop.IsCurrent)),
             cancellationToken);
     }
 }
@@ -2669,7 +2689,15 @@ public partial class QueueClient
                 Key = Conversions.UnlessEmpty(options.Key),
             };
         });
-        return Conversions.DecodeQueueSignalReceipt(await Engine.AskAsync(Wire.Operations.QueueSignal, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        Wire.QueueSignalRequest _request = Request();
+        var _offered = new OfferedValue(Engine, route, _request.Value);
+        Task<Wire.QueueSignalReply> _asked = _offered.AskAsync(
+            Wire.Operations.QueueSignal,
+            _request,
+            naming: _file => _request with { Value = [], ValueFile = _file },
+            ask: _one => Engine.AskAsync(Wire.Operations.QueueSignal, _one, cancellationToken),
+            cancellationToken);
+        return Conversions.DecodeQueueSignalReceipt(await _asked.ConfigureAwait(Loop.IsCurrent));
     }
 
     /// <summary>
@@ -3724,4 +3752,102 @@ internal static partial class Conversions
     public static ScheduleInfo Decode(Wire.ScheduleInfo r) =>
         new ScheduleInfo(r.Route, r.Cron, new ReadOnlyMemory<byte>(r.Payload), r.TimeZone, r.Single, r.Misses, Conversions.Instant(r.NextAt)) { Queue = r.Queue is { } _someQueue ? _someQueue : "", Missed = r.Missed is { } _someMissed ? (ScheduleMissedPolicy)_someMissed : default(ScheduleMissedPolicy?), MaxAttempts = r.MaxAttempts is { } _someMaxAttempts ? _someMaxAttempts : default(uint), ExpiresAfter = r.ExpiresAfter is { } _someExpiresAfter ? Units.Time(_someExpiresAfter, 1) : default(TimeSpan), Priority = r.Priority is { } _somePriority ? _somePriority : default(int), Group = r.Group is { } _someGroup ? _someGroup : "", Unique = r.Unique is { } _someUnique ? _someUnique : "", Replace = r.Replace is { } _someReplace ? _someReplace : default(bool), KeepFinished = r.KeepFinished is { } _someKeepFinished ? Units.Time(_someKeepFinished, 1) : default(TimeSpan?), DefaultKeepFinished = r.DefaultKeepFinished is { } _someDefaultKeepFinished ? Units.Time(_someDefaultKeepFinished, 1) : default(TimeSpan) };
 
+}
+
+internal static partial class LargeValues
+{
+    /// <summary>Returns a record with the bytes of each value whose file it names.</summary>
+    public static async ValueTask<Wire.QueueGetReply> WholeAsync(
+        Engine engine, string route, Wire.QueueGetReply r, OfferedValue? offered, CancellationToken cancellationToken)
+    {
+        if (r.Record is { } _record)
+        {
+            r = r with { Record = await WholeAsync(engine, route, _record, offered, cancellationToken).ConfigureAwait(Loop.IsCurrent) };
+        }
+        return r;
+    }
+}
+
+internal static partial class LargeValues
+{
+    /// <summary>Returns a record with the bytes of each value whose file it names.</summary>
+    public static async ValueTask<Wire.QueueJobRecord> WholeAsync(
+        Engine engine, string route, Wire.QueueJobRecord r, OfferedValue? offered, CancellationToken cancellationToken)
+    {
+        if (r.ResultFile is { } _resultFile)
+        {
+            r = r with { Result = await FetchAsync(engine, route, _resultFile, offered, cancellationToken).ConfigureAwait(Loop.IsCurrent) };
+        }
+        return r;
+    }
+}
+
+internal static partial class LargeValues
+{
+    /// <summary>Returns a record with the bytes of each value whose file it names.</summary>
+    public static async ValueTask<Wire.QueueWaitReply> WholeAsync(
+        Engine engine, string route, Wire.QueueWaitReply r, OfferedValue? offered, CancellationToken cancellationToken)
+    {
+        if (r.Record is { } _record)
+        {
+            r = r with { Record = await WholeAsync(engine, route, _record, offered, cancellationToken).ConfigureAwait(Loop.IsCurrent) };
+        }
+        return r;
+    }
+}
+
+internal static partial class LargeValues
+{
+    /// <summary>Returns a record with the bytes of each value whose file it names.</summary>
+    public static async ValueTask<Wire.QueueGetUniqueReply> WholeAsync(
+        Engine engine, string route, Wire.QueueGetUniqueReply r, OfferedValue? offered, CancellationToken cancellationToken)
+    {
+        if (r.Record is { } _record)
+        {
+            r = r with { Record = await WholeAsync(engine, route, _record, offered, cancellationToken).ConfigureAwait(Loop.IsCurrent) };
+        }
+        return r;
+    }
+}
+
+internal static partial class LargeValues
+{
+    /// <summary>Returns a record with the bytes of each value whose file it names.</summary>
+    public static async ValueTask<Wire.QueueSetStepReply> WholeAsync(
+        Engine engine, string route, Wire.QueueSetStepReply r, OfferedValue? offered, CancellationToken cancellationToken)
+    {
+        if (r.ValueFile is { } _valueFile)
+        {
+            r = r with { Value = await FetchAsync(engine, route, _valueFile, offered, cancellationToken).ConfigureAwait(Loop.IsCurrent) };
+        }
+        return r;
+    }
+}
+
+internal static partial class LargeValues
+{
+    /// <summary>Returns a record with the bytes of each value whose file it names.</summary>
+    public static async ValueTask<Wire.QueueStep> WholeAsync(
+        Engine engine, string route, Wire.QueueStep r, OfferedValue? offered, CancellationToken cancellationToken)
+    {
+        if (r.ValueFile is { } _valueFile)
+        {
+            r = r with { Value = await FetchAsync(engine, route, _valueFile, offered, cancellationToken).ConfigureAwait(Loop.IsCurrent) };
+        }
+        return r;
+    }
+}
+
+internal static partial class LargeValues
+{
+    /// <summary>Returns a record with the bytes of each value whose file it names.</summary>
+    public static async ValueTask<Wire.QueueStepJob> WholeAsync(
+        Engine engine, string route, Wire.QueueStepJob r, OfferedValue? offered, CancellationToken cancellationToken)
+    {
+        if (r.ResultFile is { } _resultFile)
+        {
+            r = r with { Result = await FetchAsync(engine, route, _resultFile, offered, cancellationToken).ConfigureAwait(Loop.IsCurrent) };
+        }
+        return r;
+    }
 }

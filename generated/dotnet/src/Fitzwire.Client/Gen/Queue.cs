@@ -6985,7 +6985,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows,
+        Needs = request => Capability.Flows | (request.ValueFile is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueSetStepRequest, Codecs.ReadQueueSetStepRequest),
         Reply = new(Codecs.WriteQueueSetStepReply, Codecs.ReadQueueSetStepReply),
     };
@@ -7100,7 +7100,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.FlowScope,
+        Needs = request => Capability.FlowScope | (request.ValueFile is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueSignalRequest, Codecs.ReadQueueSignalRequest),
         Reply = new(Codecs.WriteQueueSignalReply, Codecs.ReadQueueSignalReply),
     };

@@ -14,6 +14,8 @@ internal sealed class Checkpoint(Reservation held, Job? job, string name)
 
     private bool HasOutcome => job?.HasOutcome ?? held.HasOutcome;
 
+    private StepValues Values => new(held, job, name);
+
     public static void CheckName(string? name)
     {
         int size = Texts.Bytes(name ?? "");
@@ -77,6 +79,7 @@ internal sealed class Checkpoint(Reservation held, Job? job, string name)
         Engine.OperationAsync<byte[]?>(Operations.QueueSteps, held.Route, async () =>
             await ListAsync(cancellationToken) switch
             {
+                { ValueFile: { } file } => await Values.FetchAsync(file, cancellationToken),
                 { Value: { } value } => value,
                 { TimedOut: true } => throw TimedOut(),
                 // Without a value or a timeout, only an empty list of jobs makes a step done.
@@ -103,7 +106,8 @@ internal sealed class Checkpoint(Reservation held, Job? job, string name)
     }
 
     /// <summary>Stores a failure as the step's result. False: the step has another result.</summary>
-    public Task<bool> FailAsync(Wire.QueueStepFailure failure, string? follows, CancellationToken cancellationToken) =>
+    public Task<bool> FailAsync(
+        Wire.QueueStepFailure failure, Traces? traces, string? follows, CancellationToken cancellationToken) =>
         Engine.OperationAsync(Operations.QueueFailStep, held.Route, async () =>
         {
             var request = new QueueFailStepRequest
@@ -114,6 +118,8 @@ internal sealed class Checkpoint(Reservation held, Job? job, string name)
                 Name = name,
                 Failure = failure,
                 Follows = follows,
+                Causes = traces?.Causes,
+                Trace = traces?.Trace,
             };
             return (await WriteAsync(Operations.QueueFailStep, request, cancellationToken)).Stored;
         });
@@ -141,15 +147,18 @@ internal sealed class Checkpoint(Reservation held, Job? job, string name)
 
     private async Task<byte[]> SendAsync(byte[] value, CancellationToken cancellationToken)
     {
-        if (value.Length > Bounds.QueueResultBytesMax)
-        {
-            throw Failures.Invalid(
-                $"step \"{name}\": {value.Length} bytes, but at most {Bounds.QueueResultBytesMax} bytes fit "
-                + "(queue_result_bytes_max)");
-        }
         var request = new QueueSetStepRequest { Route = held.Route, MessageId = held.Id, Name = name, Value = value };
-        QueueSetStepReply reply = await WriteAsync(Operations.QueueSetStep, request, cancellationToken);
-        return reply.TimedOut ? throw TimedOut() : reply.Value;
+        OfferedValue? large = LargeValues.IsLarge(value)
+            ? new(Engine, held.Route, value) { Name = $"step \"{name}\"", Handler = job?.Uploading }
+            : null;
+        QueueSetStepReply reply = large is null
+            ? await SetAsync(request)
+            : await large.SendAsync(file => SetAsync(request with { Value = [], ValueFile = file }), cancellationToken);
+        if (reply.TimedOut) throw TimedOut();
+        return reply.ValueFile is { } stored ? await Values.FetchAsync(stored, cancellationToken, large) : reply.Value;
+
+        Task<QueueSetStepReply> SetAsync(QueueSetStepRequest one) =>
+            WriteAsync(Operations.QueueSetStep, one, cancellationToken);
     }
 
     private async Task<TReply> WriteAsync<TRequest, TReply>(

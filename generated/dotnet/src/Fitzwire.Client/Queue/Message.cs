@@ -95,10 +95,13 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
         Reservation?.ExtendAsync(reservation, cancellationToken) ?? Consumed(Operations.QueueExtend);
 
     /// <summary>
-    /// Sets the result for the job's record, at most 16 KiB (<c>queue_result_bytes_max</c>). It copies the bytes and
+    /// Sets the result for the job's record, at most 16 MiB (<c>queue_value_bytes_max</c>). It copies the bytes and
     /// sends nothing: the last result travels with the message's completion or commit, and with no other outcome.
     /// </summary>
     /// <remarks>
+    /// A result above 16 KiB (<c>queue_result_bytes_max</c>) is uploaded first, and is too large for a broker without
+    /// the capability <c>job_history</c>. If storage has no room for it, a completion gives the record
+    /// <c>ResultDropped</c>, and a commit is not applied: in a handler it waits for room, and otherwise it fails.
     /// It throws <c>config.invalid</c> above the limit, <c>handle.stale</c> once the delivery has an outcome, and
     /// <c>conn.unsupported</c> if the broker lacks the capability <c>job_control</c>. If the first or the last of these
     /// escapes a handler, its job becomes a dead letter, because a retry would repeat the work and fail again.

@@ -74,6 +74,9 @@ internal sealed class Reservation(
     /// <summary>Whether a received message has an outcome. A handler's job keeps track of its own.</summary>
     public bool HasOutcome => _settled || _completed || IsSuspended;
 
+    /// <summary>Whether its result must be uploaded before its completion.</summary>
+    public bool HasLargeResult => LargeValues.IsLarge(_result);
+
     /// <summary>The error of an outcome that comes too late.</summary>
     public static FitzException Stale() =>
         Failures.Of(ErrorCodes.HandleStale, "the reservation has ended, or this delivery already has an outcome");
@@ -159,7 +162,9 @@ internal sealed class Reservation(
         Outcome = verdict.Outcome,
         Delay = verdict.DelayMs,
         Reason = verdict.Reason,
-        Result = verdict.Outcome == QueueOutcome.Complete ? _result : null,
+        Result = IsWithoutFile(verdict) && !HasLargeResult ? _result : null,
+        ResultFile = verdict.ResultFile,
+        ResultDropped = Conversions.UnlessZero(IsWithoutFile(verdict) && HasLargeResult),
         Unstarted = Conversions.UnlessZero(verdict.IsUnstarted),
         Undecodable = Conversions.UnlessZero(verdict.IsUndecodable),
         Pause = verdict.PauseMs,
@@ -167,6 +172,29 @@ internal sealed class Reservation(
         Causes = verdict.Traces?.Causes,
         Trace = verdict.Traces?.Trace,
     };
+
+    private static bool IsWithoutFile(Verdict verdict) =>
+        verdict is { Outcome: QueueOutcome.Complete, ResultFile: null };
+
+    /// <summary>Uploads a large result, and returns the completion. If storage has no room, that has no file.</summary>
+    public async Task<Verdict> UploadResultAsync(UploadingHandler? handler, CancellationToken cancellationToken)
+    {
+        if (OfferResult(handler, isDroppable: true) is not { } result) return Verdict.Complete;
+        try
+        {
+            return Verdict.Complete with { ResultFile = await result.SendAsync(Task.FromResult, cancellationToken) };
+        }
+        catch (FitzException error) when (error.Code == ErrorCodes.AttachmentFull)
+        {
+            handler?.Report(error);
+            return Verdict.Complete;
+        }
+    }
+
+    private OfferedValue? OfferResult(UploadingHandler? handler, bool isDroppable) =>
+        _result is { } result && LargeValues.IsLarge(result)
+            ? new(session.Engine, route, result) { Name = "result", Handler = handler, IsDroppable = isDroppable }
+            : null;
 
     /// <summary>
     /// Returns the outcome of a message that does not decode. A broker without job_endings would retry it forever, so
@@ -186,9 +214,17 @@ internal sealed class Reservation(
     public void SetResult(byte[] result, Func<bool> isSettled) => session.Engine.Loop.Do(() =>
     {
         if (isSettled()) throw Stale();
-        QueueSettlement completion = Settlement(Verdict.Complete) with { Result = result };
-        var alone = new QueueSettleRequest { Route = route, Settlements = [completion] };
-        session.Engine.RequireFit(session.Engine.Latest!.Prepare(Operations.QueueSettle, alone).Value.Length);
+        Engine engine = session.Engine;
+        if (LargeValues.IsLarge(result) && LargeValues.AreKnownTo(engine.Latest!))
+        {
+            if (LargeValues.Excess(engine, result) is { } excess) throw Failures.Invalid($"the result has {excess}");
+        }
+        else
+        {
+            QueueSettlement completion = Settlement(Verdict.Complete) with { Result = result, ResultDropped = null };
+            var alone = new QueueSettleRequest { Route = route, Settlements = [completion] };
+            engine.RequireFit(engine.Latest!.Prepare(Operations.QueueSettle, alone).Value.Length);
+        }
         _result = result;
     });
 
@@ -243,15 +279,32 @@ internal sealed class Reservation(
 
     /// <summary>Commits with the completion of a received message.</summary>
     public Task<IReadOnlyList<ulong>> CommitAsync(Commit commit, CancellationToken cancellationToken) =>
-        CommitAsync(commit, () => HasOutcome, () => _settled = true, cancellationToken);
+        CommitAsync(commit, null, () => HasOutcome, () => _settled = true, cancellationToken);
 
     /// <summary>Commits with the completion of the message, unless it is settled, and reports when it is gone.</summary>
     public Task<IReadOnlyList<ulong>> CommitAsync(
-        Commit commit, Func<bool> isSettled, Action settle, CancellationToken cancellationToken)
+        Commit commit, Job? job, Func<bool> isSettled, Action settle, CancellationToken cancellationToken)
     {
+        // A commit cannot say that it has dropped a result.
+        (OfferedValue? large, byte[]? inline) = session.Engine.Loop.Do(() =>
+            HasLargeResult ? (OfferResult(job?.Uploading, isDroppable: false), default(byte[])) : (null, _result));
         PlannedCommit planned = commit.Plan(
-            new() { Route = route, MessageId = Id, SentAt = delivery.SentAt, Token = Token, Result = _result });
-        return planned.RunAsync(session.Engine, SendAsync, cancellationToken);
+            new() { Route = route, MessageId = Id, SentAt = delivery.SentAt, Token = Token, Result = inline });
+        return RunAsync();
+
+        async Task<IReadOnlyList<ulong>> RunAsync()
+        {
+            try
+            {
+                return await planned.RunAsync(session.Engine, SendAsync, cancellationToken, large)
+                    .ConfigureAwait(Loop.IsCurrent);
+            }
+            catch (FitzException error) when (large is { IsUnstorable: true })
+            {
+                job?.ResultFailed(error);
+                throw;
+            }
+        }
 
         async Task<IReadOnlyList<ulong>> SendAsync(Func<Task<IReadOnlyList<ulong>>> send)
         {
@@ -285,6 +338,7 @@ internal sealed class Reservation(
             QueueSettleReply reply;
             try
             {
+                if (IsWithoutFile(verdict)) verdict = await UploadResultAsync(null, cancellationToken);
                 reply = await session.ExchangeAsync(
                     Operations.QueueSettle,
                     new() { Route = route, Settlements = [Settlement(verdict)] },

@@ -26,6 +26,9 @@ internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = n
     /// <summary>The causes and the trace of a retry or rejection that stems from an exception.</summary>
     public Traces? Traces { get; init; }
 
+    /// <summary>The upload of a completion's large result. Without it, such a result is dropped .</summary>
+    public QueueValueFile? ResultFile { get; init; }
+
     public static Verdict Complete => new(QueueOutcome.Complete);
 
     public static Verdict Release => new(QueueOutcome.Release);

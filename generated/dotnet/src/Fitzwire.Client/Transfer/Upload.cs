@@ -11,7 +11,16 @@ internal sealed class Upload(Transfer transfer, Session session, bool pipe, Atta
 
     /// <summary>Stores a stream as a file. No message names it yet, so a failure has the outcome rejected.</summary>
     public static Task<Attachment> FileAsync(
-        Engine engine, string route, Stream source, bool isBody, CancellationToken cancellationToken)
+        Engine engine, string route, Stream source, bool isBody, CancellationToken cancellationToken) =>
+        FileAsync(engine, route, source, isBody, isValue: false, cancellationToken);
+
+    /// <summary>The same for a step's value, a signal or a result. It takes the slot of a body.</summary>
+    public static Task<Attachment> ValueAsync(
+        Engine engine, string route, Stream source, CancellationToken cancellationToken) =>
+        FileAsync(engine, route, source, isBody: true, isValue: true, cancellationToken);
+
+    private static Task<Attachment> FileAsync(
+        Engine engine, string route, Stream source, bool isBody, bool isValue, CancellationToken cancellationToken)
     {
         return Transfer.RunAsync(engine, FitzTelemetry.AttachmentUploadOperation, route, StoreAsync, cancellationToken);
 
@@ -23,7 +32,7 @@ internal sealed class Upload(Transfer transfer, Session session, bool pipe, Atta
                 await first; // before the slot, because the source may wait for another transfer
                 Link transfers = engine.State<Link>();
                 await transfer.TakeSlotAsync(isBody ? transfers.BodyUploads : transfers.Uploads);
-                Upload upload = await CreateAsync(transfer, route, pipe: false);
+                Upload upload = await CreateAsync(transfer, route, pipe: false, isValue);
                 return new(upload.Id, await upload.WriteAsync(source, first));
             }
             catch (FitzException error)
@@ -33,14 +42,16 @@ internal sealed class Upload(Transfer transfer, Session session, bool pipe, Atta
         }
     }
 
-    public static async Task<Upload> CreateAsync(Transfer transfer, string route, bool pipe)
+    public static async Task<Upload> CreateAsync(Transfer transfer, string route, bool pipe, bool isValue = false)
     {
         Engine engine = transfer.Engine;
-        byte[] value = Session.Encode(Operations.AttachmentCreate, new() { Route = route, Pipe = pipe });
+        byte[] value = Session.Encode(
+            Operations.AttachmentCreate, new() { Route = route, Pipe = pipe, Value = Conversions.UnlessZero(isValue) });
         TimeSpan until = transfer.Deadline;
         for (int failures = 0; ; failures++)
         {
             Session session = await transfer.SessionAsync(until);
+            if (isValue) session.Require(Capability.JobHistory);
             try
             {
                 var request = new Request(Operations.AttachmentCreate, value) { Arrived = Arrived };

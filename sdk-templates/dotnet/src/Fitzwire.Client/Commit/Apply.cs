@@ -62,13 +62,24 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
     /// <param name="engine">The client.</param>
     /// <param name="around">Runs on the loop, and is given the function that sends the commit.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <param name="result">The large result of the message that it completes.</param>
     public Task<IReadOnlyList<ulong>> RunAsync(
         Engine engine,
         Func<Func<Task<IReadOnlyList<ulong>>>, Task<IReadOnlyList<ulong>>> around,
-        CancellationToken cancellationToken) =>
-        engine.ScopeAsync(FitzTelemetry.CommitOperation, parts is [var first, ..] ? first.Route : "", async () =>
+        CancellationToken cancellationToken,
+        OfferedValue? result = null)
+    {
+        return engine.ScopeAsync(FitzTelemetry.CommitOperation, parts is [var first, ..] ? first.Route : "", async () =>
         {
             CommitApplyRequest request = ForBroker(engine.Latest, Request(engine));
+            Task<IReadOnlyList<ulong>> applied = result is null
+                ? ApplyAsync(request)
+                : result.SendAsync(file => ApplyAsync(WithResult(request, file)), cancellationToken, parts.Length - 1);
+            return await applied.ConfigureAwait(Loop.IsCurrent);
+        });
+
+        async Task<IReadOnlyList<ulong>> ApplyAsync(CommitApplyRequest request)
+        {
             string route = (Array.Find(parts, part => part.Part is not CommitPartCheck) ?? parts[0]).Route;
             Attachment?[] attachments = Array.ConvertAll(parts, part => part.Attachment);
             if (Telemetry.Sender is not null) await engine.KnownAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -86,7 +97,15 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
                 session,
                 await Writing.CallAsync(
                     session, Operations.CommitApply, ForBroker(session, request), cancellationToken));
-        });
+        }
+    }
+
+    private static CommitApplyRequest WithResult(CommitApplyRequest request, QueueValueFile file)
+    {
+        var complete = (CommitPartComplete)request.Parts[^1];
+        CommitValueFile named = new() { Id = file.Id, Size = file.Size };
+        return request with { Parts = [.. request.Parts.SkipLast(1), complete with { ResultFile = named }] };
+    }
 
     /// <summary>Leaves out the completion's token if a session's broker cannot read it .</summary>
     private static CommitApplyRequest ForBroker(Session? session, CommitApplyRequest request) =>

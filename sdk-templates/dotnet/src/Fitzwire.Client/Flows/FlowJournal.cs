@@ -65,7 +65,7 @@ internal sealed class FlowJournal(Job job)
     /// <summary>Removes the call that returns next, if it is ready.</summary>
     public FlowCall? TakeNext()
     {
-        if (!_ready.TryPeek(out FlowCall? call, out _)) return null;
+        if (!_ready.TryPeek(out FlowCall? call, out _) || call.Unfetched is not null) return null;
         if (call.Kind == FlowCallKind.Results) return call.Children is null ? null : _ready.Dequeue();
         if (call.Failure is { IsStored: false } failure) _failures.Add((failure, _lastReturned));
         // A send may be listed before the results that were returned while it ran, and a failure must follow those.
@@ -109,7 +109,10 @@ internal sealed class FlowJournal(Job job)
 
     private async Task StoreAsync(StepFailedException error, string? follows)
     {
-        error.IsStored = await new Checkpoint(Held, job, error.Step).FailAsync(error.Failure, follows, job.Working);
+        // Off the loop, because an exception's text is code of the program.
+        Traces? traces = error.Cause is { } cause ? await Task.Run(() => job.TracesOf(cause)) : null;
+        var checkpoint = new Checkpoint(Held, job, error.Step);
+        error.IsStored = await checkpoint.FailAsync(error.Failure, traces, follows, job.Working);
         if (error.IsStored) return;
         FitzException overtaken = Failures.Of(
             ErrorCodes.HandleStale, $"step \"{error.Step}\" has failed in this run, but has another result");

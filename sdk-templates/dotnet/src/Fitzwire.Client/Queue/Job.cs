@@ -40,6 +40,10 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>How its steps have ended. It is made on first use, on the loop.</summary>
     public StepHistory Steps => _steps ??= new(this, consumer.Reporter);
 
+    /// <summary>Has the upload of a value repeated while the handler runs.</summary>
+    public UploadingHandler Uploading =>
+        new(error => consumer.Reporter.RequestFailed(reservation.Route, error), Working);
+
     /// <summary>Why the handler cannot choose the outcome. Null: it can.</summary>
     private FitzException? Rejection => _steps?.Rejection;
 
@@ -124,6 +128,19 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
             finish = cancelled ? () => Interrupted(error) : () => Failed(error, reason);
         }
         await reservation.Waiting; // a wait that the handler has not awaited decides the outcome
+        if (reservation.HasLargeResult && finish == Succeeded) // in the handler's slot, so renewals continue
+        {
+            try
+            {
+                Verdict completion = await Engine.Loop.Do(UploadResultAsync);
+                finish = () => Complete(completion);
+            }
+            catch (Exception error)
+            {
+                failure = error;
+                finish = () => ResultNotStored(error);
+            }
+        }
         Telemetry.EndHandler(handling, reservation.IsSuspended ? null : failure);
         Engine.Loop.Post(() =>
         {
@@ -151,10 +168,28 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>Describes an exception, if the consumer sends traces.</summary>
     public Traces? TracesOf(Exception error) => consumer.Options.Traces ? Traces.Of(error) : null;
 
+    private void Succeeded() => Complete(Verdict.Complete);
+
     /// <summary>Completes the message, even after an outcome that the SDK has chosen.</summary>
-    private void Succeeded()
+    private void Complete(Verdict completion)
     {
-        if (!_decided) Settle(Verdict.Complete);
+        if (!_decided) Settle(completion);
+    }
+
+    /// <summary>Uploads the result of a handler that has returned, unless no completion can follow.</summary>
+    private Task<Verdict> UploadResultAsync() => _decided || Rejection is not null
+        ? Task.FromResult(Verdict.Complete)
+        : reservation.UploadResultAsync(Uploading, CancellationToken.None);
+
+    /// <summary>Retries a job whose result was not uploaded, or rejects it if none ever can be .</summary>
+    private void ResultNotStored(Exception error)
+    {
+        if (_settled) return;
+        if (error is OperationCanceledException { InnerException: { } last }) error = last;
+        Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, error);
+        string reason = Traces.ReasonOf(error);
+        bool isFinal = error is FitzException { Code: ErrorCodes.ConfigInvalid };
+        Settle(isFinal ? Verdict.Reject(reason) : Verdict.Retry(reason));
     }
 
     /// <summary>Ends a delivery after an interrupted step. The job has not failed, so it uses no attempt.</summary>
@@ -237,18 +272,42 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     }
 
     /// <summary>Sends an outcome that the handler has chosen, and waits until it is durable.</summary>
-    public Task DecideAsync(Verdict verdict, CancellationToken cancellationToken) => Engine.Loop.CallAsync(() =>
+    public Task DecideAsync(Verdict verdict, CancellationToken cancellationToken) =>
+        Engine.Loop.CallAsync(() => SendChosenAsync(verdict, cancellationToken));
+
+    private async Task SendChosenAsync(Verdict verdict, CancellationToken cancellationToken)
+    {
+        CheckUndecided(verdict, cancellationToken);
+        if (verdict.Outcome == QueueOutcome.Complete && reservation.HasLargeResult)
+        {
+            try
+            {
+                verdict = await reservation.UploadResultAsync(Uploading, cancellationToken);
+            }
+            catch (Exception error) when (
+                error is FitzException || (error.InnerException is FitzException && Working.IsCancellationRequested))
+            {
+                CheckUndecided(verdict, CancellationToken.None);
+                _decided = true;
+                ResultNotStored(error);
+                throw;
+            }
+            CheckUndecided(verdict, cancellationToken);
+        }
+        _decided = true;
+        var answered = new Deferred();
+        Settle(verdict, answered);
+        if (verdict.PauseMs is not null) consumer.ReleasePaused(reservation, verdict.PausesQueue);
+        await Engine.Clock.OrCancelled(answered.Task, cancellationToken);
+    }
+
+    private void CheckUndecided(Verdict verdict, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (Rejection is { } rejection) throw rejection;
         if (verdict.Outcome == QueueOutcome.Complete ? _decided : _settled) throw Reservation.Stale();
         if (reservation.IsWaiting) throw Reservation.Stale();
-        _decided = true;
-        var answered = new Deferred();
-        Settle(verdict, answered);
-        if (verdict.PauseMs is not null) consumer.ReleasePaused(reservation, verdict.PausesQueue);
-        return Engine.Clock.OrCancelled(answered.Task, cancellationToken);
-    });
+    }
 
     /// <summary>Keeps a result for as long as the handler can complete the message, also after a timeout.</summary>
     public void SetResult(byte[] result) => reservation.SetResult(result, () => _decided);
@@ -282,7 +341,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 
     /// <summary>Commits with the completion of the message, after which the handler's result settles nothing.</summary>
     public Task<IReadOnlyList<ulong>> CommitAsync(Commit commit, CancellationToken cancellationToken) =>
-        reservation.CommitAsync(commit, () => _decided || Rejection is not null, Committed, cancellationToken);
+        reservation.CommitAsync(commit, this, () => _decided || Rejection is not null, Committed, cancellationToken);
 
     private void Committed()
     {

@@ -30,11 +30,12 @@ public partial class QueueMessage
     /// <summary>
     /// Lists the jobs of a step with their states and results, in the order of sending. It does not wait for them, so
     /// in a flow use the flow's own method. An unknown step is <c>queue.bad_request</c>. It needs await or consume
-    /// access to their queues.
+    /// access to their queues. If a large result cannot be fetched in a handler, the job is redelivered after 5 seconds
+    /// without using an attempt.
     /// </summary>
     public virtual IAsyncEnumerable<QueueStepJob> ResultsAsync(
         string name, CancellationToken cancellationToken = default) =>
-        new QueueClient(Held.Session.Engine).StepJobsAsync(Route, Id, name, null, cancellationToken);
+        new StepValues(Held, Job, name).JobsAsync(cancellationToken);
 
     /// <summary>
     /// Runs a function unless the job already has a value for this step, stores what it returns, and returns the stored
@@ -45,9 +46,9 @@ public partial class QueueMessage
     /// <para>
     /// Before the function runs, it fails with <c>config.invalid</c> for a step that has jobs or has timed out,
     /// <c>handle.stale</c> if the delivery has an outcome, and <c>conn.unsupported</c> if the broker lacks the
-    /// capability <c>flows</c>. It also fails for too many steps (<c>queue_steps_max</c>), and afterwards above 16 KiB
-    /// (<c>queue_result_bytes_max</c>). If one of these two errors escapes a handler, its job becomes a dead letter,
-    /// because a retry would fail again.
+    /// capability <c>flows</c>. It also fails for too many steps (<c>queue_steps_max</c>), and afterwards above 16 MiB
+    /// (<c>queue_value_bytes_max</c>), or 16 KiB if the broker lacks the capability <c>job_history</c>. If one of these
+    /// two errors escapes a handler, its job becomes a dead letter, because a retry would fail again.
     /// </para>
     /// <para>
     /// In a handler, the value is resent through an outage until the handler is cancelled. If a request of a step or a

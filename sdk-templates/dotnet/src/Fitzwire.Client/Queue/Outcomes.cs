@@ -24,7 +24,10 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
     private const int PauseBytes = 23;
 
     /// <summary>The most bytes that causes and a trace take besides their text, with the start of their list.</summary>
-    private const int TracesBytes = 23;
+    private const int TracesBytes = 25;
+
+    /// <summary>The most bytes that a result's file or the mark dropped takes, with the start of their list.</summary>
+    private const int LargeResultBytes = 41;
 
     /// <summary>The most bytes that a correlated SETTLE takes besides its route and its settlements.</summary>
     private const int RequestBytes = 37;
@@ -88,6 +91,7 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
         if (_ready.Count == 0 || engine.Open is not { } session) return;
         List<Entry> ready = _ready;
         _ready = [];
+        if (!LargeValues.AreKnownTo(session)) ready.ForEach(RejectLargeResult);
         if (!session.HasJobControl) ready.ForEach(DropResult);
         if (!session.Capabilities.HasFlag(Capability.JobSteering)) ready.ForEach(SnoozeForPause);
         foreach (IGrouping<string, Entry> queue in ready.Where(_unanswered.Contains).GroupBy(entry => entry.Route))
@@ -111,6 +115,30 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
             new(FitzTelemetry.QueueRequestFailedEvent, entry.Route, Error: error),
             $"queue request failed: message {entry.Settlement.MessageId} is completed without its result");
     }
+
+    /// <summary>
+    /// Makes a dead letter of a job whose large result was set before a rollback or failover to a broker without such
+    /// results. A completion would show that result as empty.
+    /// </summary>
+    private void RejectLargeResult(Entry entry)
+    {
+        if (!HasLargeResult(entry.Settlement)) return;
+        FitzException error = Failures.Invalid(
+            $"the result exceeds {Bounds.QueueResultBytesMax} bytes (queue_result_bytes_max), "
+            + "and the broker lacks the capability job_history");
+        entry.Settlement = entry.Settlement with
+        {
+            Outcome = QueueOutcome.Reject,
+            Reason = Traces.ReasonOf(error),
+            ResultFile = null,
+            ResultDropped = null,
+        };
+        entry.Answered?.TrySetException(error);
+        reporter.RequestFailed(entry.Route, error);
+    }
+
+    private static bool HasLargeResult(QueueSettlement settlement) =>
+        settlement is { ResultFile: not null } or { ResultDropped: true };
 
     /// <summary>Replaces a pause with a snooze and logs that, for a broker that would reject the whole batch.</summary>
     private void SnoozeForPause(Entry entry)
@@ -142,6 +170,7 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
         if (settlement is { Unstarted: true } or { Undecodable: true }) size += MarkBytes;
         if (settlement.Pause is not null) size += PauseBytes;
         if (settlement.Result is { } result) size += ResultBytes + result.Length;
+        if (HasLargeResult(settlement)) size += LargeResultBytes;
         if (settlement.Trace is { } trace) size += TracesBytes + Texts.Bytes(trace);
         if (settlement.Causes is { } causes) size += Texts.Bytes(causes);
         return size;
@@ -243,7 +272,7 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
     {
         if (!_unanswered.Remove(entry)) return;
         entry.Limit?.Dispose();
-        if (error is null) entry.Answered?.SetResult();
-        else entry.Answered?.SetException(error);
+        if (error is null) entry.Answered?.TrySetResult();
+        else entry.Answered?.TrySetException(error);
     }
 }

@@ -87,6 +87,14 @@ internal sealed class StepHistory(Job job, Reporter reporter)
         _interrupted[name] = Failures.Named(operation.Name, job.Reservation.Route, error);
     }
 
+    /// <summary>Decides the outcome after a failed fetch of a value. No later fetch repairs a corrupt one.</summary>
+    public void FetchFailed(string name, Exception error)
+    {
+        if (error is FitzException { Code: ErrorCodes.AttachmentCorrupt } corrupt) RejectJob(corrupt);
+        else if (error is OperationCanceledException) RequestFailed(name, Wire.Operations.AttachmentRead, error);
+        else Interrupt(name, error);
+    }
+
     /// <summary>Warns if a step's function begins after that of another step has failed.</summary>
     public void FunctionBegins(string name)
     {

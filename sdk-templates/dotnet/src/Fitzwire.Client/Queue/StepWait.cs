@@ -24,8 +24,9 @@ internal sealed class StepWait(Reservation held, Job? job, string name)
         QueueAwaitStepReply? reply = await Engine
             .OperationAsync(Operations.QueueAwaitStep, held.Route, () => InOrderAsync(timeout, cancellationToken))
             .ConfigureAwait(Loop.IsCurrent);
-        if (reply is not null) return reply.State == QueueAwaitState.Done ? reply.Value : null;
-        throw Suspension(held, job, name); // outside the operation, whose span is no error
+        if (reply is null) throw Suspension(held, job, name); // outside the operation, whose span is no error
+        if (reply.ValueFile is not { } file) return reply.State == QueueAwaitState.Done ? reply.Value : null;
+        return await new StepValues(held, job, name).FetchAsync(file, cancellationToken).ConfigureAwait(Loop.IsCurrent);
     }
 
     /// <summary>Returns the error that ends a delivery at a step.</summary>

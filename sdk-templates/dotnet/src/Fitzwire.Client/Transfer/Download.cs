@@ -20,6 +20,13 @@ internal static class Download
             FitzException error = Failures.Of(ErrorCodes.AttachmentTooLarge, text);
             throw Failures.Named(FitzTelemetry.AttachmentDownloadOperation, route, error);
         }
+        return await BytesAsync(engine, route, body, pipe, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+    }
+
+    /// <summary>Returns a large body or value, whose size the caller has checked.</summary>
+    public static async Task<byte[]> BytesAsync(
+        Engine engine, string route, Attachment body, bool pipe, CancellationToken cancellationToken)
+    {
         byte[] bytes = new byte[body.Size];
         var sink = new MemoryStream(bytes);
         await RunAsync(engine, route, Copy, cancellationToken).ConfigureAwait(Loop.IsCurrent);
