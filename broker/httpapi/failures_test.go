@@ -20,3 +20,12 @@ func TestFailuresKeepTheirCausesTraceAndWorker(t *testing.T) {
 		`"reason":"first","causes":"a\nb","trace":"at x"`,
 		`"reason":"second","causes":"`+long[:bounds.QueueReasonBytesMax]+`","trace":"topx`, `x\n...\nx`, `xbottom"`)
 }
+
+// Q-204
+func TestFailedStepKeepsItsCausesAndTrace(t *testing.T) {
+	c := start(t).dial()
+	id := withID(member(c.call("queue.send", jobs+`,"body":"x"`), "id"))
+	long := strings.Repeat("x", 2*bounds.QueueTraceBytesMax)
+	c.call("queue.fail_step", c.reserve()+`,"name":"charge","failure":{"reason":"no"},"causes":"`+long+`","trace":"top`+long+`bottom"`)
+	c.call("queue.failures", id, `"causes":"`+long[:bounds.QueueReasonBytesMax]+`","trace":"topx`, `x\n...\nx`, `xbottom"`)
+}

@@ -11,9 +11,10 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/httpshape"
 )
 
-// This file moves large bodies and attachments as raw bytes, one block at a time (invariants 2 and 3).
+// This file moves large bodies, large values and attachments as raw bytes, one block at a time (invariants 2 and 3).
 
 const (
 	blockBytes = bounds.AttachmentBlockBytes
@@ -37,15 +38,24 @@ func upload(x *exchange) error {
 	if err != nil {
 		return err
 	}
-	if limit := x.server.Limits.AttachmentBytesMax; x.request.ContentLength > limit {
-		return endpoint.FromCode(wire.CodeAttachmentTooLarge, fmt.Sprintf("the body exceeds %d bytes (attachment_bytes_max)", limit))
+	isValue, err := x.flagParameter("value")
+	if err != nil {
+		return err
+	}
+	limit, name := x.server.Limits.AttachmentBytesMax, "attachment_bytes_max"
+	if isValue {
+		limit, name = bounds.QueueValueBytesMax, httpshape.ValueLimit
+	}
+	if x.request.ContentLength > limit {
+		return endpoint.FromCode(wire.CodeAttachmentTooLarge, fmt.Sprintf("the body exceeds %d bytes (%s)", limit, name))
 	}
 	if err := x.reserveTransfer(); err != nil {
 		return err
 	}
 	ctx := x.request.Context()
 	var file wire.AttachmentCreateReply
-	if err := x.session.ask(ctx, wire.TypeAttachmentCreate, &wire.AttachmentCreateRequest{Route: target}, &file); err != nil {
+	create := &wire.AttachmentCreateRequest{Route: target, Value: isValue, HasValue: isValue}
+	if err := x.session.ask(ctx, wire.TypeAttachmentCreate, create, &file); err != nil {
 		return err
 	}
 	size, err := writeBlocks(x, file.Key)

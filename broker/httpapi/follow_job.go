@@ -25,7 +25,12 @@ func followJob(x *exchange) error {
 		x.begin(http.StatusNoContent, typeEvents)
 		return nil
 	}
+	asFiles, err := x.flagParameter("as_files")
+	if err != nil {
+		return err
+	}
 	members := x.queryMembers("route", "id")
+	members["as_files"] = asFiles
 	var last jobSample // of the last event
 	var lastSent time.Time
 	for wait := time.Duration(0); ; wait = progressInterval {

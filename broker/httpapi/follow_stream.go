@@ -55,11 +55,12 @@ func followStream(x *exchange) error {
 // firstRead returns the members of the stream.read with which a request begins or resumes.
 func firstRead(x *exchange) (map[string]any, error) {
 	members := x.queryMembers("selector", "from")
-	switch inline, given := x.query["inline"]; {
-	case inline == "true":
+	inline, err := x.flagParameter("inline")
+	if err != nil {
+		return nil, err
+	}
+	if inline {
 		members["inline"], members["page_size"] = true, 1 // so that each record has the whole of http_body_bytes_max
-	case given && inline != "false":
-		return nil, endpoint.Invalid("inline", "must be true or false")
 	}
 	source, id := "Last-Event-ID", x.request.Header.Get("Last-Event-ID")
 	if id == "" {

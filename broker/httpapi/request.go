@@ -73,6 +73,15 @@ func (x *exchange) routeParameter(name string) (string, error) {
 	return value, nil
 }
 
+// flagParameter returns a query parameter that is true or false. An absent one is false.
+func (x *exchange) flagParameter(name string) (bool, error) {
+	value, given := x.query[name]
+	if given && value != "true" && value != "false" {
+		return false, endpoint.Invalid(name, "must be true or false")
+	}
+	return value == "true", nil
+}
+
 // firstBuffer is the memory that a body gets before any of it has arrived.
 const firstBuffer = 4 << 10
 
@@ -92,7 +101,9 @@ func (x *exchange) readJSON() (endpoint.Request, error) {
 				"the body exceeds %d bytes (http_body_bytes_max); send a larger payload to %sattachment.upload", limit, prefix)
 		}
 		if x.bodyRead {
-			return endpoint.Request{Body: body, Header: x.request.Header, Limits: x.server.Limits, Reserve: x.reserve}, nil
+			return endpoint.Request{
+				Body: body, Header: x.request.Header, Limits: x.server.Limits, Reserve: x.reserve, Format: x.server.Format,
+			}, nil
 		}
 		size := min(max(2*have, firstBuffer), most)
 		if err := x.reserve(size - have); err != nil {

@@ -41,6 +41,8 @@ type Server struct {
 	Bodies              *share.Pool // http_bodies_total_bytes_max, shared by all listeners
 	Transfers           *share.Pool // the part of Bodies that files may take
 	Metrics             *metrics.Broker
+	// Format returns the data format of the cluster. It is nil without a cluster.
+	Format func() uint64
 	// Unavailable returns why no request can be served now, or "".
 	Unavailable func() string
 	// Open starts the session of a request.
@@ -76,9 +78,9 @@ type route struct {
 var streamingRoutes = map[string]route{
 	"stream.follow":       eventRoute(followStream, "selector", "from", "last_event_id", "inline"),
 	"notice.subscribe":    eventRoute(followNotices, "selector"),
-	"queue.follow":        eventRoute(followJob, "route", "id"),
+	"queue.follow":        eventRoute(followJob, "route", "id", "as_files"),
 	"lease.list":          {method: http.MethodPost, contentType: typeJSON, serve: listLeases},
-	"attachment.upload":   {method: http.MethodPost, contentType: typeBytes, parameters: []string{"route"}, serve: upload},
+	"attachment.upload":   {method: http.MethodPost, contentType: typeBytes, parameters: []string{"route", "value"}, serve: upload},
 	"attachment.download": {method: http.MethodGet, parameters: []string{"id", "size"}, serve: download},
 }
 

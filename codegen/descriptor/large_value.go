@@ -14,7 +14,7 @@ func (f *Field) NamesLargeValue() bool { return f.Format == "large_value" }
 // inlineValue returns the field whose place such a file takes, or nil.
 func (f *Field) inlineValue() *Field {
 	name, named := strings.CutSuffix(f.Name, "_file")
-	if inline := f.Owner.Find(name); named && inline != nil && inline.Kind == Blob {
+	if inline := f.Owner.Value(name); named && inline != nil && inline.Kind == Blob {
 		return inline
 	}
 	return nil
@@ -25,7 +25,7 @@ func (r *Record) LargeValue() (_ LargeValue, found bool) {
 	if r == nil {
 		return LargeValue{}, false
 	}
-	for _, f := range r.Fields {
+	for _, f := range r.Values() {
 		if f.NamesLargeValue() && f.inlineValue() != nil {
 			return LargeValue{f.inlineValue(), f}, true
 		}

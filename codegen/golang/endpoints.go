@@ -73,6 +73,9 @@ func (g printer) memberShapes(members []*httpapi.Member, isRequest bool) (shapes
 		if m.Millis != nil {
 			shape.Fraction = g.memberPath(m.Via, m.Millis)
 		}
+		if m.File != nil {
+			shape.FilePath = g.memberPath(m.Via, m.File)
+		}
 		if m.Field != nil && m.Field.When != nil {
 			shape.When = g.memberPath(m.Via, m.Field.When)
 		}

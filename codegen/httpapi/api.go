@@ -114,12 +114,10 @@ func (api *API) add(d *descriptor.Domain, source *model.Endpoint, section model.
 	if e.Reply, err = out.resolve(reply); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(e.Reply, (*Member).hasLargeBody) {
-		e.Request = append(e.Request, inlineOption())
-		in.checkNames(e.Request)
-		if in.err != nil {
-			return in.err
-		}
+	e.Request = append(e.Request, in.replyOptions(e.Reply)...)
+	in.checkNames(e.Request)
+	if in.err != nil {
+		return in.err
 	}
 	isKey := func(m *Member) bool { return m.Name == e.IdempotencyKey && m.Kind == httpshape.String && !m.Required }
 	if e.IdempotencyKey != "" && !slices.ContainsFunc(e.Request, isKey) {

@@ -21,6 +21,7 @@ type Member struct {
 	Via      []*descriptor.Field // the inlined fields that lead to it
 	Field    *descriptor.Field   // nil unless it is one field
 	Millis   *descriptor.Field   // the fraction of a duration
+	File     *descriptor.Field   // names the file of a large value
 	Form     *descriptor.Form    // of a variant
 	Added    bool                // hand-written code has a field with its name
 	Closed   bool                // the schema of a reply lists the values of this enumeration, or of the one that has this value
@@ -107,7 +108,7 @@ func (x *mapper) object(r *descriptor.Record, parent string, via []*descriptor.F
 	for _, f := range r.Values() {
 		k := x.keyOf(parent, f.Name)
 		switch {
-		case k.in(x.Hide), f.NamesFiles(), f.NamesUpload(), f.FractionOf != "":
+		case k.in(x.Hide), f.NamesFiles(), f.NamesUpload(), f.NamesLargeValue(), f.FractionOf != "":
 		case hasReceipt && x.isRequest && (f.Name == "message_id" || f.Name == "sent_at"):
 		case hasReceipt && f.Name == "token":
 			receipt := httpshape.Member{Name: "receipt", Kind: httpshape.Receipt, Required: true}
@@ -131,6 +132,32 @@ func withAttachment(m *Member) []*Member {
 
 func (m *Member) hasLargeBody() bool {
 	return m.Large || slices.ContainsFunc(m.Children, (*Member).hasLargeBody)
+}
+
+func (m *Member) hasLargeValue() bool {
+	return m.MayBeLargeValue || slices.ContainsFunc(m.Children, (*Member).hasLargeValue)
+}
+
+// replyOptions returns the members with which a request chooses the form of its reply's large bodies or values.
+func (x *mapper) replyOptions(reply []*Member) []*Member {
+	bodies, values := slices.ContainsFunc(reply, (*Member).hasLargeBody), slices.ContainsFunc(reply, (*Member).hasLargeValue)
+	switch {
+	case bodies && values:
+		x.fail("a reply cannot have both large bodies and large values")
+	case bodies:
+		return []*Member{inlineOption()}
+	case values:
+		return []*Member{asFilesOption()}
+	}
+	return nil
+}
+
+// asFilesOption is the member of every request whose reply may have large values.
+func asFilesOption() *Member {
+	const doc = "Returns each value or result above queue_result_bytes_max as a file. Without it they are bytes while the " +
+		"reply stays within http_body_bytes_max. Beyond that a page ends early, a job's record has result_dropped, and any " +
+		"other reply is the error attachment.unsupported."
+	return &Member{Member: httpshape.Member{Name: "as_files", Kind: httpshape.Bool, AsFiles: true}, Doc: doc}
 }
 
 // inlineOption is the member of every request whose reply may have large bodies.
@@ -176,6 +203,11 @@ func (x *mapper) member(r *descriptor.Record, f *descriptor.Field, k key, via []
 		x.fail("%s is no bool", f.Name)
 	}
 	m.Large = x.hasFiles && m.Kind == httpshape.Bytes && f == cmp.Or(r.Value("body"), r.Value("value"))
+	if f.MayBeLarge() {
+		large, _ := f.Owner.LargeValue()
+		m.MayBeLargeValue, m.File = true, large.File
+		m.limitTo(x.spec.Bound(httpshape.ValueLimit))
+	}
 	m.Required = k.in(x.Require) || !f.Optional() && !k.in(x.Optional)
 	for _, other := range r.Values() {
 		if other.FractionOf == f.Name {

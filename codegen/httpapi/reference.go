@@ -40,6 +40,8 @@ func (m *Member) typeName() string {
 	switch {
 	case m.Large:
 		return "bytes or file"
+	case m.MayBeLargeValue:
+		return "value"
 	case m.Kind == httpshape.Attachment:
 		return "file"
 	case m.Kind == httpshape.Found:
@@ -80,6 +82,8 @@ func (api *API) limits(m *Member) string {
 		return fmt.Sprintf("a longer text is cut to %d bytes%s", m.Max, limit)
 	case m.Large:
 		return "as large as the request may be (http_body_bytes_max)"
+	case m.MayBeLargeValue:
+		return fmt.Sprintf("as large as the request may be (http_body_bytes_max), and as a file at most %d bytes%s", m.Max, limit)
 	case m.Kind == httpshape.Real:
 		return httpshape.RealRange(m.Least, m.Most) + limit
 	case m.Limit == "" && (m.Max == 0 || m.Max >= math.MaxInt32):

@@ -197,7 +197,7 @@ func problemSchema() object {
 
 func fileSchema() object {
 	return opened(object{
-		"type": "object", "required": []string{"id", "size"}, "description": "A large body or an attachment.",
+		"type": "object", "required": []string{"id", "size"}, "description": "A large body, a large value or an attachment.",
 		"properties": object{
 			"id":   object{"type": "string", "pattern": uuidPattern},
 			"size": object{"type": "string", "pattern": digitsPattern, "description": "In bytes."},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/httpapi"
 	"github.com/fitzwire/fitz/conformance/oracle"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/internal/httpshape"
 )
 
@@ -29,6 +30,14 @@ func toJSON(members []*httpapi.Member, value oracle.Value) (_ object, ok bool) {
 	}
 	for _, m := range members {
 		switch {
+		case m.AsFiles: // as the wire names them
+			out[m.Name] = true
+		case m.File != nil && left[m.File.Name] != nil:
+			f := take(m.File.Name).(oracle.Value)
+			out[m.Name+httpshape.FileSuffix] = object{"id": hex.EncodeToString(f["id"].([]byte)), "size": f["size"]}
+			if inline, _ := take(m.Field.Name).([]byte); len(inline) > 0 {
+				out[m.Name+"_base64"] = inline
+			}
 		case m.Kind == httpshape.Receipt && left["token"] != nil:
 			out[m.Name] = fmt.Sprintf("%016x%016x%016x", take("message_id"), take("token"), cmp.Or(take("sent_at"), 0))
 		case m.Millis != nil && left[m.Millis.Name] != nil:
@@ -39,6 +48,8 @@ func toJSON(members []*httpapi.Member, value oracle.Value) (_ object, ok bool) {
 			v, ok := valueToJSON(m, take(m.Field.Name))
 			switch {
 			case !ok, m.Fixed && v != m.Fallback:
+				return nil, false
+			case m.MayBeLargeValue && len(v.([]byte)) > bounds.QueueResultBytesMax: // the wire rejects it, and HTTP stores a file
 				return nil, false
 			case m.Kind == httpshape.Bytes:
 				out[m.Name+"_base64"] = v
@@ -103,12 +114,25 @@ func fromJSON(members []*httpapi.Member, in object, item int, files *[]any) orac
 		f := v.(object)
 		*files = append(*files, oracle.Value{"index": item, "is_body": isBody, "id": f["id"], "size": parseLong(f["size"].(string))})
 	}
+	holder := func(m *httpapi.Member) oracle.Value {
+		if len(m.Via) == 0 {
+			return out
+		}
+		if out[m.Via[0].Name] == nil {
+			out[m.Via[0].Name] = oracle.Value{}
+		}
+		return out[m.Via[0].Name].(oracle.Value)
+	}
 	for _, m := range members {
 		v := in[m.Name]
 		if encoded, ok := in[m.Name+"_base64"].(string); ok {
 			v = string(must(base64.StdEncoding.DecodeString(encoded)))
 		}
-		if f := in[m.Name+"_file"]; f != nil {
+		switch f, named := in[m.Name+"_file"].(object); {
+		case named && m.File != nil:
+			holder(m)[m.File.Name] = oracle.Value{"id": f["id"], "size": parseLong(f["size"].(string))}
+			v = ""
+		case named:
 			addFile(f, true)
 			v = ""
 		}
@@ -119,13 +143,8 @@ func fromJSON(members []*httpapi.Member, in object, item int, files *[]any) orac
 		case m.Kind == httpshape.Receipt:
 			out["token"] = must(strconv.ParseUint(v.(string)[16:32], 16, 64))
 		case v == false && m.Field.Optional():
-		case len(m.Via) > 0:
-			if out[m.Via[0].Name] == nil {
-				out[m.Via[0].Name] = oracle.Value{}
-			}
-			out[m.Via[0].Name].(oracle.Value)[m.Field.Name] = valueFromJSON(m, v, item, files)
 		default:
-			out[m.Field.Name] = valueFromJSON(m, v, item, files)
+			holder(m)[m.Field.Name] = valueFromJSON(m, v, item, files)
 		}
 	}
 	return out

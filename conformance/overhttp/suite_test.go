@@ -29,13 +29,17 @@ const orderedHeaders = "STREAM-HEADERS"
 // rejectedTrace is a scenario that expects the rejection of a long trace, which HTTP cuts.
 const rejectedTrace = "HISTORY-FAILURES"
 
+// retriedResult is a scenario that expects a retry for a completion with an unknown file, which HTTP rejects.
+const retriedResult = "VALUES-LARGE"
+
 // staysInSession reports whether a request depends on its session, or comes from a peer that plays an older
 // client. HTTP always has every capability.
 func staysInSession(r engine.PeerRequest) bool {
 	reserves := slices.Contains([]string{"queue.take", "queue.keep", "queue.settle", "queue.progress"}, r.Message)
 	isNewer := func(s scenario.Step) bool { return len(s.List("capabilities")) > len(r.Peer.Options().Want) }
 	isOlder := r.Peer.Options().Name == "old" || anyStep(r.Scenario.Steps, isNewer)
-	return isOlder || reserves && (slices.Contains(unkept, r.Scenario.ID) || r.Scenario.ID == rejectedTrace)
+	isRetried := r.Scenario.ID == retriedResult && r.Message == "queue.settle"
+	return isOlder || isRetried || reserves && (slices.Contains(unkept, r.Scenario.ID) || r.Scenario.ID == rejectedTrace)
 }
 
 func anyStep(steps []scenario.Step, is func(scenario.Step) bool) bool {

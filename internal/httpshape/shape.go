@@ -47,6 +47,9 @@ const (
 	FileSuffix   = "_file"
 )
 
+// ValueLimit names the limit of a large value.
+const ValueLimit = "queue_value_bytes_max"
+
 // The marks that may end a step of a Path.
 const (
 	Flagged = "?" // the Go field X has the presence flag HasX
@@ -66,6 +69,7 @@ type Member struct {
 	Cut      bool   // a String above Max is shortened, not rejected
 	KeepsEnd bool   // with Cut, the String loses its middle
 	Inlines  bool   // the Bool has no Path, and asks for the content of the reply's large bodies
+	AsFiles  bool   // the Bool has no Path, and asks for the files of the reply's large values
 	OmitZero bool   // a reply leaves out the zero value
 	When     string // a reply has it only if the field at this Path is not zero
 
@@ -79,9 +83,14 @@ type Member struct {
 	Unit     uint64 // milliseconds in one unit of a Duration
 	Fraction string // the Path of the milliseconds of a Duration that counts seconds
 	Waits    bool   // the Duration holds the request open, so http_wait_ms_max limits it too
-	Large    bool   // the Bytes may be a file
+	Large    bool   // the Bytes may be a file in the message's list of files
 	Scheme   string // of a Route or Selector
 	MaxBytes int    // of a Map, encoded
+
+	// MayBeLargeValue marks the Bytes of a step's value, a signal or a result, which are a file above
+	// queue_result_bytes_max. FilePath is the Path of the field that names that file.
+	MayBeLargeValue bool
+	FilePath        string
 
 	Number  uint64   // of an Enum's value or a Union's variant
 	Members []Member // of an Object, Union or Enum; the one item of an Array; the key and value of a Map
@@ -90,7 +99,7 @@ type Member struct {
 // Suffixes returns the endings under which a request may have the member, the empty one first.
 func (m *Member) Suffixes() []string {
 	switch {
-	case m.Large:
+	case m.Large, m.MayBeLargeValue:
 		return suffixes[:]
 	case m.Kind == Bytes, m.Kind == Array && m.Members[0].Kind == Bytes:
 		return suffixes[:len(suffixes)-1]

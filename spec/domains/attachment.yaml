@@ -111,15 +111,16 @@ http:
     upload:
       streams: upload
       doc: >-
-        Stores the raw request body as a file. Pass the reply as attachment, body_file or value_file within
-        attachment_idle_ms. Do not call it through a generated client without checking the reply's size: Java's library
+        Stores the raw request body as a file. Pass the reply as attachment, body_file, value_file or result_file
+        within attachment_idle_ms. Do not call it through a generated client without checking the reply's size: Java's library
         native sends the path of a file in place of its content. A body up to http_body_bytes_max needs no upload.
       request:
         add:
           route: {type: string, required: true, doc: "The queue, keyspace, stream or call that the file is for."}
+          value: {type: bool, doc: "The file is a step's value, a signal or a result in that queue. It then needs consume access in place of send, and has at most queue_value_bytes_max."}
     download:
       streams: download
-      doc: Returns a large body or an attachment. A JSON reply has this URL.
+      doc: Returns a large body, a large value or an attachment. A JSON reply has this URL.
       request:
         add:
           id: {type: uuid, required: true, doc: The file.}

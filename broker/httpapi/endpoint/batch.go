@@ -44,7 +44,7 @@ func (x *exchange) encodeBatch(ctx context.Context, b batch) ([]byte, error) {
 			return nil, Invalid(b.member, "only %d items fit %d bytes (batch_upload_bytes_max)", i, bounds.BatchUploadBytesMax)
 		}
 	}
-	id, err := x.upload(ctx, b.route(), packed)
+	id, err := x.upload(ctx, &wire.AttachmentCreateRequest{Route: b.route()}, packed)
 	if err != nil {
 		return nil, err
 	}
@@ -53,9 +53,9 @@ func (x *exchange) encodeBatch(ctx context.Context, b batch) ([]byte, error) {
 }
 
 // upload stores data as a file. The broker removes a file that no message names.
-func (x *exchange) upload(ctx context.Context, route string, data []byte) (id [16]byte, err error) {
+func (x *exchange) upload(ctx context.Context, create *wire.AttachmentCreateRequest, data []byte) (id [16]byte, err error) {
 	var created wire.AttachmentCreateReply
-	if err := x.call(ctx, wire.TypeAttachmentCreate, &wire.AttachmentCreateRequest{Route: route}, &created); err != nil {
+	if err := x.call(ctx, wire.TypeAttachmentCreate, create, &created); err != nil {
 		return id, err
 	}
 	for number := uint32(0); ; number++ {

@@ -37,6 +37,8 @@ type Request struct {
 	Limits *bounds.Limits
 	// Reserve counts memory for http_bodies_total_bytes_max until the request ends. It fails if none is left.
 	Reserve func(bytes int64) error
+	// Format returns the data format of the cluster. It is nil without a cluster.
+	Format func() uint64
 }
 
 // Result is a successful reply.
@@ -51,6 +53,8 @@ type Endpoint struct {
 	shape                *httpshape.Endpoint
 	run                  flow
 	newRequest, newReply func() wire.Value
+
+	takesValues, returnsValues bool // its request, or its reply, can have a large value
 }
 
 // flow reads a request and executes it. It returns a pointer to the struct that the reply's members name.
@@ -73,7 +77,7 @@ func lookup(name string) *Endpoint {
 }
 
 func newEndpoint(shape *httpshape.Endpoint) *Endpoint {
-	e := &Endpoint{shape: shape}
+	e := &Endpoint{shape: shape, takesValues: hasValues(shape.Request), returnsValues: hasValues(shape.Reply)}
 	switch {
 	case shape.Custom:
 		e.run = customFlow(shape.Name)
@@ -152,7 +156,13 @@ func (e *Endpoint) Call(ctx context.Context, s Session, r Request) (Result, erro
 		x.blame(err)
 		return Result{}, err
 	}
-	text := appendJSON(make([]byte, 0, 128), e.shape.Reply, reply)
+	var values map[int]content
+	if e.returnsValues && !x.asFiles {
+		if values, err = x.readValues(ctx, reply); err != nil {
+			return Result{}, err
+		}
+	}
+	text := appendJSONWith(make([]byte, 0, 128), e.shape.Reply, reply, values)
 	if !x.inline {
 		return Result{JSON: text, Undo: x.undo}, nil
 	}

@@ -18,7 +18,10 @@ type exchange struct {
 	endpoint *Endpoint
 	session  Session
 	undo     func(context.Context)
+	parsed   any  // the wire request
 	inline   bool // the reply is to hold its large bodies
+	asFiles  bool // the reply is to name the files of its large values
+	own      ownValue
 }
 
 // plain is the flow of an endpoint that is one wire request with its reply.
@@ -31,7 +34,7 @@ func plain(ctx context.Context, x *exchange) (any, error) {
 }
 
 // parse reads the request into a pointer to a struct, checks the files that no domain will see, and uploads the
-// bodies that do not fit.
+// bodies and values that do not fit.
 func (x *exchange) parse(ctx context.Context, into any) error {
 	var p parser
 	if err := p.parse(x.endpoint.shape, x.Request, into); err != nil {
@@ -42,7 +45,10 @@ func (x *exchange) parse(ctx context.Context, into any) error {
 			return err
 		}
 	}
-	x.inline = p.inline
+	x.parsed, x.inline, x.asFiles = into, p.inline, p.asFiles
+	if err := x.storeValues(ctx); err != nil {
+		return err
+	}
 	return x.moveLargeBodies(ctx, &p, into)
 }
 

@@ -26,7 +26,7 @@ type emptyFile struct {
 	id     [16]byte
 }
 
-// file adds the large body or the attachment of the current item to the request's files.
+// file sets the file of a value, or adds the large body or the attachment of the current item to the request's files.
 func (p *parser) file(m *httpshape.Member, text []byte, owner reflect.Value) error {
 	var named struct {
 		ID   [16]byte
@@ -35,6 +35,13 @@ func (p *parser) file(m *httpshape.Member, text []byte, owner reflect.Value) err
 	}
 	if err := p.object(fileMembers, text, reflect.ValueOf(&named).Elem()); err != nil {
 		return err
+	}
+	if m.MayBeLargeValue {
+		if most := p.most(m); named.Size > most {
+			return within("size", fmt.Errorf("must be at most %d (%s)", most, m.Limit))
+		}
+		valueSlot{member: m, owner: owner}.setFile(file{ID: named.ID, Size: named.Size})
+		return nil
 	}
 	isBody := m.Large
 	if isBody && named.Size == 0 {

@@ -17,7 +17,7 @@ import (
 
 // This file puts large bodies into a reply, for a request with the member inline.
 
-// content is a large body as a JSON string, with the suffix of its member.
+// content is a large body or value as a JSON string, with the suffix of its member.
 type content struct {
 	suffix string
 	quoted []byte
@@ -39,32 +39,43 @@ func (x *exchange) readBodies(ctx context.Context, reply any, replyBytes int) (m
 	contents := map[int]content{}
 	room := x.Limits.HTTPBodyBytesMax - int64(replyBytes)
 	for _, f := range filesOf(reflect.ValueOf(reply).Elem()) {
-		size := int64(f.Size)
-		if !f.IsBody || size > room {
+		if !f.IsBody || int64(f.Size) > room {
 			continue
 		}
-		if err := x.Reserve(size); err != nil {
-			return nil, err
-		}
-		data, err := x.download(ctx, f)
-		if p, ok := err.(*Problem); ok && p.Code == FromCode(wire.CodeAttachmentCorrupt, "").Code {
+		body, fits, err := x.readContent(ctx, f, room)
+		if hasCode(err, wire.CodeAttachmentCorrupt) {
 			continue // its URL reports that. Failing here would keep a worker from the jobs behind it
 		}
 		if err != nil {
 			return nil, err
 		}
-		body := contentOf(data)
-		quotedSize := int64(len(body.quoted))
-		if quotedSize > room {
+		if !fits {
 			break // trying the others could read many files for nothing
 		}
-		if err := x.Reserve(quotedSize - size); err != nil {
-			return nil, err
-		}
 		contents[int(f.Index)] = body
-		room -= quotedSize
+		room -= int64(len(body.quoted))
 	}
 	return contents, nil
+}
+
+// readContent reads a file, and reserves its memory, if it fits room bytes as a JSON string.
+func (x *exchange) readContent(ctx context.Context, f file, room int64) (_ content, fits bool, _ error) {
+	size := int64(f.Size)
+	if size > room {
+		return content{}, false, nil
+	}
+	if err := x.Reserve(size); err != nil {
+		return content{}, false, err
+	}
+	data, err := x.download(ctx, f)
+	if err != nil {
+		return content{}, false, err
+	}
+	c := contentOf(data)
+	if int64(len(c.quoted)) > room {
+		return content{}, false, nil
+	}
+	return c, true, x.Reserve(int64(len(c.quoted)) - size)
 }
 
 // download reads a whole file.

@@ -109,7 +109,7 @@ func (x *exchange) moveLargeBodies(ctx context.Context, p *parser, request any) 
 		if it.size() <= it.room && x.fits(it.record) {
 			continue
 		}
-		id, err := x.upload(ctx, it.route, *it.body)
+		id, err := x.upload(ctx, &wire.AttachmentCreateRequest{Route: it.route}, *it.body)
 		if err != nil {
 			return err
 		}

@@ -26,6 +26,7 @@ type parser struct {
 
 	emptyFiles []emptyFile
 	inline     bool // the value of the member that Inlines
+	asFiles    bool // the value of the member with AsFiles
 }
 
 // memberError is an error at a path, which grows as the error leaves each enclosing value.
@@ -180,6 +181,8 @@ func (p *parser) value(m *httpshape.Member, suffix string, text []byte, owner re
 	switch {
 	case m.Inlines:
 		return p.scalar(m, suffix, text, reflect.ValueOf(&p.inline).Elem())
+	case m.AsFiles:
+		return p.scalar(m, suffix, text, reflect.ValueOf(&p.asFiles).Elem())
 	case m.Cut:
 		return p.cutText(m, text, fieldToSet(owner, m.Path))
 	case m.Kind == httpshape.Array:

@@ -84,5 +84,11 @@ func FromCode(code wire.Code, message string) *Problem {
 	return &Problem{Status: http.StatusBadGateway, Code: code.String(), Message: message, OutcomeUnknown: true}
 }
 
+// hasCode reports whether an error is the problem of a code.
+func hasCode(err error, code wire.Code) bool {
+	p, ok := err.(*Problem)
+	return ok && p.Code == FromCode(code, "").Code
+}
+
 // excerpt shortens a name from a request for a message.
 func excerpt(name string) string { return codec.CutText(name, 64) }

@@ -18,7 +18,7 @@ import (
 type renderer struct {
 	out      []byte
 	files    []file
-	contents map[int]content // by item, the large bodies to write in place of their files
+	contents map[int]content // by item, the large bodies or values to write in place of their files
 }
 
 // noItem is the item index outside of every array. A file's index counts in the outermost array, or is 0 without one.
@@ -62,7 +62,7 @@ func (r *renderer) text(text string) {
 func (r *renderer) object(members []httpshape.Member, owner reflect.Value, item int) {
 	r.write("{")
 	for i := range members {
-		if m := &members[i]; !r.file(m, item) && m.Kind != httpshape.Attachment {
+		if m := &members[i]; !r.file(m, owner, item) && m.Kind != httpshape.Attachment {
 			r.member(m, owner, item)
 		}
 	}
@@ -70,22 +70,26 @@ func (r *renderer) object(members []httpshape.Member, owner reflect.Value, item 
 }
 
 // file writes a member that is a file, and reports whether it is one.
-func (r *renderer) file(m *httpshape.Member, item int) bool {
-	if !m.Large && m.Kind != httpshape.Attachment {
+func (r *renderer) file(m *httpshape.Member, owner reflect.Value, item int) bool {
+	var f *file
+	switch {
+	case m.MayBeLargeValue:
+		f = valueSlot{member: m, owner: owner}.file()
+	case m.Large, m.Kind == httpshape.Attachment:
+		f = findFile(r.files, max(item, 0), m.Large)
+	}
+	if f == nil {
 		return false
 	}
-	body, inline := r.contents[max(item, 0)]
-	switch f := findFile(r.files, max(item, 0), m.Large); {
-	case f == nil:
-		return false
-	case m.Large && inline:
+	switch body, inline := r.contents[max(item, 0)]; {
+	case m.Kind == httpshape.Attachment:
+		r.key(m.Name, "")
+		r.out = appendFile(r.out, f)
+	case inline:
 		r.key(m.Name, body.suffix)
 		r.out = append(r.out, body.quoted...)
-	case m.Large:
-		r.key(m.Name, httpshape.FileSuffix)
-		r.out = appendFile(r.out, f)
 	default:
-		r.key(m.Name, "")
+		r.key(m.Name, httpshape.FileSuffix)
 		r.out = appendFile(r.out, f)
 	}
 	return true

@@ -41,6 +41,9 @@ func settle(ctx context.Context, x *exchange) (any, error) {
 	if err := x.parse(ctx, request); err != nil {
 		return nil, err
 	}
+	if err := x.checkResultFile(ctx, &request.Settlements[0]); err != nil {
+		return nil, err
+	}
 	if err := x.call(ctx, wire.TypeQueueSettle, request, reply); err != nil || len(reply.Stale) == 0 {
 		return reply, err
 	}
@@ -52,4 +55,12 @@ func settle(ctx context.Context, x *exchange) (any, error) {
 	// SETTLE does not say which of the two is missing, and the rejection of a KEEP does.
 	probe := wire.QueueKeepRequest{Route: request.Route, MessageID: stale.MessageID, Token: stale.Token, Reservation: 1}
 	return nil, cmp.Or(lostJob(x.call(ctx, wire.TypeQueueKeep, &probe, &wire.QueueKeepReply{})), error(likely))
+}
+
+// checkResultFile rejects a file that the client has named wrongly. SETTLE would succeed, and retry the job.
+func (x *exchange) checkResultFile(ctx context.Context, s *wire.QueueSettlement) error {
+	if !s.HasResultFile || x.own.uploaded {
+		return nil
+	}
+	return x.checkValueFile(ctx, "result_file", file{ID: s.ResultFile.ID, Size: s.ResultFile.Size})
 }

@@ -20,7 +20,6 @@ func TestReasonsAndProgressAreCut(t *testing.T) {
 	c.ok("queue.fail_step", reserved+`,"name":"s","failure":{"error_type":"E"`+reason+"}")
 	c.ok("queue.retry", reserved+`,"delay":"0s"`+reason)
 	reserved = onQueue + pick(c.ok("queue.receive", onQueue, kept), "receipt")
-	c.expect(400, "queue.complete", reserved+`,"result":"`+long+`"`, "queue_result_bytes_max")
 	c.ok("queue.reject", reserved+`,"reason":"half a pair: \ud83d"`)
 	c.ok("queue.get", job, `"state":"dead"`, "half a pair: \ufffd")
 

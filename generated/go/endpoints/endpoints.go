@@ -293,17 +293,14 @@ var All = []httpshape.Endpoint{
 			{Kind: "string", Max: 36000, Limit: "queue_any_bytes_max"},
 		}},
 		{Name: "reset_attempts", Kind: "bool", Path: "ResetAttempts?"},
+		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "state", Kind: "enum", Path: "State", Required: true, Members: []httpshape.Member{
 			{Name: "done"},
 			{Name: "timed_out", Number: 1},
 			{Name: "suspended", Number: 2},
 		}},
-		{Name: "value", Kind: "bytes", Path: "Value", Required: true},
-		{Name: "value_file", Kind: "object", Path: "ValueFile?", Members: []httpshape.Member{
-			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-			{Name: "size", Kind: "long", Path: "Size", Required: true},
-		}},
+		{Name: "value", Kind: "bytes", Path: "Value", Required: true, MayBeLargeValue: true, FilePath: "ValueFile?"},
 	}},
 	{Name: "queue.fail_step", Type: 260, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -327,12 +324,8 @@ var All = []httpshape.Endpoint{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
-		{Name: "value", Kind: "bytes", Path: "Value", Required: true, Max: 16384, Limit: "queue_result_bytes_max"},
+		{Name: "value", Kind: "bytes", Path: "Value", Required: true, Max: 16777216, Limit: "queue_value_bytes_max", MayBeLargeValue: true, FilePath: "ValueFile?"},
 		{Name: "key", Kind: "string", Path: "Key?", Max: 128, Limit: "queue_key_bytes_max"},
-		{Name: "value_file", Kind: "object", Path: "ValueFile?", Members: []httpshape.Member{
-			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-			{Name: "size", Kind: "long", Path: "Size", Required: true, Max: 18446744073709551615},
-		}},
 	}, Reply: []httpshape.Member{
 		{Name: "step", Kind: "string", Path: "Step", Required: true},
 		{Name: "duplicate", Kind: "bool", Path: "Duplicate", Required: true},
@@ -355,11 +348,8 @@ var All = []httpshape.Endpoint{
 			{Name: "snooze", Number: 3},
 			{Name: "release", Number: 4},
 		}},
-		{Name: "result", Kind: "bytes", Path: "Settlements*.Result?", Max: 16384, Limit: "queue_result_bytes_max"},
-		{Name: "result_file", Kind: "object", Path: "Settlements*.ResultFile?", Members: []httpshape.Member{
-			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-			{Name: "size", Kind: "long", Path: "Size", Required: true, Max: 18446744073709551615},
-		}},
+		{Name: "result", Kind: "bytes", Path: "Settlements*.Result?", Max: 16777216, Limit: "queue_value_bytes_max", MayBeLargeValue: true, FilePath: "Settlements*.ResultFile?"},
+		{Name: "result_dropped", Kind: "bool", Path: "Settlements*.ResultDropped?"},
 	}},
 	{Name: "queue.retry", Type: 213, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -424,6 +414,7 @@ var All = []httpshape.Endpoint{
 	{Name: "queue.get", Type: 221, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
+		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "id", Kind: "long", Path: "Record.ID", Required: true},
 		{Name: "state", Kind: "enum", Path: "Record.State", Required: true, Members: []httpshape.Member{
@@ -447,7 +438,7 @@ var All = []httpshape.Endpoint{
 		{Name: "finished_at", Kind: "time", Path: "Record.FinishedAt?"},
 		{Name: "last_error", Kind: "string", Path: "Record.LastError", Required: true},
 		{Name: "progress", Kind: "string", Path: "Record.Progress", Required: true},
-		{Name: "result", Kind: "bytes", Path: "Record.Result", Required: true},
+		{Name: "result", Kind: "bytes", Path: "Record.Result", Required: true, MayBeLargeValue: true, FilePath: "Record.ResultFile?"},
 		{Name: "result_dropped", Kind: "bool", Path: "Record.ResultDropped", Required: true},
 		{Name: "parent", Kind: "object", Path: "Record.Parent?", Members: []httpshape.Member{
 			{Name: "route", Kind: "string", Path: "Route", Required: true},
@@ -466,15 +457,12 @@ var All = []httpshape.Endpoint{
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
 		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
-		{Name: "result_file", Kind: "object", Path: "Record.ResultFile?", Members: []httpshape.Member{
-			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-			{Name: "size", Kind: "long", Path: "Size", Required: true},
-		}},
 	}},
 	{Name: "queue.get_unique", Type: 225, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "unique", Kind: "string", Path: "Unique", Required: true, Max: 128, Limit: "queue_unique_bytes_max"},
 		{Name: "finished", Kind: "bool", Path: "Finished?"},
+		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "id", Kind: "long", Path: "Record.ID", Required: true},
 		{Name: "state", Kind: "enum", Path: "Record.State", Required: true, Members: []httpshape.Member{
@@ -498,7 +486,7 @@ var All = []httpshape.Endpoint{
 		{Name: "finished_at", Kind: "time", Path: "Record.FinishedAt?"},
 		{Name: "last_error", Kind: "string", Path: "Record.LastError", Required: true},
 		{Name: "progress", Kind: "string", Path: "Record.Progress", Required: true},
-		{Name: "result", Kind: "bytes", Path: "Record.Result", Required: true},
+		{Name: "result", Kind: "bytes", Path: "Record.Result", Required: true, MayBeLargeValue: true, FilePath: "Record.ResultFile?"},
 		{Name: "result_dropped", Kind: "bool", Path: "Record.ResultDropped", Required: true},
 		{Name: "parent", Kind: "object", Path: "Record.Parent?", Members: []httpshape.Member{
 			{Name: "route", Kind: "string", Path: "Route", Required: true},
@@ -517,16 +505,13 @@ var All = []httpshape.Endpoint{
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
 		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
-		{Name: "result_file", Kind: "object", Path: "Record.ResultFile?", Members: []httpshape.Member{
-			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-			{Name: "size", Kind: "long", Path: "Size", Required: true},
-		}},
 	}},
 	{Name: "queue.wait", Type: 222, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 		{Name: "wait", Kind: "duration", Path: "Wait", Default: "\"30s\"", Max: 86400000, Limit: "queue_job_wait_ms_max", Unit: 1, Waits: true},
 		{Name: "known_for", Kind: "duration", Path: "KnownFor?", Max: 18446744073709551615, Unit: 1},
+		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "id", Kind: "long", Path: "Record.ID", Required: true},
 		{Name: "state", Kind: "enum", Path: "Record.State", Required: true, Members: []httpshape.Member{
@@ -550,7 +535,7 @@ var All = []httpshape.Endpoint{
 		{Name: "finished_at", Kind: "time", Path: "Record.FinishedAt?"},
 		{Name: "last_error", Kind: "string", Path: "Record.LastError", Required: true},
 		{Name: "progress", Kind: "string", Path: "Record.Progress", Required: true},
-		{Name: "result", Kind: "bytes", Path: "Record.Result", Required: true},
+		{Name: "result", Kind: "bytes", Path: "Record.Result", Required: true, MayBeLargeValue: true, FilePath: "Record.ResultFile?"},
 		{Name: "result_dropped", Kind: "bool", Path: "Record.ResultDropped", Required: true},
 		{Name: "parent", Kind: "object", Path: "Record.Parent?", Members: []httpshape.Member{
 			{Name: "route", Kind: "string", Path: "Route", Required: true},
@@ -569,10 +554,6 @@ var All = []httpshape.Endpoint{
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
 		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
-		{Name: "result_file", Kind: "object", Path: "Record.ResultFile?", Members: []httpshape.Member{
-			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-			{Name: "size", Kind: "long", Path: "Size", Required: true},
-		}},
 	}},
 	{Name: "queue.follow", Streamed: true},
 	{Name: "queue.peek", Type: 214, ReadOnly: true, Request: []httpshape.Member{
@@ -834,19 +815,12 @@ var All = []httpshape.Endpoint{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
-		{Name: "value", Kind: "bytes", Path: "Value", Required: true, Max: 16384, Limit: "queue_result_bytes_max"},
-		{Name: "value_file", Kind: "object", Path: "ValueFile?", Members: []httpshape.Member{
-			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-			{Name: "size", Kind: "long", Path: "Size", Required: true, Max: 18446744073709551615},
-		}},
+		{Name: "value", Kind: "bytes", Path: "Value", Required: true, Max: 16777216, Limit: "queue_value_bytes_max", MayBeLargeValue: true, FilePath: "ValueFile?"},
+		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
-		{Name: "value", Kind: "bytes", Path: "Value", Required: true},
+		{Name: "value", Kind: "bytes", Path: "Value", Required: true, MayBeLargeValue: true, FilePath: "ValueFile?"},
 		{Name: "duplicate", Kind: "bool", Path: "Duplicate", Required: true},
 		{Name: "timed_out", Kind: "bool", Path: "TimedOut", Required: true},
-		{Name: "value_file", Kind: "object", Path: "ValueFile?", Members: []httpshape.Member{
-			{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-			{Name: "size", Kind: "long", Path: "Size", Required: true},
-		}},
 	}},
 	{Name: "queue.steps", Type: 237, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -854,6 +828,7 @@ var All = []httpshape.Endpoint{
 		{Name: "name", Kind: "string", Path: "Name?", Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "after", Kind: "string", Path: "After?", Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "finished", Kind: "bool", Path: "Finished?"},
+		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "next", Kind: "string", Path: "Next?"},
 		{Name: "steps", Kind: "array", Path: "Steps", Required: true, Members: []httpshape.Member{
@@ -871,7 +846,7 @@ var All = []httpshape.Endpoint{
 				{Name: "completed", Kind: "integer", Path: "Completed", Required: true},
 				{Name: "failed", Kind: "integer", Path: "Failed", Required: true},
 				{Name: "deadline", Kind: "time", Path: "Deadline?"},
-				{Name: "value", Kind: "bytes", Path: "Value?"},
+				{Name: "value", Kind: "bytes", Path: "Value?", MayBeLargeValue: true, FilePath: "ValueFile?"},
 				{Name: "closed", Kind: "bool", Path: "Closed?", Required: true},
 				{Name: "failure", Kind: "object", Path: "Failure?", Members: []httpshape.Member{
 					{Name: "error_type", Kind: "string", Path: "ErrorType", Required: true},
@@ -886,10 +861,6 @@ var All = []httpshape.Endpoint{
 				}},
 				{Name: "created_at", Kind: "time", Path: "CreatedAt?"},
 				{Name: "done_at", Kind: "time", Path: "DoneAt?"},
-				{Name: "value_file", Kind: "object", Path: "ValueFile?", Members: []httpshape.Member{
-					{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-					{Name: "size", Kind: "long", Path: "Size", Required: true},
-				}},
 			}},
 		}},
 	}},
@@ -899,6 +870,7 @@ var All = []httpshape.Endpoint{
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "start", Kind: "integer", Path: "Start?", Max: 4294967295},
 		{Name: "finished", Kind: "bool", Path: "Finished?"},
+		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "next", Kind: "integer", Path: "Next?"},
 		{Name: "jobs", Kind: "array", Path: "Jobs", Required: true, Members: []httpshape.Member{
@@ -915,12 +887,8 @@ var All = []httpshape.Endpoint{
 					{Name: "completed", Number: 6},
 					{Name: "cancelled", Number: 7},
 				}},
-				{Name: "result", Kind: "bytes", Path: "Result", Required: true},
+				{Name: "result", Kind: "bytes", Path: "Result", Required: true, MayBeLargeValue: true, FilePath: "ResultFile?"},
 				{Name: "last_error", Kind: "string", Path: "LastError", Required: true},
-				{Name: "result_file", Kind: "object", Path: "ResultFile?", Members: []httpshape.Member{
-					{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-					{Name: "size", Kind: "long", Path: "Size", Required: true},
-				}},
 			}},
 		}},
 	}},
@@ -1283,11 +1251,7 @@ var All = []httpshape.Endpoint{
 				{Name: "complete", Kind: "object", Path: "Complete", Number: 6, Members: []httpshape.Member{
 					{Name: "route", Kind: "string", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max"},
 					{Name: "receipt", Kind: "receipt", Required: true},
-					{Name: "result", Kind: "bytes", Path: "Result?", Max: 16384, Limit: "queue_result_bytes_max"},
-					{Name: "result_file", Kind: "object", Path: "ResultFile?", Members: []httpshape.Member{
-						{Name: "id", Kind: "uuid", Path: "ID", Required: true},
-						{Name: "size", Kind: "long", Path: "Size", Required: true, Max: 18446744073709551615},
-					}},
+					{Name: "result", Kind: "bytes", Path: "Result?", Max: 16777216, Limit: "queue_value_bytes_max", MayBeLargeValue: true, FilePath: "ResultFile?"},
 				}},
 				{Name: "increment", Kind: "object", Path: "Increment", Number: 7, Members: []httpshape.Member{
 					{Name: "route", Kind: "string", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max"},

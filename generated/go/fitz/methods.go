@@ -947,8 +947,8 @@ type QueueStep struct {
 	Failed uint32
 	// When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset.
 	Deadline time.Time
-	// Its value, if one was set. It may be empty. The limit is 16384 bytes (queue_result_bytes_max). The default is
-	// empty.
+	// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+	// (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
 	Value []byte
 	// Whether it is done, and no signal or retry can change it. The default is false. Setting it fails with
 	// conn.unsupported if the broker lacks the capability flow_scope.
@@ -1011,7 +1011,8 @@ type QueueStepJob struct {
 	// What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
 	// step's finished job and left no record.
 	State QueueJobState
-	// The result that it was completed with, or empty. The limit is 16384 bytes (queue_result_bytes_max).
+	// The result that it was completed with, or empty. The limit is queue_value_bytes_max, or 16384 bytes
+	// (queue_result_bytes_max) with a broker that lacks the capability job_history.
 	Result []byte
 	// Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes
 	// (queue_reason_bytes_max).

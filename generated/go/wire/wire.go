@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x5fc60647be1a375f
+	SpecFingerprint uint64 = 0xf07e7528d002ead0
 	HelloVersion           = 1
 )
 

@@ -1320,8 +1320,8 @@ pub struct QueueStep {
     pub failed: u32,
     /// When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset.
     pub deadline: Option<std::time::SystemTime>,
-    /// Its value, if one was set. It may be empty. The limit is 16384 bytes (queue_result_bytes_max). The default is
-    /// empty.
+    /// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+    /// (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
     pub value: Vec<u8>,
     /// Whether it is done, and no signal or retry can change it. The default is false. Setting it fails with
     /// conn.unsupported if the broker lacks the capability flow_scope.
@@ -1356,8 +1356,8 @@ impl QueueStep {
         self
     }
 
-    /// Its value, if one was set. It may be empty. The limit is 16384 bytes (queue_result_bytes_max). The default is
-    /// empty.
+    /// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+    /// (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
     #[must_use]
     pub fn value(mut self, value: impl Into<Vec<u8>>) -> Self {
         self.value = value.into();
@@ -1438,7 +1438,8 @@ pub struct QueueStepJob {
     /// What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
     /// step's finished job and left no record.
     pub state: QueueJobState,
-    /// The result that it was completed with, or empty. The limit is 16384 bytes (queue_result_bytes_max).
+    /// The result that it was completed with, or empty. The limit is queue_value_bytes_max, or 16384 bytes
+    /// (queue_result_bytes_max) with a broker that lacks the capability job_history.
     pub result: Vec<u8>,
     /// Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes
     /// (queue_reason_bytes_max).

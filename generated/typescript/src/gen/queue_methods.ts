@@ -949,8 +949,8 @@ export interface QueueStep<Payload = Uint8Array | string> {
   /** When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset. */
   readonly deadline?: Date | undefined;
   /**
-   * Its value, if one was set. It may be empty. The limit is 16384 bytes (queue_result_bytes_max). The default is
-   * empty.
+   * Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+   * (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
    */
   readonly value?: Payload;
   /**
@@ -1013,7 +1013,10 @@ export interface QueueStepJob<Payload = Uint8Array | string> {
    * step's finished job and left no record.
    */
   readonly state: QueueJobState;
-  /** The result that it was completed with, or empty. The limit is 16384 bytes (queue_result_bytes_max). */
+  /**
+   * The result that it was completed with, or empty. The limit is queue_value_bytes_max, or 16384 bytes
+   * (queue_result_bytes_max) with a broker that lacks the capability job_history.
+   */
   readonly result: Payload;
   /**
    * Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes

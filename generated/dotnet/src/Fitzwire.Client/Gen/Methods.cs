@@ -674,8 +674,8 @@ public sealed record QueueStep(string Name, QueueStepState State, bool TimedOut,
     public DateTimeOffset? Deadline { get; init; }
 
     /// <summary>
-    /// Its value, if one was set. It may be empty. The limit is 16384 bytes (queue_result_bytes_max). The default is
-    /// empty.
+    /// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+    /// (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
     /// </summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
@@ -716,7 +716,7 @@ public sealed record QueueStep(string Name, QueueStepState State, bool TimedOut,
 /// <param name="Route">Its queue. The limit is 4096 bytes (route_bytes_max).</param>
 /// <param name="Id">The ID of the job.</param>
 /// <param name="State">What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the step's finished job and left no record.</param>
-/// <param name="Result">The result that it was completed with, or empty. The limit is 16384 bytes (queue_result_bytes_max).</param>
+/// <param name="Result">The result that it was completed with, or empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
 /// <param name="LastError">Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes (queue_reason_bytes_max).</param>
 public sealed record QueueStepJob(string Route, ulong Id, QueueJobState State, ReadOnlyMemory<byte> Result, string LastError)
 {

@@ -1030,8 +1030,8 @@ class QueueStep:
     deadline: Instant | None = None
     """When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset."""
     value: bytes = b""
-    """Its value, if one was set. It may be empty. The limit is 16384 bytes (queue_result_bytes_max). The default is
-    empty.
+    """Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
+    (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
     """
     closed: bool = False
     """Whether it is done, and no signal or retry can change it. The default is false. Setting it fails with
@@ -1093,7 +1093,9 @@ class QueueStepJob:
     step's finished job and left no record.
     """
     result: bytes
-    """The result that it was completed with, or empty. The limit is 16384 bytes (queue_result_bytes_max)."""
+    """The result that it was completed with, or empty. The limit is queue_value_bytes_max, or 16384 bytes
+    (queue_result_bytes_max) with a broker that lacks the capability job_history.
+    """
     last_error: str
     """Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes
     (queue_reason_bytes_max).
