@@ -162,7 +162,7 @@ inside:
     reason: "the scope of a flow runs a handler's own try, loops and races, which no command of a driver has; conformance/flows runs them in every SDK"
   - clauses: [Q-25]
     reason: "depends on the broker's machine, which no peer can see or choose"
-  - clauses: [Q-207, Q-212]
+  - clauses: [Q-207, Q-212, Q-217]
     reason: "depend on the storage engine's measure of a tenant's usage, and on the data directory of a stopped broker"
   - clauses: [Q-154]
     reason: "drivers send bytes and have no tracer; each SDK's own tests cover typed steps and the trace"
