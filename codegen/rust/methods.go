@@ -1,6 +1,8 @@
 package rust
 
 import (
+	"fmt"
+
 	"github.com/fitzwire/fitz/codegen/descriptor"
 )
 
@@ -108,17 +110,11 @@ func (f *file) method(m *descriptor.Method) {
 	}
 	f.P("    pub async fn %s(%s) -> Result<%s, Error> {", function(m.SDKName), parameters, resultType(m))
 	f.request(m)
-	ask := "crate::core::method::ask(&self.0, " + f.operationName(m) + ", &request?, " + ownNeeds(m) + ").await"
-	if m.SendsMessages() { // its request must implement the hand-written trait Carrier
-		ask = "crate::queue::send::ask_traced(self.0.engine(), " + f.operationName(m) + ", request?, " + ownNeeds(m) + ").await"
-	}
-	if m.Domain.Name == "queue" && len(m.Operation.Idempotent) > 0 { // resent like a send with a key
-		ask = "crate::queue::send::ask_resending(self.0.engine(), " + f.operationName(m) + ", request?, " + ownNeeds(m) + ").await"
-	}
-	if writesKey(m) {
-		ask = "crate::durable::writing::ask_to_write(&self.0, " + f.operationName(m) + ", &request?, " + ownNeeds(m) + ").await"
-	}
+	ask := f.ask(m, "request?") + ".await"
 	switch {
+	case movesValues(m):
+		f.askWithValues(m)
+		f.P("        Ok(%s)", f.returned(m))
 	case m.Result != nil:
 		f.P("        %s.map(self::decode_%s)", ask, m.Result.Name)
 	case m.Returns != nil && filesOf(m.Reply) != nil:
@@ -127,11 +123,39 @@ func (f *file) method(m *descriptor.Method) {
 		f.P("        crate::transfer::bodies::whole_body(self.0.engine(), %s.as_ref(), %s, files).await", variable(m.Subject().Name), f.decodeField(m.Returns))
 	case m.Returns != nil:
 		f.P("        let r = %s?;", ask)
-		f.P("        Ok(%s)", f.decodeField(m.Returns))
+		f.P("        Ok(%s)", f.returned(m))
 	default:
 		f.P("        %s.map(|_| ())", ask)
 	}
 	f.P("    }")
+}
+
+// ask returns the future that sends a method's request.
+func (f *file) ask(m *descriptor.Method, request string) string {
+	call, client := "crate::core::method::ask", "&self.0"
+	switch {
+	case writesKey(m):
+		call = "crate::durable::writing::ask_to_write"
+	case m.Domain.Name == "queue" && len(m.Operation.Idempotent) > 0: // resent like a send with a key
+		call, client = "crate::queue::send::ask_resending", "self.0.engine()"
+	case m.SendsMessages(): // its request must implement the hand-written trait Carrier
+		call, client = "crate::queue::send::ask_traced", "self.0.engine()"
+	}
+	if client == "&self.0" { // these functions also borrow the request
+		request = "&" + request
+	}
+	return fmt.Sprintf("%s(%s, %s, %s, %s)", call, client, f.operationName(m), request, ownNeeds(m))
+}
+
+// returned is the expression that makes a method's result of its reply r.
+func (f *file) returned(m *descriptor.Method) string {
+	switch {
+	case m.Result != nil:
+		return "self::decode_" + m.Result.Name + "(r)"
+	case m.Returns != nil:
+		return f.decodeField(m.Returns)
+	}
+	return "drop(r)"
 }
 
 // ownNeeds returns the capabilities that a method needs for its result, besides those of its
@@ -209,10 +233,21 @@ func (f *file) pages(m *descriptor.Method) {
 	if pager.More != nil {
 		more = "r." + member(pager.More.Name)
 	}
-	f.P("        crate::core::method::paged(&self.0, %s, request, %s, |request| &mut request.%s, |r| crate::core::method::Page {",
-		f.operationName(m), ownNeeds(m), member(pager.Cursor.Name))
+	binding, items := "", f.decodeField(pager.Items)
+	fetches := hasLargeValue(pager.Items.Field.Elem.Record)
+	if fetches { // each item is decoded after its value is fetched
+		binding, items = "let items = ", "r."+member(pager.Items.Field.Name)
+	}
+	f.P("        %scrate::core::method::paged(&self.0, %s, request, %s, |request| &mut request.%s, |r| crate::core::method::Page {",
+		binding, f.operationName(m), ownNeeds(m), member(pager.Cursor.Name))
 	f.P("            more: %s,", more)
 	f.P("            next: %s,", next)
-	f.P("            items: %s,", f.decodeField(pager.Items))
-	f.P("        })")
+	f.P("            items: %s,", items)
+	if !fetches {
+		f.P("        })")
+		return
+	}
+	f.P("        });")
+	f.P("        %s::fetch_each(self.0.engine(), %s.as_ref(), items, |one| %s)",
+		valuesModule, variable(m.Subject().Name), f.decode(pager.Items.Elem, "one"))
 }

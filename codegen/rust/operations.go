@@ -61,6 +61,9 @@ func (f *file) operation(op *descriptor.Operation) {
 // needs writes which capabilities a request of an operation needs, if it can need any.
 func (f *file) needs(op *descriptor.Operation) {
 	needs := op.RequestNeeds()
+	if large, found := op.Request.LargeValue(); found { // the session may have changed since the upload
+		needs = append(needs, descriptor.Need{Capability: large.File.Needs, Field: large.File})
+	}
 	if len(needs) == 0 {
 		return
 	}

@@ -37,6 +37,7 @@ func (f *file) domain(d *descriptor.Domain) error {
 	}
 	f.laterFields(d)
 	f.files(d)
+	f.largeValues(d)
 	for _, op := range d.Operations {
 		f.operation(op)
 	}

@@ -1378,6 +1378,20 @@ impl crate::transfer::bodies::File for CommitFile {
     }
 }
 
+impl crate::transfer::values::LargeValue for CommitPartComplete {
+    fn inline(&mut self) -> &mut Vec<u8> {
+        self.result.get_or_insert_default()
+    }
+
+    fn file(&self) -> Option<crate::Attachment> {
+        self.result_file.as_ref().map(|file| crate::Attachment { id: file.id, size: file.size })
+    }
+
+    fn set_file(&mut self, file: Option<crate::Attachment>) {
+        self.result_file = file.map(|crate::Attachment { id, size }| CommitValueFile { id, size, ..Default::default() });
+    }
+}
+
 impl Request for CommitApplyRequest {
     const TYPE: u16 = 800;
     const NAME: &str = "commit.apply";

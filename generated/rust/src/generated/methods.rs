@@ -3277,7 +3277,8 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_GET, &request?, 0).await?;
+        let mut r = crate::core::method::ask(&self.0, names::operation::QUEUE_GET, &request?, 0).await?;
+        crate::transfer::values::fetch_into(self.0.engine(), route.as_ref(), &mut r.record).await?;
         Ok(self::decode_queue_job_record(r.record))
     }
 }
@@ -3329,7 +3330,8 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_WAIT, &request?, 0).await?;
+        let mut r = crate::core::method::ask(&self.0, names::operation::QUEUE_WAIT, &request?, 0).await?;
+        crate::transfer::values::fetch_into(self.0.engine(), route.as_ref(), &mut r.record).await?;
         Ok(self::decode_queue_job_record(r.record))
     }
 }
@@ -3373,7 +3375,8 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_GET_UNIQUE, &request?, 0).await?;
+        let mut r = crate::core::method::ask(&self.0, names::operation::QUEUE_GET_UNIQUE, &request?, 0).await?;
+        crate::transfer::values::fetch_into(self.0.engine(), route.as_ref(), &mut r.record).await?;
         Ok(self::decode_queue_job_record(r.record))
     }
 }
@@ -3816,7 +3819,13 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::queue::send::ask_resending(self.0.engine(), names::operation::QUEUE_SET_STEP, request?, 0).await.map(self::decode_queue_step_value)
+        let mut request = request?;
+        let mut offer = crate::transfer::values::Offer::take(&mut request);
+        let ask = |request| async move { crate::queue::send::ask_resending(self.0.engine(), names::operation::QUEUE_SET_STEP, request, 0).await };
+        let mut r = offer.send(self.0.engine(), names::operation::QUEUE_SET_STEP, request, ask).await?;
+        offer.restore(&mut r);
+        crate::transfer::values::fetch_into(self.0.engine(), route.as_ref(), &mut r).await?;
+        Ok(self::decode_queue_step_value(r))
     }
 }
 
@@ -3870,11 +3879,12 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::core::method::paged(&self.0, names::operation::QUEUE_STEPS, request, 0, |request| &mut request.after, |r| crate::core::method::Page {
+        let items = crate::core::method::paged(&self.0, names::operation::QUEUE_STEPS, request, 0, |request| &mut request.after, |r| crate::core::method::Page {
             more: r.next.is_some(),
             next: r.next,
-            items: r.steps.into_iter().map(|one| self::decode_queue_step(one)).collect::<Vec<_>>(),
-        })
+            items: r.steps,
+        });
+        crate::transfer::values::fetch_each(self.0.engine(), route.as_ref(), items, |one| self::decode_queue_step(one))
     }
 }
 
@@ -3922,11 +3932,12 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::core::method::paged(&self.0, names::operation::QUEUE_STEP_JOBS, request, 0, |request| &mut request.start, |r| crate::core::method::Page {
+        let items = crate::core::method::paged(&self.0, names::operation::QUEUE_STEP_JOBS, request, 0, |request| &mut request.start, |r| crate::core::method::Page {
             more: r.next.is_some(),
             next: r.next,
-            items: r.jobs.into_iter().map(|one| self::decode_queue_step_job(one)).collect::<Vec<_>>(),
-        })
+            items: r.jobs,
+        });
+        crate::transfer::values::fetch_each(self.0.engine(), route.as_ref(), items, |one| self::decode_queue_step_job(one))
     }
 }
 
@@ -3976,7 +3987,11 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::QUEUE_SIGNAL, &request?, 0).await.map(self::decode_queue_signal_receipt)
+        let mut request = request?;
+        let mut offer = crate::transfer::values::Offer::take(&mut request);
+        let ask = |request| async move { crate::core::method::ask(&self.0, names::operation::QUEUE_SIGNAL, &request, 0).await };
+        let r = offer.send(self.0.engine(), names::operation::QUEUE_SIGNAL, request, ask).await?;
+        Ok(self::decode_queue_signal_receipt(r))
     }
 }
 

@@ -5687,6 +5687,118 @@ impl crate::transfer::bodies::File for QueueFile {
     }
 }
 
+impl crate::transfer::values::LargeValue for QueueSettlement {
+    fn inline(&mut self) -> &mut Vec<u8> {
+        self.result.get_or_insert_default()
+    }
+
+    fn file(&self) -> Option<crate::Attachment> {
+        self.result_file.as_ref().map(|file| crate::Attachment { id: file.id, size: file.size })
+    }
+
+    fn set_file(&mut self, file: Option<crate::Attachment>) {
+        self.result_file = file.map(|crate::Attachment { id, size }| QueueValueFile { id, size, ..Default::default() });
+    }
+}
+
+impl crate::transfer::values::LargeValue for QueueJobRecord {
+    fn inline(&mut self) -> &mut Vec<u8> {
+        &mut self.result
+    }
+
+    fn file(&self) -> Option<crate::Attachment> {
+        self.result_file.as_ref().map(|file| crate::Attachment { id: file.id, size: file.size })
+    }
+
+    fn set_file(&mut self, file: Option<crate::Attachment>) {
+        self.result_file = file.map(|crate::Attachment { id, size }| QueueValueFile { id, size, ..Default::default() });
+    }
+}
+
+impl crate::transfer::values::LargeValue for QueueStep {
+    fn inline(&mut self) -> &mut Vec<u8> {
+        self.value.get_or_insert_default()
+    }
+
+    fn file(&self) -> Option<crate::Attachment> {
+        self.value_file.as_ref().map(|file| crate::Attachment { id: file.id, size: file.size })
+    }
+
+    fn set_file(&mut self, file: Option<crate::Attachment>) {
+        self.value_file = file.map(|crate::Attachment { id, size }| QueueValueFile { id, size, ..Default::default() });
+    }
+}
+
+impl crate::transfer::values::LargeValue for QueueStepJob {
+    fn inline(&mut self) -> &mut Vec<u8> {
+        &mut self.result
+    }
+
+    fn file(&self) -> Option<crate::Attachment> {
+        self.result_file.as_ref().map(|file| crate::Attachment { id: file.id, size: file.size })
+    }
+
+    fn set_file(&mut self, file: Option<crate::Attachment>) {
+        self.result_file = file.map(|crate::Attachment { id, size }| QueueValueFile { id, size, ..Default::default() });
+    }
+}
+
+impl crate::transfer::values::LargeValue for QueueSetStepRequest {
+    fn inline(&mut self) -> &mut Vec<u8> {
+        &mut self.value
+    }
+
+    fn file(&self) -> Option<crate::Attachment> {
+        self.value_file.as_ref().map(|file| crate::Attachment { id: file.id, size: file.size })
+    }
+
+    fn set_file(&mut self, file: Option<crate::Attachment>) {
+        self.value_file = file.map(|crate::Attachment { id, size }| QueueValueFile { id, size, ..Default::default() });
+    }
+}
+
+impl crate::transfer::values::LargeValue for QueueSetStepReply {
+    fn inline(&mut self) -> &mut Vec<u8> {
+        &mut self.value
+    }
+
+    fn file(&self) -> Option<crate::Attachment> {
+        self.value_file.as_ref().map(|file| crate::Attachment { id: file.id, size: file.size })
+    }
+
+    fn set_file(&mut self, file: Option<crate::Attachment>) {
+        self.value_file = file.map(|crate::Attachment { id, size }| QueueValueFile { id, size, ..Default::default() });
+    }
+}
+
+impl crate::transfer::values::LargeValue for QueueAwaitStepReply {
+    fn inline(&mut self) -> &mut Vec<u8> {
+        &mut self.value
+    }
+
+    fn file(&self) -> Option<crate::Attachment> {
+        self.value_file.as_ref().map(|file| crate::Attachment { id: file.id, size: file.size })
+    }
+
+    fn set_file(&mut self, file: Option<crate::Attachment>) {
+        self.value_file = file.map(|crate::Attachment { id, size }| QueueValueFile { id, size, ..Default::default() });
+    }
+}
+
+impl crate::transfer::values::LargeValue for QueueSignalRequest {
+    fn inline(&mut self) -> &mut Vec<u8> {
+        &mut self.value
+    }
+
+    fn file(&self) -> Option<crate::Attachment> {
+        self.value_file.as_ref().map(|file| crate::Attachment { id: file.id, size: file.size })
+    }
+
+    fn set_file(&mut self, file: Option<crate::Attachment>) {
+        self.value_file = file.map(|crate::Attachment { id, size }| QueueValueFile { id, size, ..Default::default() });
+    }
+}
+
 impl Request for QueueEnqueueRequest {
     const TYPE: u16 = 200;
     const NAME: &str = "queue.send";
@@ -6495,6 +6607,7 @@ impl Request for QueueSetStepRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::FLOWS
+            | (if self.value_file.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
 
@@ -6639,6 +6752,7 @@ impl Request for QueueSignalRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::FLOW_SCOPE
+            | (if self.value_file.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
 

@@ -92,7 +92,6 @@ impl Interruptions {
     }
 
     /// Fixes the outcome as that of an interrupted step, unless it is fixed.
-    #[cfg(feature = "typed")]
     pub fn fix(&self, step: &str, cause: Error) {
         let mut state = lock(&self.0);
         if !state.is_fixed() {

@@ -12,8 +12,8 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::message::{
-    MARK_BYTES, PAUSE_BYTES, RESULT_BYTES, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, TRACES_BYTES, Verdict,
-    drop_unsupported_marks, reservation_ended,
+    LARGE_RESULT_BYTES, MARK_BYTES, PAUSE_BYTES, RESULT_BYTES, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES,
+    TRACES_BYTES, Verdict, drop_unsupported_marks, reservation_ended,
 };
 use crate::base::error::{Error, failure};
 use crate::base::logging::{Log, REQUEST_FAILED};
@@ -56,8 +56,13 @@ impl Outcome {
         let mark = unstarted.or(*undecodable).map_or(0, |_| MARK_BYTES);
         let traces = causes.as_ref().or(trace.as_ref()).map_or(0, |_| TRACES_BYTES);
         let texts: usize = [reason, causes, trace].into_iter().flatten().map(String::len).sum();
-        SETTLEMENT_BYTES + texts + result + mark + traces + pause.map_or(0, |_| PAUSE_BYTES)
+        let large = if has_large_result(&self.settlement) { LARGE_RESULT_BYTES } else { 0 };
+        SETTLEMENT_BYTES + texts + result + large + mark + traces + pause.map_or(0, |_| PAUSE_BYTES)
     }
+}
+
+fn has_large_result(settlement: &QueueSettlement) -> bool {
+    settlement.result_file.is_some() || settlement.result_dropped.is_some()
 }
 
 type Reply = Pin<Box<dyn Future<Output = Result<QueueSettleReply, Error>> + Send>>;
@@ -107,6 +112,19 @@ impl Batch {
         if count > 0 {
             let error = failure(Code::ConnUnsupported, "results were dropped: the broker lacks job_control");
             log.limited(REQUEST_FAILED.of(&self.request.route).count(count as u64).error(error));
+        }
+    }
+
+    /// Replaces completions that have a large result with retries, and logs that, if the session's broker would reject
+    /// the whole batch. A plain completion would show the result as empty.
+    fn retry_for_unsupported_large_results(&mut self, log: &Log, session: &Session) {
+        if session.can(capability::JOB_HISTORY) {
+            return;
+        }
+        for one in self.request.settlements.iter_mut().filter(|one| has_large_result(one)) {
+            let text = "the result was not stored: the broker lacks the capability job_history";
+            *one = Verdict::retry(text).of(one.message_id, one.token, one.sent_at);
+            log.limited(REQUEST_FAILED.of(&self.request.route).error(failure(Code::ConnUnsupported, text)));
         }
     }
 
@@ -200,6 +218,7 @@ impl Outcomes {
         for batch in &mut self.batches {
             if matches!(batch.progress, Progress::Due(due) if due <= now) {
                 batch.drop_unsupported_results(log, session);
+                batch.retry_for_unsupported_large_results(log, session);
                 batch.snooze_for_unsupported_pauses(log, session);
                 drop_unsupported_marks(&mut batch.request, session);
                 batch.drop_unsupported_traces(session);

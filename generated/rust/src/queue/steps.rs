@@ -8,11 +8,12 @@ use crate::base::channel::Updates;
 use crate::base::clock::Finally;
 use crate::base::error::{Error, invalid};
 use crate::core::method::checked;
-use crate::generated::bounds::{QUEUE_RESULT_BYTES_MAX, QUEUE_STEP_NAME_BYTES_MAX};
+use crate::generated::bounds::QUEUE_STEP_NAME_BYTES_MAX;
 use crate::generated::errors::Code;
 use crate::generated::methods::{QueueParent, QueueStepJob, QueueStepJobsOptions};
 use crate::generated::names::operation;
-use crate::generated::queue::{QueueSetStepRequest, QueueStepState, QueueStepsRequest};
+use crate::generated::queue::{QueueStepState, QueueStepsRequest};
+use crate::transfer::values::check_value;
 
 /// What the function of a [`step`](QueueMessage::step) can return: bytes, a string, or `()` for an empty value.
 pub trait IntoStepValue {
@@ -65,7 +66,14 @@ impl QueueMessage {
     /// consume access to their queues.
     #[must_use]
     pub fn results(&self, name: impl AsRef<str>) -> Updates<Result<QueueStepJob, Error>> {
-        self.client.step_jobs(&self.route, self.id, name, QueueStepJobsOptions::default())
+        let (holder, name) = (self.holder.clone(), name.as_ref().to_owned());
+        let mut jobs = self.client.step_jobs(&self.route, self.id, &name, QueueStepJobsOptions::default());
+        Updates::lazy(|out| async move {
+            while let Some(job) = jobs.next().await {
+                out.give(job.inspect_err(|error| StepCall::of(&holder, &name).note_failed_fetch(error))?).await;
+            }
+            Ok(())
+        })
     }
 
     /// Runs a function unless the job already has a value for this step, stores what it returns, and returns the stored
@@ -75,7 +83,8 @@ impl QueueMessage {
     /// A handler resends the value through any outage, until it is cancelled. If a request of this call or of a
     /// [`wait`](Self::wait) still fails with a transient error, the step is *interrupted*: until a call with its name
     /// succeeds, any other step or wait fails with `handle.stale`. The job then runs again after 5 seconds without
-    /// using an attempt, whatever the handler returns. Only a handler that exceeds its timeout still uses one.
+    /// using an attempt, whatever the handler returns. Only a handler that exceeds its timeout still uses one. The same
+    /// follows if a value above 16 KiB (`queue_result_bytes_max`), which travels as a file, cannot be fetched.
     ///
     /// # Errors
     ///
@@ -84,8 +93,9 @@ impl QueueMessage {
     /// the broker lacks the capability `flows`.
     ///
     /// Also `queue.bad_request` for too many steps (`queue_steps_max`), and after it has run, `config.invalid` above
-    /// 16 KiB (`queue_result_bytes_max`) or another error of the request. If a handler fails with one of the first two,
-    /// its job becomes a dead letter, because a retry would fail again.
+    /// 16 MiB (`queue_value_bytes_max`) or another error of the request. That limit is 16 KiB if the broker lacks the
+    /// capability `job_history`. If a handler fails with one of the first two, its job becomes a dead letter, because a
+    /// retry would fail again.
     #[deprecated(since = "0.5.0", note = "use `Flow::step` inside `QueueMessage::flow` (feature `typed`)")]
     pub async fn step<T: IntoStepValue, E: From<Error>, F: Future<Output = Result<T, E>>>(
         &self,
@@ -117,7 +127,10 @@ impl QueueMessage {
         checked(operation::QUEUE_STEPS, &self.route, || check_name(name).and_then(|()| call.begin()))?;
         let (route, message_id) = (self.route.clone(), self.id);
         let request = QueueStepsRequest { route, message_id, name: Some(name.to_owned()), ..Default::default() };
-        let step = call.request(self.client.0.engine().ask(&request)).await?.steps.pop();
+        let mut step = call.request(self.client.0.engine().ask(&request)).await?.steps.pop();
+        if let Some(step) = &mut step {
+            call.fetch_into(step).await?;
+        }
         checked(operation::QUEUE_STEPS, &self.route, || {
             self.holder.check_open()?; // a concurrent wait may have suspended the job
             match step {
@@ -135,11 +148,10 @@ impl QueueMessage {
     /// Offers a value for a step, and returns the one that the broker has stored.
     async fn store_step(&self, call: &StepCall<'_>, value: Vec<u8>) -> Result<Vec<u8>, Error> {
         let name = call.name;
-        let (engine, route, message_id) = (self.client.0.engine(), self.route.clone(), self.id);
+        let engine = self.client.0.engine();
         let run = async {
-            check_value(&value).map_err(|problem| invalid(format!("step {name:?}: {problem}")))?;
-            let request = QueueSetStepRequest { route, message_id, name: name.to_owned(), value, ..Default::default() };
-            let reply = call.store(request).await?;
+            check_value(engine, &value).map_err(|problem| invalid(format!("step {name:?}: {problem}")))?;
+            let reply = call.store_value(call.offer(value).await?).await?;
             if reply.timed_out { Err(timed_out(name)) } else { Ok(reply.value) }
         };
         engine.operation(operation::QUEUE_SET_STEP, &self.route, run).await.inspect_err(|error| {
@@ -156,13 +168,6 @@ pub(super) fn check_name(name: &str) -> Result<(), Error> {
     }
     let limit = format!("1 to {QUEUE_STEP_NAME_BYTES_MAX} bytes (queue_step_name_bytes_max)");
     Err(invalid(format!("the name of a step must have {limit}, not {}", name.len())))
-}
-
-pub(super) fn check_value(value: &[u8]) -> Result<(), String> {
-    if value.len() as u64 <= QUEUE_RESULT_BYTES_MAX {
-        return Ok(());
-    }
-    Err(format!("{} bytes, but at most {QUEUE_RESULT_BYTES_MAX} bytes fit (queue_result_bytes_max)", value.len()))
 }
 
 fn timed_out(name: &str) -> Error {

@@ -38,15 +38,25 @@ pub(crate) async fn fetch_body(
     medium: Medium,
 ) -> Result<Vec<u8>, Error> {
     let (size, most) = (body.size, engine.options.body_max);
-    let Some(capacity) = usize::try_from(size).ok().filter(|&size| size <= most) else {
+    if size > most as u64 {
         let error = failure(Code::AttachmentTooLarge, format!("the body has {size} bytes, and body_max is {most}"));
         return Err(error.named(operation::ATTACHMENT_DOWNLOAD, route));
-    };
+    }
+    fetch_bytes(engine, route, body, medium).await
+}
+
+/// Returns a payload whose size the caller has checked.
+pub(super) async fn fetch_bytes(
+    engine: &Arc<Engine>,
+    route: &str,
+    payload: Attachment,
+    medium: Medium,
+) -> Result<Vec<u8>, Error> {
     let (fetching, route) = (Arc::clone(engine), route.to_owned());
     let fetch = async move {
-        let mut bytes = Vec::with_capacity(capacity);
-        if size > 0 {
-            download_to(&fetching, &route, body, medium, Cargo::Body, &mut bytes).await?;
+        let mut bytes = Vec::with_capacity(usize::try_from(payload.size).unwrap_or_default());
+        if payload.size > 0 {
+            download_to(&fetching, &route, payload, medium, Cargo::Body, &mut bytes).await?;
         }
         Ok(bytes)
     };

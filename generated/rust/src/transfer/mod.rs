@@ -12,3 +12,4 @@ pub(crate) mod packing;
 pub(crate) mod slots;
 mod ticket;
 pub(crate) mod upload;
+pub(crate) mod values;

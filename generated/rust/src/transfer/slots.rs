@@ -18,6 +18,8 @@ use crate::generated::errors::Code;
 pub(crate) enum Cargo {
     /// Bytes in memory, which never wait for the program.
     Body,
+    /// As a body, for the upload of a step's value, a signal or a result.
+    Value,
     /// A stream of the program, which may itself wait for a body.
     Attachment,
 }
@@ -50,7 +52,7 @@ impl Slots {
     /// Waits for a slot in the order of arrival. It fails when no holder has moved for the request timeout.
     pub async fn take(&self, engine: &Engine, cargo: Cargo) -> Result<Arc<Slot>, Error> {
         let pool = match cargo {
-            Cargo::Body => &self.bodies,
+            Cargo::Body | Cargo::Value => &self.bodies,
             Cargo::Attachment => &self.attachments,
         };
         let clock = engine.clock();

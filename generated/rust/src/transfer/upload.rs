@@ -21,6 +21,7 @@ use crate::generated::attachment::{
 use crate::generated::defaults::CONTENTION_BACKOFF;
 use crate::generated::errors::Outcome;
 use crate::generated::names::operation;
+use crate::generated::session::capability;
 
 /// Cuts a stream into blocks.
 struct Source<S> {
@@ -63,19 +64,20 @@ impl Upload {
     pub async fn pipe(engine: &Arc<Engine>, route: &str, slot: Option<Arc<Slot>>) -> Result<Self, Error> {
         let mut transfer = Transfer::begin(engine);
         transfer.slot = slot;
-        let created = engine.while_open(Box::pin(Self::create(transfer, route, Medium::Pipe))).await;
+        let created = engine.while_open(Box::pin(Self::create(transfer, route, Medium::Pipe, false))).await;
         created.map_err(|error| error.but(Outcome::Rejected))
     }
 
-    async fn create(mut transfer: Transfer, route: &str, medium: Medium) -> Result<Self, Error> {
-        let request =
-            AttachmentCreateRequest { route: route.to_owned(), pipe: medium == Medium::Pipe, ..Default::default() };
+    async fn create(mut transfer: Transfer, route: &str, medium: Medium, is_value: bool) -> Result<Self, Error> {
+        let (pipe, value) = (medium == Medium::Pipe, is_value.then_some(true));
+        let request = AttachmentCreateRequest { route: route.to_owned(), pipe, value, ..Default::default() };
         let undo = |session: &Session, late: AttachmentCreateReply| {
             session.insist(&AttachmentDropRequest { id: late.id, ..Default::default() });
         };
         let (engine, until, mut failures) = (Arc::clone(&transfer.engine), transfer.deadline(), 0_u32);
         loop {
             let session = transfer.session(until).await?;
+            session.require(if is_value { capability::JOB_HISTORY } else { 0 })?;
             match session.obtain(&request, Duration::ZERO, undo).await {
                 Ok(created) => {
                     transfer.unfinished = Some(created.id);
@@ -141,7 +143,7 @@ pub(crate) async fn upload_file(
         let (mut transfer, mut source) = (Transfer::begin(engine), Source::new(reader));
         source.fill().await?; // before the slot, because the source may wait for another transfer
         transfer.slot = Some(engine.state::<Transfers>().uploads.take(engine, cargo).await?);
-        Upload::create(transfer, route, Medium::File).await?.write(source).await
+        Upload::create(transfer, route, Medium::File, matches!(cargo, Cargo::Value)).await?.write(source).await
     };
     let uploaded = run_transfer(engine, operation::ATTACHMENT_UPLOAD, route, Box::pin(run)).await;
     uploaded.map_err(|error| error.but(Outcome::Rejected))

@@ -18,10 +18,12 @@ use super::message::{QueueMessage, Reservation, Verdict, already_settled, reserv
 use super::outcomes::{Answer, Outcome};
 use super::panics::Panic;
 use super::reporter::Failed;
+use super::result::completion;
 use super::step_call::warn_of_overdue_step;
 use super::step_history::StepHistory;
 use super::suspension::WaitState;
 use super::traces::Traces;
+use super::uploads::WhenFull;
 use super::watchdog::Stall;
 use crate::base::clock::{Finally, caught_panic};
 use crate::base::error::{Error, closed};
@@ -199,7 +201,11 @@ impl Job {
         self.engine().end_span(&traced, failure);
         let failed = match handled {
             Some(Ok(Ok(()))) => {
-                self.conclude(Verdict::COMPLETE, &[Stage::Open, Stage::Abandoned], Stage::Settled, None);
+                let completing = self.reservation.result.begin_completion();
+                match &completing.large {
+                    Some(result) => Box::pin(self.complete_large(result)).instrument(traced.span.clone()).await,
+                    None => self.succeed(Verdict::COMPLETE),
+                }
                 return;
             }
             Some(Ok(Err(error))) => Some(Failed::error(&*error, &self.escapes, self.consumer.options.traces)),
@@ -227,6 +233,32 @@ impl Job {
             },
             (None, None) => self.interrupt(LOST),
         }
+    }
+
+    fn succeed(&self, completion: Verdict) {
+        self.conclude(completion, &[Stage::Open, Stage::Abandoned], Stage::Settled, None);
+    }
+
+    /// Uploads the result of a handler that has succeeded, and completes the message. The job keeps its slot and its
+    /// renewals meanwhile.
+    async fn complete_large(&self, result: &[u8]) {
+        if self.stage() == Stage::Settled {
+            return;
+        }
+        match completion(self.upload(result, WhenFull::Fail, self.cancelled()).await) {
+            Ok(completion) => self.succeed(completion),
+            Err(error) => {
+                let failed =
+                    Failed { reason: format!("the result was not stored: {error}"), traces: self.traces(&error) };
+                let verdict = if error.code() == Code::ConfigInvalid { Verdict::reject } else { Verdict::retry };
+                self.fail(&failed, verdict, Stage::Settled);
+            }
+        }
+    }
+
+    pub(super) fn report_failed_request(&self, error: impl Display) {
+        let Reservation { route, id, .. } = &*self.reservation;
+        self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(error));
     }
 
     /// Lets the steps that run in other tasks finish if the job is about to be redelivered, which would repeat them
@@ -262,8 +294,7 @@ impl Job {
                 return Some(Code::RequestTimeout);
             }
             if self.conclude(Verdict::snooze(QUEUE_STEP_PAUSE), &[Stage::Open], Stage::Abandoned, None) {
-                let Reservation { route, id, .. } = &*self.reservation;
-                self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(&cause));
+                self.report_failed_request(&cause);
             }
             return Some(cause.code());
         }
@@ -308,9 +339,7 @@ impl Job {
     /// Settles a job that has not run for lack of its body and logs why, unless the message has an outcome (T-46).
     fn fail_fetch(&self, verdict: Verdict, error: impl Display) {
         if self.conclude(verdict, &[Stage::Open], Stage::Settled, None) {
-            let Reservation { route, id, .. } = &*self.reservation;
-            let error = format!("the body was not fetched: {error}");
-            self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(error));
+            self.report_failed_request(format!("the body was not fetched: {error}"));
         }
     }
 
@@ -367,23 +396,29 @@ impl Job {
     }
 
     /// Completes the message, also after its handler was cancelled, and returns when that is durable.
-    pub async fn complete(&self) -> Result<(), Error> {
+    pub async fn complete(&self, completion: Verdict) -> Result<(), Error> {
         self.interruptions.check_unfixed()?;
-        match self.settle(Verdict::COMPLETE).await {
+        match self.settle(completion.clone()).await {
             Err(_) if self.stage() == Stage::Abandoned && self.begin_commit() => {}
             result => return result,
         }
         // The consumer may have ended, so this goes directly to the client, like a commit.
         let settled = AtomicBool::new(false);
         let _end = Finally(|| self.end_commit(settled.load(Ordering::Relaxed)));
-        let request = self.reservation.request(Verdict::COMPLETE);
+        let request = self.reservation.request(completion);
         let reply = Box::pin(self.engine().ask_as(operation::QUEUE_SETTLE, &request, Duration::ZERO, 0)).await?;
         settled.store(true, Ordering::Relaxed);
         if reply.stale.is_empty() { Ok(()) } else { Err(reservation_ended()) }
     }
 
+    /// Fails if the message can no longer be completed.
+    pub(super) fn check_unsettled(&self) -> Result<(), Error> {
+        self.interruptions.check_unfixed()?;
+        if self.stage() == Stage::Settled { Err(already_settled()) } else { Ok(()) }
+    }
+
     /// Replaces the result, unless the message is or may be completed. That of a cancelled handler can still be.
-    pub(super) fn set_result(&self, result: Option<Vec<u8>>) -> Result<(), Error> {
+    pub(super) fn set_result(&self, result: &[u8]) -> Result<(), Error> {
         let state = lock(&self.state); // so that no completion begins meanwhile
         if state.stage == Stage::Settled || state.committing {
             return Err(already_settled());
@@ -397,15 +432,14 @@ impl Job {
         if lock(&self.state).stage != Stage::Open {
             return Err(already_settled());
         }
-        let Reservation { route, id, session, .. } = &*self.reservation;
-        let session = self.engine().session().unwrap_or_else(|| Arc::clone(session));
+        let session = self.engine().session().unwrap_or_else(|| Arc::clone(&self.reservation.session));
         let report = async {
             session.require(request.needs())?;
             session.exchange(request).await
         };
         match report.await {
             Err(error) if error.passes() || error.is_unsent() || error.code() == Code::ConnUnsupported => {
-                self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(error));
+                self.report_failed_request(error);
                 Ok(())
             }
             reply => reply.map(drop),

@@ -8,9 +8,11 @@ use std::time::{Duration, SystemTime};
 
 use super::client::{QueueClient, check_reservation};
 use super::job::Job;
+use super::result::{JobResult, completion};
 use super::stale::StaleMessages;
 use super::suspension::{WaitState, Waits};
 use super::traces::Traces;
+use super::uploads::WhenFull;
 use crate::base::clock::Finally;
 use crate::base::codec::cut_text;
 use crate::base::error::{Error, failure, invalid};
@@ -22,8 +24,7 @@ use crate::core::options::{check_range, options};
 use crate::core::session::Session;
 use crate::durable::writing::write_once;
 use crate::generated::bounds::{
-    QUEUE_PROGRESS_BYTES_MAX, QUEUE_REASON_BYTES_MAX, QUEUE_RESULT_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX,
-    QUEUE_WORKER_PAUSE_MS_MAX,
+    QUEUE_PROGRESS_BYTES_MAX, QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX, QUEUE_WORKER_PAUSE_MS_MAX,
 };
 use crate::generated::commit::CommitPartComplete;
 use crate::generated::defaults::{QUEUE_FETCH_PAUSE, QUEUE_UNDECODABLE_ATTEMPTS};
@@ -35,6 +36,7 @@ use crate::generated::queue::{
 };
 use crate::generated::session::capability;
 use crate::transfer::attachment::Attachment;
+use crate::transfer::values::{LargeValue, check_value, is_large, needs_new_upload};
 
 /// A message that this client has reserved. Unless it gets an outcome, it is redelivered when its reservation ends.
 /// Dropping it does nothing.
@@ -192,22 +194,22 @@ impl QueueMessage {
     /// the last result travels with the message's completion or [`commit`](Self::commit), and with no other outcome.
     /// The broker stores it if the job or its queue has `keep_finished`.
     ///
+    /// A result above 16 KiB (`queue_result_bytes_max`) is uploaded before the completion. If storage has no room for
+    /// it, the job is completed with `result_dropped`, and a commit fails with `attachment.full`.
+    ///
     /// # Errors
     ///
-    /// `config.invalid` above 16 KiB (`queue_result_bytes_max`), `conn.unsupported` if the broker lacks the capability
-    /// `job_control`, or `handle.stale` if this delivery already has an outcome or its commit is in flight. If a
-    /// handler fails with one of the first two, its job becomes a dead letter, because a retry would repeat the work
-    /// and fail again.
+    /// `config.invalid` above 16 MiB (`queue_value_bytes_max`), or above 16 KiB if the broker lacks the capability
+    /// `job_history`; `conn.unsupported` if it lacks `job_control`; or `handle.stale` if this delivery already has an
+    /// outcome, or its completion or commit is in flight. If a handler fails with one of the first two, its job becomes
+    /// a dead letter, because a retry would repeat the work and fail again.
     pub fn set_result(&self, body: impl AsRef<[u8]>) -> Result<(), Error> {
-        let reservation = self.holder.reservation();
-        checked(operation::QUEUE_COMPLETE, &self.route, || reservation.check_result(body.as_ref().len()))
+        let (reservation, result) = (self.holder.reservation(), body.as_ref());
+        checked(operation::QUEUE_COMPLETE, &self.route, || reservation.check_result(result))
             .inspect_err(|error| self.note_unstorable(error))?;
-        checked(operation::QUEUE_COMPLETE, &self.route, || {
-            let result = unless_zero(body.as_ref().to_vec());
-            match &self.holder {
-                Holder::Caller(reservation) => reservation.set_result(result),
-                Holder::Consumer(job) => job.set_result(result),
-            }
+        checked(operation::QUEUE_COMPLETE, &self.route, || match &self.holder {
+            Holder::Caller(reservation) => reservation.set_result(result),
+            Holder::Consumer(job) => job.set_result(result),
         })
     }
 
@@ -249,12 +251,33 @@ impl QueueMessage {
     /// `handle.stale` if this delivery already has an outcome, or for a message of `receive` in a later session; or the
     /// error of the request.
     pub async fn complete(&self) -> Result<(), Error> {
+        let completing = self.holder.reservation().result.begin_completion();
+        let verdict = match &completing.large {
+            Some(result) => completion(self.upload_result(operation::QUEUE_COMPLETE, result).await),
+            None => Ok(Verdict::COMPLETE),
+        };
         match &self.holder {
-            Holder::Caller(held) => held.complete().await.inspect_err(|_| held.release_if_stale()),
+            Holder::Caller(held) => {
+                async { held.complete(verdict?).await }.await.inspect_err(|_| held.release_if_stale())
+            }
             Holder::Consumer(job) => {
-                job.complete().await.map_err(|error| error.named(operation::QUEUE_COMPLETE, &self.route))
+                job.complete(verdict?).await.map_err(|error| error.named(operation::QUEUE_COMPLETE, &self.route))
             }
         }
+    }
+
+    /// Uploads a large result for an operation, unless the delivery can no longer be completed.
+    async fn upload_result(&self, name: &'static str, result: &[u8]) -> Result<Attachment, Error> {
+        checked(name, &self.route, || match &self.holder {
+            Holder::Caller(held) => held.check_open(),
+            Holder::Consumer(job) => job.check_unsettled(),
+        })?;
+        let uploaded = self.holder.upload(result, WhenFull::Fail).await;
+        uploaded.map_err(|error| error.named(name, &self.route)).inspect_err(|error| {
+            if error.code() == Code::ConfigInvalid {
+                self.note_unstorable(error);
+            }
+        })
     }
 
     /// Applies a commit and completes the message, all or nothing, so that the job takes effect once however often it
@@ -270,20 +293,34 @@ impl QueueMessage {
     /// `handle.stale` if this delivery already has an outcome; or as [`Client::commit`](crate::Client::commit).
     pub async fn commit(&self, commit: &Commit) -> Result<Vec<u64>, Error> {
         let reservation = self.holder.reservation();
-        let engine = &reservation.session.engine;
         let run = async {
-            self.holder.job().map_or(Ok(()), |job| job.interruptions.check_unfixed())?;
-            if !self.holder.begin_commit() {
-                return Err(already_settled());
+            let (completing, mut failures) = (reservation.result.begin_completion(), 0_u32);
+            let Some(result) = &completing.large else { return self.commit_with(commit, None).await };
+            loop {
+                let file = self.upload_result(operation::COMMIT, result).await?;
+                match Box::pin(self.commit_with(commit, Some(file))).await {
+                    Err(error) if needs_new_upload(&error) && commit.is_completion(&error) => {
+                        self.holder.pause_before_upload(error, failures).await?;
+                    }
+                    result => return result,
+                }
+                failures = failures.saturating_add(1);
             }
-            let settled = AtomicBool::new(false);
-            let _end = Finally(|| self.holder.end_commit(settled.load(Ordering::Relaxed))); // also if this is dropped
-            let result = reservation.commit(commit).await;
-            let is_gone = |error: &Error| error.code() == Code::QueueMessageNotFound && commit.is_completion(error);
-            settled.store(result.as_ref().err().is_none_or(is_gone), Ordering::Relaxed);
-            result
         };
-        engine.operation(operation::COMMIT, &self.route, Box::pin(run)).await
+        reservation.session.engine.operation(operation::COMMIT, &self.route, Box::pin(run)).await
+    }
+
+    async fn commit_with(&self, commit: &Commit, result_file: Option<Attachment>) -> Result<Vec<u64>, Error> {
+        self.holder.job().map_or(Ok(()), |job| job.interruptions.check_unfixed())?;
+        if !self.holder.begin_commit() {
+            return Err(already_settled());
+        }
+        let settled = AtomicBool::new(false);
+        let _end = Finally(|| self.holder.end_commit(settled.load(Ordering::Relaxed))); // also if this is dropped
+        let result = self.holder.reservation().commit(commit, result_file).await;
+        let is_gone = |error: &Error| error.code() == Code::QueueMessageNotFound && commit.is_completion(error);
+        settled.store(result.as_ref().err().is_none_or(is_gone), Ordering::Relaxed);
+        result
     }
 
     /// Fails this attempt, and returns once that is durable. The broker redelivers the message after a delay, with the
@@ -398,7 +435,10 @@ pub(super) const MARK_BYTES: usize = 2 * size_of::<u32>() + 11 * size_of::<u8>()
 pub(super) const PAUSE_BYTES: usize = 2 * size_of::<u32>() + size_of::<u64>() + 7 * size_of::<u8>();
 /// The most that causes and a trace add to a SETTLE besides their bytes: their index, flags and lengths, and the flags
 /// and count that precede the first ones.
-pub(super) const TRACES_BYTES: usize = 4 * size_of::<u32>() + 7 * size_of::<u8>();
+pub(super) const TRACES_BYTES: usize = 4 * size_of::<u32>() + 9 * size_of::<u8>();
+/// The most that a large result adds to a SETTLE: its index, flags, ID and size, and the flags and count that precede
+/// the first one.
+pub(super) const LARGE_RESULT_BYTES: usize = 2 * size_of::<u32>() + 16 + size_of::<u64>() + 9 * size_of::<u8>();
 
 /// What a broker with the capability `job_endings` is told besides the outcome.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -417,6 +457,7 @@ pub(super) fn drop_unsupported_marks(request: &mut QueueSettleRequest, session: 
 }
 
 /// An outcome with its delay and reason.
+#[derive(Clone)]
 pub(crate) struct Verdict {
     outcome: QueueOutcome,
     delay: Option<u64>,
@@ -425,6 +466,8 @@ pub(crate) struct Verdict {
     pause: Option<u64>,
     pause_queue: bool,
     traces: Traces,
+    result_file: Option<Attachment>,
+    result_dropped: bool,
 }
 
 impl Verdict {
@@ -439,10 +482,27 @@ impl Verdict {
         pause: None,
         pause_queue: false,
         traces: Traces::NONE,
+        result_file: None,
+        result_dropped: false,
     };
 
     const fn plain(outcome: QueueOutcome) -> Self {
-        Self { outcome, delay: None, reason: None, mark: None, pause: None, pause_queue: false, traces: Traces::NONE }
+        Self {
+            outcome,
+            delay: None,
+            reason: None,
+            mark: None,
+            pause: None,
+            pause_queue: false,
+            traces: Traces::NONE,
+            result_file: None,
+            result_dropped: false,
+        }
+    }
+
+    /// Completes a message with the file of its large result, or without one if that had no room.
+    pub(super) fn complete_large(result_file: Option<Attachment>) -> Self {
+        Self { result_file, result_dropped: result_file.is_none(), ..Self::COMPLETE }
     }
 
     pub(super) fn with(self, traces: Traces) -> Self {
@@ -476,7 +536,7 @@ impl Verdict {
     }
 
     pub(super) fn of(self, message_id: u64, token: u64, sent_at: u64) -> QueueSettlement {
-        QueueSettlement {
+        let mut settlement = QueueSettlement {
             message_id,
             token,
             sent_at,
@@ -489,8 +549,11 @@ impl Verdict {
             pause_queue: unless_zero(self.pause_queue),
             causes: self.traces.causes,
             trace: self.traces.trace,
+            result_dropped: unless_zero(self.result_dropped),
             ..Default::default()
-        }
+        };
+        settlement.set_file(self.result_file);
+        settlement
     }
 }
 
@@ -519,8 +582,7 @@ pub(crate) struct Reservation {
     settled: AtomicBool,
     /// An outcome has failed with its session, so a later session releases the message.
     released: AtomicBool,
-    /// What a completion carries. An empty result is none.
-    result: Mutex<Option<Vec<u8>>>,
+    pub(super) result: JobResult,
     /// Why `set_result` or `step` last could not store a value.
     result_error: Mutex<Option<Error>>,
     pub(super) waits: Waits,
@@ -539,7 +601,7 @@ impl Reservation {
             group: delivery.group.clone(),
             settled: AtomicBool::new(false),
             released: AtomicBool::new(false),
-            result: Mutex::default(),
+            result: JobResult::default(),
             result_error: Mutex::default(),
             waits: Waits::default(),
         }
@@ -557,7 +619,7 @@ impl Reservation {
     }
 
     pub(super) fn settlement(&self, verdict: Verdict) -> QueueSettlement {
-        let result = if verdict.outcome == QueueOutcome::Complete { lock(&self.result).clone() } else { None };
+        let result = if verdict.outcome == QueueOutcome::Complete { self.result.inline() } else { None };
         QueueSettlement { result, ..verdict.of(self.id, self.token, self.sent_at) }
     }
 
@@ -575,25 +637,21 @@ impl Reservation {
         self.session.engine.latest().unwrap_or_else(|| Arc::clone(&self.session))
     }
 
-    /// Checks that a completion can carry a result of so many bytes.
-    fn check_result(&self, size: usize) -> Result<(), Error> {
-        if size as u64 > QUEUE_RESULT_BYTES_MAX {
-            let fit = format!("at most {QUEUE_RESULT_BYTES_MAX} bytes fit (queue_result_bytes_max)");
-            return Err(invalid(format!("result: {size} bytes, but {fit}")));
-        }
+    /// Checks that a completion can carry a result.
+    fn check_result(&self, result: &[u8]) -> Result<(), Error> {
+        check_value(&self.session.engine, result).map_err(|problem| invalid(format!("result: {problem}")))?;
+        let size = result.len();
         let session = self.latest_session();
         session.require(capability::JOB_CONTROL)?;
-        if SETTLE_BYTES + self.route.len() + SETTLEMENT_BYTES + RESULT_BYTES + size > session.value_max() {
+        let added = if is_large(result) { LARGE_RESULT_BYTES } else { RESULT_BYTES + size };
+        if SETTLE_BYTES + self.route.len() + SETTLEMENT_BYTES + added > session.value_max() {
             return Err(invalid(format!("a result of {size} bytes does not fit the broker's frame_recv_max")));
         }
         Ok(())
     }
 
-    pub(super) fn set_result(&self, result: Option<Vec<u8>>) -> Result<(), Error> {
-        let mut held = lock(&self.result); // first, because an outcome sets `settled` and then reads the result
-        self.check_open()?;
-        *held = result;
-        Ok(())
+    pub(super) fn set_result(&self, result: &[u8]) -> Result<(), Error> {
+        self.result.set(result, || self.check_open())
     }
 
     fn check_open(&self) -> Result<(), Error> {
@@ -622,18 +680,19 @@ impl Reservation {
     }
 
     /// Applies a commit with the completion as its last part, which has the token if the broker knows that field.
-    async fn commit(&self, commit: &Commit) -> Result<Vec<u64>, Error> {
+    async fn commit(&self, commit: &Commit, result_file: Option<Attachment>) -> Result<Vec<u64>, Error> {
         let token = || self.latest_session().can(capability::JOB_CONTROL).then_some(self.token);
         loop {
             let offered = token();
-            let completion = CommitPartComplete {
+            let mut completion = CommitPartComplete {
                 route: self.route.clone(),
                 message_id: self.id,
                 sent_at: self.sent_at,
                 token: offered,
-                result: lock(&self.result).clone(),
+                result: self.result.inline(),
                 ..Default::default()
             };
+            completion.set_file(result_file);
             match commit.apply(&self.session.engine, Some(completion)).await {
                 // Nothing was applied, and the client has meanwhile reconnected to a broker of another release.
                 Err(error) if error.code() == Code::ConnUnsupported && token() != offered => {}
@@ -659,9 +718,9 @@ impl Reservation {
         self.session.engine.operation(operation::QUEUE_EXTEND, &self.route, run).await.map(drop)
     }
 
-    async fn complete(&self) -> Result<(), Error> {
-        if lock(&self.result).is_some() {
-            return self.settle(operation::QUEUE_COMPLETE, Verdict::COMPLETE).await; // COMPLETE cannot carry it
+    async fn complete(&self, verdict: Verdict) -> Result<(), Error> {
+        if verdict.result_file.is_some() || verdict.result_dropped || self.result.inline().is_some() {
+            return self.settle(operation::QUEUE_COMPLETE, verdict).await; // COMPLETE cannot carry it
         }
         if !self.waits.is_idle() {
             return Err(already_settled().named(operation::QUEUE_COMPLETE, &self.route));

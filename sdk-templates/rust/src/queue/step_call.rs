@@ -4,11 +4,15 @@
 use super::job::Job;
 use super::message::{Holder, QueueMessage, Reservation, already_settled};
 use super::send::resending;
+use super::uploads::WhenFull;
 use crate::base::error::{Error, failure};
 use crate::base::logging::{Kind, STEP_AFTER_FAILURE, STEP_OVERDUE, STEP_REPEATED};
 use crate::base::operation::Operation;
 use crate::generated::defaults::RETRY_BACKOFF;
 use crate::generated::errors::{Code, Outcome};
+use crate::generated::names::operation::ATTACHMENT_DOWNLOAD;
+use crate::generated::queue::{QueueSetStepReply, QueueSetStepRequest};
+use crate::transfer::values::{LargeValue, Offer, fetch_into, is_large, needs_new_upload};
 
 pub(super) struct StepCall<'a> {
     pub name: &'a str,
@@ -67,17 +71,18 @@ impl<'a> StepCall<'a> {
     }
 
     /// Sends `SET_STEP` or `FAIL_STEP`. A handler resends it until the broker answers or the delivery ends, because the
-    /// step's work is done. An error response is never resent, so a full quota cannot stall the handler.
-    pub async fn store<R: Operation + Clone>(&self, request: R) -> Result<R::Reply, Error> {
+    /// step's work is done. An error response is never resent, so a full quota cannot stall the handler. The broker
+    /// must have the capabilities `needs` besides those of the request.
+    pub async fn store<R: Operation + Clone>(&self, request: R, needs: u64) -> Result<R::Reply, Error> {
         let engine = &self.holder.reservation().session.engine;
-        let Some(job) = self.holder.job() else { return resending(engine, request, 0).await };
+        let Some(job) = self.holder.job() else { return resending(engine, request, needs).await };
         let is_unanswered = |error: &Error| error.is_transient() && !error.from_broker();
-        let mut result = resending(engine, request.clone(), 0).await;
+        let mut result = resending(engine, request.clone(), needs).await;
         let mut failures = 0_u32;
         while result.as_ref().is_err_and(is_unanswered) {
             let resend = async {
                 engine.pause(engine.delay(RETRY_BACKOFF, failures)).await?;
-                resending(engine, request.clone(), 0).await
+                resending(engine, request.clone(), needs).await
             };
             tokio::select! {
                 biased;
@@ -87,6 +92,50 @@ impl<'a> StepCall<'a> {
             failures = failures.saturating_add(1);
         }
         result
+    }
+
+    /// Makes a value ready to be stored, by uploading a large one.
+    pub async fn offer(&self, bytes: Vec<u8>) -> Result<Offer, Error> {
+        let file = if is_large(&bytes) { Some(self.holder.upload(&bytes, WhenFull::Repeat).await?) } else { None };
+        Ok(Offer { bytes, file })
+    }
+
+    /// Sends `SET_STEP`, and returns its reply with the stored value inline.
+    pub async fn store_value(&self, mut offer: Offer) -> Result<QueueSetStepReply, Error> {
+        let Reservation { route, id, .. } = self.holder.reservation();
+        let (route, name) = (route.clone(), self.name.to_owned());
+        let request = QueueSetStepRequest { route, message_id: *id, name, ..Default::default() };
+        let mut failures = 0_u32;
+        let mut reply = loop {
+            match self.store(offer.within(&request), 0).await {
+                Err(error) if offer.file.is_some() && needs_new_upload(&error) => {
+                    self.holder.pause_before_upload(error, failures).await?;
+                }
+                result => break result?,
+            }
+            offer = self.offer(offer.bytes).await?;
+            failures = failures.saturating_add(1);
+        };
+        offer.restore(&mut reply);
+        self.fetch_into(&mut reply).await.map(|()| reply)
+    }
+
+    /// Replaces the file that a reply names for the step with its bytes.
+    pub async fn fetch_into(&self, record: &mut impl LargeValue) -> Result<(), Error> {
+        let Reservation { session, route, .. } = self.holder.reservation();
+        fetch_into(&session.engine, route, record).await.inspect_err(|error| self.note_failed_fetch(error))
+    }
+
+    /// Fixes the delivery's outcome if an error is that of a fetch: the job runs again without using an attempt, or
+    /// becomes a dead letter if the value is corrupt.
+    pub fn note_failed_fetch(&self, error: &Error) {
+        let Some(job) = self.holder.job().filter(|_| error.operation() == ATTACHMENT_DOWNLOAD) else { return };
+        if error.code() == Code::AttachmentCorrupt {
+            let text = format!("step {:?} has a value that cannot be read: {error}", self.name);
+            job.interruptions.reject(failure(Code::AttachmentCorrupt, text).because(error.clone()));
+        } else {
+            job.interruptions.fix(self.name, error.clone());
+        }
     }
 
     /// Runs the step's function. It warns if that of another step has failed.

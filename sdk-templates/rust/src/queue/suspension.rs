@@ -167,7 +167,7 @@ impl Holder {
         })
     }
 
-    /// Sends AWAIT and applies its answer to the delivery. None: the reservation has ended.
+    /// Sends AWAIT, applies its answer to the delivery, and fetches a large value. None: the reservation has ended.
     pub(super) async fn await_step(
         &self,
         call: &StepCall<'_>,
@@ -200,6 +200,7 @@ impl Holder {
             Err(error) => (WaitState::InDoubt, Err(error)),
         };
         in_flight.end(state);
-        result
+        let Some(mut reply) = result? else { return Ok(None) };
+        call.fetch_into(&mut reply).await.map(|()| Some(reply))
     }
 }

@@ -1,4 +1,4 @@
-//! The causes and the trace that a settlement carries besides its reason.
+//! The causes and the trace that a settlement or a step's failure carries besides its reason.
 
 use std::error::Error;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -10,6 +10,9 @@ use crate::generated::bounds::{QUEUE_REASON_BYTES_MAX, QUEUE_TRACE_BYTES_MAX};
 
 /// What replaces the middle of a long trace.
 const CUT: &str = "\n...\n";
+
+/// What is left of each cause if together they are too long.
+const CUT_LINE_BYTES: u64 = 255;
 
 /// The details of a failure, within the broker's limits.
 #[derive(Clone, Default)]
@@ -46,7 +49,22 @@ fn causes(error: &(dyn Error + 'static)) -> String {
     let mut lines: Vec<_> = chain(error).map(|one| one.to_string().replace("\r\n", " ")).collect();
     lines.dedup();
     let lines: Vec<_> = lines.iter().skip(1).map(|line| line.replace(['\r', '\n'], " ")).collect();
-    cut_text(&lines.join("\n"), QUEUE_REASON_BYTES_MAX).to_owned()
+    fit_lines(lines.iter().map(String::as_str).collect())
+}
+
+/// Joins lines within the limit. The last is the root cause, so it stays.
+fn fit_lines(mut lines: Vec<&str>) -> String {
+    let fit =
+        |lines: &[&str]| lines.iter().map(|line| line.len() as u64 + 1).sum::<u64>() <= QUEUE_REASON_BYTES_MAX + 1;
+    if !fit(&lines) {
+        for line in &mut lines {
+            *line = cut_text(line, CUT_LINE_BYTES);
+        }
+    }
+    while !fit(&lines) {
+        lines.remove(lines.len() - 2);
+    }
+    lines.join("\n")
 }
 
 fn cut_middle(trace: String) -> String {

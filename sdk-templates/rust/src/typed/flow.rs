@@ -75,8 +75,11 @@ impl QueueMessage {
 /// Steps may run concurrently under different names, as in `try_join!`, and a `select!` of steps has the same winner in
 /// every run. No call may begin during a wait or inside a step's function.
 ///
-/// Values are stored as [JSON](super::Json), up to 16 KiB (`queue_result_bytes_max`), except that a `Vec<u8>` is stored
-/// as it is. `()` ignores a stored value. A `String` also takes text that is not JSON, and an `Option` an empty value.
+/// Values are stored as [JSON](super::Json), except that a `Vec<u8>` is stored as it is. `()` ignores a stored value. A
+/// `String` also takes text that is not JSON, and an `Option` an empty value.
+///
+/// A value has at most 16 MiB (`queue_value_bytes_max`). One above 16 KiB (`queue_result_bytes_max`) needs the broker's
+/// capability `job_history`, and travels as a file that every later run fetches again.
 pub struct Flow(Scope);
 
 impl fmt::Debug for Flow {

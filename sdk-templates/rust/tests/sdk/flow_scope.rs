@@ -125,7 +125,7 @@ async fn an_invalid_call_makes_a_dead_letter_whatever_the_handler_does() {
         let careless = async |job: QueueMessage| {
             let ended = job.flow(async |flow| {
                 match job.body.as_slice() {
-                    b"queue_result_bytes_max" => _ = flow.step("a", || value(vec![0_u8; 20_000])).await,
+                    b"queue_value_bytes_max" => _ = flow.step("a", || value(vec![0_u8; (16 << 20) + 1])).await,
                     b"cannot be stored" => _ = flow.step("a", || value(f64::NAN)).await,
                     b"the time to wait" => flow.sleep("a", Duration::MAX).await,
                     _ => _ = flow.first::<()>(&[""; 0], None).await,
@@ -137,7 +137,7 @@ async fn an_invalid_call_makes_a_dead_letter_whatever_the_handler_does() {
             Ok(())
         };
         let _worker = consume(client, careless).await;
-        for cause in ["queue_result_bytes_max", "cannot be stored", "the time to wait", "at least one name"] {
+        for cause in ["queue_value_bytes_max", "cannot be stored", "the time to wait", "at least one name"] {
             let job = run(client, cause).await;
             assert!(job.state == QueueJobState::Dead && job.attempts == 1 && job.last_error.contains(cause), "{job:?}");
         }

@@ -138,14 +138,14 @@ async fn a_value_that_cannot_be_stored_makes_a_dead_letter() {
     with_client(ConnectOptions::new(), &["--limit=queue_steps_max=1"], async |client| {
         let store = handler(async |message: QueueMessage| {
             match message.body.as_slice() {
-                b"queue_result_bytes_max" => _ = message.step("a", async || anyhow::Ok(vec![0; 20_000])).await?,
+                b"queue_value_bytes_max" => _ = message.step("a", async || anyhow::Ok(vec![0; (16 << 20) + 1])).await?,
                 b"payload.invalid" => _ = typed::step(&message, "a", async || anyhow::Ok(f64::NAN)).await?,
                 _ => _ = message.step("a", || message.step("b", async || anyhow::Ok(()))).await?,
             }
             anyhow::Ok(())
         });
         let _consumer = client.queue().consume(JOBS, store, ConsumeOptions::default()).await.unwrap();
-        for cause in ["queue_result_bytes_max", "payload.invalid", "queue_steps_max"] {
+        for cause in ["queue_value_bytes_max", "payload.invalid", "queue_steps_max"] {
             let job = finished(client, send(client, cause).await).await;
             assert!(job.state == QueueJobState::Dead && job.attempts == 1 && job.last_error.contains(cause), "{job:?}");
         }

@@ -84,9 +84,10 @@ async fn an_outbox_checks_and_counts_the_options_of_a_job() {
 #[tokio::test]
 async fn the_largest_results_of_handlers_that_end_together_are_all_stored() {
     const COUNT: u8 = 12;
-    for (limits, size, limit) in
-        [(&[][..], 16 << 10, "queue_result_bytes_max"), (&["--limit=frame_recv_max=5000"], 2440, "frame_recv_max")]
-    {
+    for (limits, size, excess, limit) in [
+        (&[][..], 16 << 10, (16 << 20) + 1, "queue_value_bytes_max"),
+        (&["--limit=frame_recv_max=5000"], 2440, 7320, "frame_recv_max"),
+    ] {
         let broker = broker(limits);
         let client = fitzwire::connect(broker.url()).await.unwrap();
         let entries = (0..COUNT).map(|byte| QueueEntry::new([byte]).keep_finished(HOUR));
@@ -97,7 +98,7 @@ async fn the_largest_results_of_handlers_that_end_together_are_all_stored() {
             async move {
                 message.set_result("replaced")?;
                 message.set_result(message.body.repeat(size))?;
-                let error = message.set_result(vec![0; 3 * size]).err();
+                let error = message.set_result(vec![0; excess]).err();
                 together.wait().await;
                 Ok(report.send(error)?)
             }

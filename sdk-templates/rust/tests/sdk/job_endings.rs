@@ -132,7 +132,7 @@ async fn only_an_escaped_error_of_set_result_makes_a_dead_letter_at_once() {
     let client = fitzwire::connect(broker.url()).await.unwrap();
     let older = fitzwire::connect(without(JOB_CONTROL, broker.url()).await).await.unwrap();
     configure(&client, QueueConfigureOptions::default()).await;
-    for (worker, size, cause) in [(&client, 20_000, "queue_result_bytes_max"), (&older, 1, "job_control")] {
+    for (worker, size, cause) in [(&client, (16 << 20) + 1, "queue_value_bytes_max"), (&older, 1, "job_control")] {
         let export = fitzwire::handler(async move |message: QueueMessage| {
             message.progress("é".repeat(200)).await.map_err(|_| anyhow::anyhow!("the report has failed"))?;
             let stored = message.set_result(vec![0; size]);

@@ -20,6 +20,7 @@ mod job_control;
 mod job_endings;
 mod jobs;
 mod kv_control;
+mod large_values;
 mod leases;
 mod memory;
 mod notices;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use anyhow::Context;
 use fitzwire::{
     Client, ConnectOptions, ConsumeOptions, FinalError, QueueFailuresOptions, QueueJobFailure, QueueJobState,
-    QueueMessage, SendOptions, StreamConsumeOptions, WriteOptions, handler, typed,
+    QueueMessage, SendOptions, StepOptions, StreamConsumeOptions, WriteOptions, handler, typed,
 };
 use tokio::sync::Barrier;
 
@@ -66,9 +66,51 @@ async fn an_error_has_its_sources_and_its_debug_text() {
 async fn long_texts_are_cut_between_characters() {
     let error = || fault(&["export", &"€".repeat(5000), "last"]).into();
     let QueueJobFailure { causes, trace, .. } = stored(error, ConsumeOptions::default(), &[], 0).await;
-    assert_eq!(causes, "€".repeat(341));
+    assert_eq!(causes, "€".repeat(85) + "\nlast");
     let ((head, tail), whole) = (trace.split_once("\n...\n").unwrap(), format!("{:?}", error()));
     assert!(whole.starts_with(head) && whole.ends_with(tail) && (8180..=8192).contains(&trace.len()), "{trace}");
+}
+
+#[tokio::test]
+async fn too_many_causes_leave_the_first_ones_and_the_root_cause() {
+    let error = || {
+        let long = ["a", "b", "c", "d", "e", "f"].map(|letter| letter.repeat(300));
+        fault(&[&["export"], &long.each_ref().map(String::as_str)[..]].concat()).into()
+    };
+    let failure = stored(error, ConsumeOptions::default(), &[], 0).await;
+    assert_eq!(failure.causes, ["a", "b", "c", "f"].map(|letter| letter.repeat(255)).join("\n"));
+}
+
+/// Q-204.
+#[tokio::test]
+async fn a_caught_step_failure_has_its_causes_where_a_settlement_would() {
+    let error = || fault(&["export", "refused", &"x".repeat(9000)]);
+    let small_frames = &["--limit=frame_recv_max=5000"][..];
+    for (traces, args, hidden) in
+        [(true, &[][..], 0), (false, &[], 0), (true, &[], JOB_HISTORY), (true, small_frames, 0)]
+    {
+        let broker = broker(args);
+        let client = fitzwire::connect(broker.url()).await.unwrap();
+        let worker = fitzwire::connect(without(hidden, broker.url()).await).await.unwrap();
+        let catches = move |job: QueueMessage| async move {
+            let flow = job.flow(async |flow| {
+                let once = StepOptions::default().attempts(1);
+                flow.step_with("a", || ready(Err::<(), _>(error())), once).await.unwrap_err();
+                flow.wait::<()>("never", None).await;
+                Ok(())
+            });
+            flow.await
+        };
+        let _consumer = worker.queue().consume(JOBS, catches, ConsumeOptions::default().traces(traces)).await.unwrap();
+        let QueueJobFailure { reason, causes, trace, .. } = failure_of(&client, "").await;
+        assert!(reason.starts_with(r#"step "a" failed"#), "{reason}");
+        if traces && args.is_empty() && hidden == 0 {
+            assert_eq!(causes, format!("refused\n{}", "x".repeat(255)));
+            assert!(trace.starts_with(r#"Fault { message: "export""#), "{trace}");
+        } else {
+            assert_eq!([causes, trace], ["", ""]);
+        }
+    }
 }
 
 #[tokio::test]
@@ -164,10 +206,14 @@ async fn a_failed_step_shows_the_error_of_its_function() {
             .await
         };
         let _consumer = client.queue().consume(JOBS, order, ConsumeOptions::default()).await.unwrap();
-        for (body, expected) in [("", "declined\nexpired"), ("compensate", "")] {
-            let QueueJobFailure { causes, trace, .. } = failure_of(client, body).await;
-            assert_eq!(causes, expected);
-            assert!(trace.contains(&format!("{:?}", fault(&["declined", "expired"]))), "{trace}");
+        // A step's failure that the flow has acted on is stored before that of the attempt (Q-204).
+        for (body, expected) in [("", &["declined\nexpired"][..]), ("compensate", &["expired", ""])] {
+            let id = finished(client, send(client, body).await).await.id;
+            let failures = client.queue().failures(JOBS, id, QueueFailuresOptions::default()).await.unwrap();
+            assert_eq!(failures.iter().map(|failure| &failure.causes).collect::<Vec<_>>(), expected);
+            for QueueJobFailure { trace, .. } in failures {
+                assert!(trace.contains(&format!("{:?}", fault(&["declined", "expired"]))), "{trace}");
+            }
         }
     })
     .await;

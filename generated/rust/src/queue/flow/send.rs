@@ -5,10 +5,12 @@
 use super::call::Call;
 use super::names::Names;
 use super::scope::{Ended, Scope};
+use super::step::has_value;
 use crate::base::error::Error;
 use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, FLOW_SENT_NOTHING_MESSAGE};
 use crate::generated::methods::{QueueParent, QueueStepJob, QueueStepJobsOptions};
 use crate::generated::queue::{QueueStep, QueueStepState};
+use crate::queue::step_call::StepCall;
 
 impl Scope {
     pub async fn send<R, F: Future<Output = Result<R, Error>>>(
@@ -57,6 +59,7 @@ impl Scope {
         let mut pages = self.client.step_jobs(self.route(), self.job.reservation.id, &step, options);
         let mut jobs = Vec::new();
         while let Some(job) = pages.next().await {
+            let job = job.inspect_err(|error| StepCall::of(&self.holder, &step).note_failed_fetch(error));
             jobs.push(job.map_err(|error| self.fail(Some(&step), error))?);
         }
         self.check().map(|()| jobs)
@@ -65,5 +68,5 @@ impl Scope {
 
 /// Whether a send has made this step. Without a value or a timeout, only an empty batch makes a step done.
 fn has_children(step: &QueueStep) -> bool {
-    step.jobs > 0 || step.state == QueueStepState::Done && step.value.is_none() && !step.timed_out
+    step.jobs > 0 || step.state == QueueStepState::Done && !has_value(step) && !step.timed_out
 }

@@ -13,7 +13,8 @@ use crate::base::error::with_causes;
 use crate::core::options::{Failure, options};
 use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, FLOW_STEP_ATTEMPTS, FLOW_STEP_BACKOFF};
 use crate::generated::queue::{QueueStep, QueueStepState};
-use crate::queue::steps::check_value;
+use crate::queue::traces::Traces;
+use crate::transfer::values::{LargeValue, check_value};
 
 /// The options of [`Flow::step_with`](crate::Flow::step_with).
 #[derive(Clone, Debug, Default)]
@@ -39,6 +40,10 @@ pub(crate) struct Stored {
 }
 
 pub(crate) type Encode<'a, T> = &'a (dyn Fn(&T) -> Result<Vec<u8>, Failure> + Sync);
+
+pub(super) fn has_value(step: &QueueStep) -> bool {
+    step.value.is_some() || step.value_file.is_some()
+}
 
 impl Scope {
     pub async fn step<T, E: Into<Failure> + 'static, F: Future<Output = Result<T, E>>>(
@@ -98,7 +103,7 @@ impl Scope {
     fn check_encoded(&self, step: &str, encoded: Result<Vec<u8>, Failure>) -> Result<Vec<u8>, Ended> {
         let reject = |problem| self.reject(Some(step), format_args!("has a value that cannot be stored: {problem}"));
         let value = encoded.map_err(|problem| reject(with_causes(&*problem)))?;
-        check_value(&value).map_err(reject)?;
+        check_value(self.engine(), &value).map_err(reject)?;
         Ok(value)
     }
 
@@ -108,6 +113,10 @@ impl Scope {
             Some((position, step)) => (Some(*position), Some(step.clone())),
             None => (None, self.read(&call.step).await?),
         };
+        if let Some(file) = step.as_ref().and_then(LargeValue::file) {
+            let value = call.fetch_in_turn(position, file).await?;
+            return Ok(Some(Ok(self.return_value(call, value))));
+        }
         match step {
             Some(QueueStep { value: Some(value), .. }) => {
                 call.take_turn(position).await?;
@@ -147,9 +156,17 @@ impl Scope {
         failed.failure.ran_for = call.ran_for();
         call.take_turn(None).await?;
         let (error, is_permanent) = (StepFailed::new(&call.step, failed.failure), failed.is_final || has_own_attempts);
+        let traced = failed.source.as_deref().filter(|_| self.job.consumer.options.traces);
+        let traces = traced.map_or(Traces::NONE, |source| Traces::of_error(source, None));
         self.update(|state| {
             let follows = state.last_step.replace(call.step.clone());
-            state.failures.push(NewFailure { error: error.clone(), follows, source: failed.source, is_permanent });
+            state.failures.push(NewFailure {
+                error: error.clone(),
+                follows,
+                source: failed.source,
+                traces,
+                is_permanent,
+            });
         });
         Ok(error)
     }

@@ -12,6 +12,7 @@ use crate::generated::names::operation::QUEUE_AWAIT_STEP;
 use crate::generated::queue::{QueueAwaitState, QueueAwaitStepRequest};
 use crate::queue::step_call::{StepCall, warn_of_overdue_step};
 use crate::queue::suspension::suspended_at;
+use crate::transfer::values::LargeValue;
 
 /// The position of a wait, which follows every result.
 const LAST: usize = usize::MAX;
@@ -91,9 +92,10 @@ impl Scope {
         self.turn(LAST).await;
         let value = match self.listed.get(&step).map(|(_, listed)| listed) {
             Some(listed) if listed.failure.is_some() => return Err(self.reject(Some(&step), FLOW_OTHER_KIND_MESSAGE)),
-            Some(listed) if listed.closed == Some(true) => {
-                (!listed.timed_out).then(|| listed.value.clone().unwrap_or_default())
-            }
+            Some(listed) if listed.closed == Some(true) => match listed.file() {
+                Some(file) => Some(self.fetch(&step, file).await?),
+                None => (!listed.timed_out).then(|| listed.value.clone().unwrap_or_default()),
+            },
             _ => {
                 self.act_on(self.view(|state| state.failures.len())).await?;
                 self.send_wait(&step, QueueAwaitStepRequest { any, reset_attempts: Some(true), ..request }).await?

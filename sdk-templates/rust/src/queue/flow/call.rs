@@ -17,6 +17,8 @@ use crate::generated::defaults::{
 };
 use crate::generated::queue::QueueStepFailure;
 use crate::queue::steps::check_name;
+use crate::queue::traces::Traces;
+use crate::transfer::attachment::Attachment;
 
 tokio::task_local! {
     /// Is set while the function of a step or send is polled, and becomes true if that makes a call.
@@ -149,6 +151,15 @@ impl<'a> Call<'a> {
         self.store(Write::Nothing).await.map(drop)
     }
 
+    /// As [`take_turn`](Self::take_turn) for a large value, which it returns. Later results wait for the fetch.
+    pub async fn fetch_in_turn(&mut self, listed_at: Option<usize>, file: Attachment) -> Result<Vec<u8>, Ended> {
+        let step = self.step.clone();
+        let Some(position) = listed_at else { return self.store(Write::Fetch { step, file }).await };
+        let fetched = self.scope.fetch_before_turn(position, step, file);
+        self.take_turn(listed_at).await?;
+        fetched.await
+    }
+
     /// Performs a write and waits for its turn. It returns the stored value.
     pub async fn store(&mut self, write: Write) -> Result<Vec<u8>, Ended> {
         let written = self.scope.write(write).await?;
@@ -191,7 +202,13 @@ impl Drop for Call<'_> {
             let error = StepFailed::new(&self.step, failure);
             self.scope.update(|state| {
                 let follows = state.last_step.clone();
-                state.failures.push(NewFailure { error, follows, source: None, is_permanent: false });
+                state.failures.push(NewFailure {
+                    error,
+                    follows,
+                    source: None,
+                    traces: Traces::NONE,
+                    is_permanent: false,
+                });
             });
         }
     }

@@ -13,13 +13,17 @@ use std::task::{Context, Poll, Wake, Waker};
 use tokio::sync::oneshot;
 
 use super::scope::{Ended, Scope};
-use crate::base::error::failure;
+use crate::base::codec::Record;
+use crate::base::error::{Error, failure};
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::errors::Code;
-use crate::generated::queue::{QueueFailStepRequest, QueueSetStepRequest};
+use crate::generated::queue::{QueueFailStepReply, QueueFailStepRequest, QueueSetStepRequest};
+use crate::generated::session::capability;
 use crate::queue::step_call::StepCall;
+use crate::queue::traces::Traces;
+use crate::transfer::attachment::Attachment;
 
 /// How often the scope yields to code that stays busy, before it continues anyway.
 const YIELDS_MAX: u32 = 32;
@@ -31,12 +35,25 @@ pub(super) struct Order {
     /// The position whose call may return. If that call is not being polled, the offer passes to the next.
     offered: Option<usize>,
     writes: VecDeque<(Write, oneshot::Sender<Written>)>,
+    /// The listed large values that calls have reached, by their positions. Each is fetched before its turn.
+    unfetched: BTreeMap<usize, Unfetched>,
+}
+
+struct Unfetched {
+    step: String,
+    file: Attachment,
+    answer: oneshot::Sender<Vec<u8>>,
 }
 
 pub(super) enum Write {
     Value {
         step: String,
         value: Vec<u8>,
+    },
+    /// Fetches a large value that a step has got since the listing.
+    Fetch {
+        step: String,
+        file: Attachment,
     },
     /// Stores this many of the run's failures, counted from its first.
     Failures(usize),
@@ -109,6 +126,23 @@ impl Scope {
     pub(super) async fn write(&self, write: Write) -> Result<Written, Ended> {
         let (answer, answered) = oneshot::channel();
         self.update(|state| state.order.writes.push_back((write, answer)));
+        self.answer(answered).await
+    }
+
+    /// Has a listed value fetched before its position gets its turn. The future is ready from that turn on, and dropping
+    /// it cancels the fetch.
+    pub(super) fn fetch_before_turn(
+        &self,
+        position: usize,
+        step: String,
+        file: Attachment,
+    ) -> impl Future<Output = Result<Vec<u8>, Ended>> {
+        let (answer, answered) = oneshot::channel();
+        self.update(|state| state.order.unfetched.insert(position, Unfetched { step, file, answer }));
+        self.answer(answered)
+    }
+
+    async fn answer<T>(&self, answered: oneshot::Receiver<T>) -> Result<T, Ended> {
         answered.await.map_err(|_| self.end(failure(Code::RequestCancelled, "the flow has ended")))
     }
 
@@ -121,21 +155,37 @@ impl Scope {
             })
             .await;
             activity.idle().await;
-            if self.offer_next() {
+            if self.fetch_next().await || self.offer_next() {
                 continue;
             }
             let next = self.update(|state| state.order.writes.pop_front());
-            let Some((write, answer)) = next.filter(|(_, answer)| !answer.is_closed()) else { continue };
+            let Some((write, mut answer)) = next.filter(|(_, answer)| !answer.is_closed()) else { continue };
             let stored = match write {
-                Write::Value { step, value } => self.store_value(&step, value).await,
-                Write::Failures(count) => self.store_failures(count).await.map(|()| Vec::new()),
-                Write::Nothing => Ok(Vec::new()),
+                Write::Value { step, value } => self.store_value(&step, value, &mut answer).await,
+                Write::Fetch { step, file } => unless_dropped(&mut answer, self.fetch(&step, file)).await,
+                Write::Failures(count) => Some(self.store_failures(count).await.map(|()| Vec::new())),
+                Write::Nothing => Some(Ok(Vec::new())),
             };
-            if let Ok(value) = stored {
+            if let Some(Ok(value)) = stored {
                 let _ = answer.send(Written { position, value }); // its call may have been dropped meanwhile
                 position += 1;
             }
         }
+    }
+
+    /// Fetches the value of the first result, unless its call is dropped. False: it needs no fetch.
+    async fn fetch_next(&self) -> bool {
+        let next = self.update(|state| {
+            let first = *state.order.ready.first_key_value()?.0;
+            let unfetched = state.order.unfetched.remove(&first)?;
+            state.order.offered = None;
+            Some(unfetched)
+        });
+        let Some(Unfetched { step, file, mut answer }) = next else { return false };
+        if let Some(Ok(value)) = unless_dropped(&mut answer, self.fetch(&step, file)).await {
+            let _ = answer.send(value);
+        }
+        true
     }
 
     /// Lets the call with the first result return. False: none has a result.
@@ -152,13 +202,21 @@ impl Scope {
         true
     }
 
-    async fn store_value(&self, step: &str, value: Vec<u8>) -> Result<Vec<u8>, Ended> {
-        let (route, message_id) = (self.route().to_owned(), self.job.reservation.id);
-        let request = QueueSetStepRequest { route, message_id, name: step.to_owned(), value, ..Default::default() };
+    /// Returns the value that the broker has stored, or None if the call was dropped during its upload.
+    async fn store_value(
+        &self,
+        step: &str,
+        value: Vec<u8>,
+        answer: &mut oneshot::Sender<Written>,
+    ) -> Option<Result<Vec<u8>, Ended>> {
         let call = StepCall::of(&self.holder, step);
-        let reply = self.engine().operation(QueueSetStepRequest::NAME, self.route(), call.store(request)).await;
-        let reply = reply.map_err(|error| self.fail(Some(step), error))?;
-        if reply.timed_out { Err(self.reject(Some(step), FLOW_OTHER_KIND_MESSAGE)) } else { Ok(reply.value) }
+        let offer = unless_dropped(answer, call.offer(value)).await?;
+        let store = async { call.store_value(offer?).await };
+        Some(match self.engine().operation(QueueSetStepRequest::NAME, self.route(), store).await {
+            Ok(reply) if reply.timed_out => Err(self.reject(Some(step), FLOW_OTHER_KIND_MESSAGE)),
+            Ok(reply) => Ok(reply.value),
+            Err(error) => Err(self.fail(Some(step), error)),
+        })
     }
 
     /// Stores the run's first failures, unless they are stored.
@@ -166,8 +224,10 @@ impl Scope {
         let held = &self.job.reservation;
         for index in self.view(|state| state.stored)..count {
             self.check()?;
-            let (error, follows) =
-                self.view(|state| (state.failures[index].error.clone(), state.failures[index].follows.clone()));
+            let (error, follows, traces) = self.view(|state| {
+                let failure = &state.failures[index];
+                (failure.error.clone(), failure.follows.clone(), failure.traces.clone())
+            });
             let step = error.step();
             let request = QueueFailStepRequest {
                 route: held.route.clone(),
@@ -178,8 +238,8 @@ impl Scope {
                 follows,
                 ..Default::default()
             };
-            let call = StepCall::of(&self.holder, step);
-            let reply = self.engine().operation(QueueFailStepRequest::NAME, self.route(), call.store(request)).await;
+            let store = self.store_failure(request, traces);
+            let reply = self.engine().operation(QueueFailStepRequest::NAME, self.route(), store).await;
             if !reply.map_err(|error| self.fail(Some(step), error))?.stored {
                 let cause = failure(Code::HandleStale, format!("step {step:?} has a result, so its failure is void"));
                 return Err(self.interrupt(Some(step), cause));
@@ -187,5 +247,28 @@ impl Scope {
             self.update(|state| state.stored += 1);
         }
         Ok(())
+    }
+
+    /// Sends `FAIL_STEP`, with the traces if the broker knows them and its frames have room for them.
+    async fn store_failure(&self, request: QueueFailStepRequest, traces: Traces) -> Result<QueueFailStepReply, Error> {
+        let call = StepCall::of(&self.holder, &request.name);
+        let traced = QueueFailStepRequest { causes: traces.causes, trace: traces.trace, ..request.clone() };
+        let fits = || traced.encode().is_ok_and(|bytes| self.engine().can_send(bytes.len(), capability::JOB_HISTORY));
+        if fits() {
+            match Box::pin(call.store(traced.clone(), capability::JOB_HISTORY)).await {
+                Err(_) if !fits() => {} // the client has meanwhile reconnected to another broker
+                result => return result,
+            }
+        }
+        Box::pin(call.store(request.clone(), 0)).await
+    }
+}
+
+/// Runs a transfer for a call. None: the call was dropped, as the loser of a race is.
+async fn unless_dropped<A, F: Future>(answer: &mut oneshot::Sender<A>, transfer: F) -> Option<F::Output> {
+    tokio::select! {
+        biased;
+        () = answer.closed() => None,
+        result = transfer => Some(result),
     }
 }

@@ -23,7 +23,10 @@ use crate::queue::client::QueueClient;
 use crate::queue::escapes::Escape;
 use crate::queue::job::Job;
 use crate::queue::message::{Holder, QueueMessage};
-use crate::queue::step_call::warn_of_overdue_step;
+use crate::queue::step_call::{StepCall, warn_of_overdue_step};
+use crate::queue::traces::Traces;
+use crate::transfer::attachment::Attachment;
+use crate::transfer::values::fetch_value;
 
 /// Shows that the scope has ended. The scope holds the cause.
 pub(crate) struct Ended(());
@@ -78,6 +81,7 @@ pub(super) struct NewFailure {
     pub error: StepFailed,
     pub follows: Option<String>,
     pub source: Option<Failure>,
+    pub traces: Traces,
     /// The error was final, or the step has used its own attempts.
     pub is_permanent: bool,
 }
@@ -126,6 +130,20 @@ impl Scope {
     pub(super) async fn read(&self, step: &str) -> Result<Option<QueueStep>, Ended> {
         let reply = self.ask_steps(Some(step.to_owned()), None).await;
         Ok(reply.map_err(|error| self.fail(Some(step), error))?.steps.pop())
+    }
+
+    /// Returns a step's large value. A failure ends the scope, and the scope's end cancels the fetch.
+    pub(super) async fn fetch(&self, step: &str, file: Attachment) -> Result<Vec<u8>, Ended> {
+        self.check()?;
+        let fetched = tokio::select! {
+            biased;
+            _ = self.ended.wait() => return Err(Ended(())),
+            fetched = fetch_value(self.engine(), self.route(), file) => fetched,
+        };
+        fetched.map_err(|error| {
+            StepCall::of(&self.holder, step).note_failed_fetch(&error);
+            self.end(error)
+        })
     }
 
     async fn ask_steps(&self, name: Option<String>, after: Option<String>) -> Result<QueueStepsReply, Error> {

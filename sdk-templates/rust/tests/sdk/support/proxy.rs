@@ -12,9 +12,9 @@ pub const SET_STEP: u16 = 235;
 pub const AWAIT_STEP: u16 = 236;
 pub const STEPS: u16 = 237;
 pub const CLOSING: u16 = 239;
-
-/// A coded envelope with the error `queue.full` (4005) and no message.
-const FULL: [u8; 9] = [1, 0, 0, 0x0f, 0xa5, 0, 0, 0, 0];
+pub const SIGNAL: u16 = 261;
+pub const CREATE: u16 = 950;
+pub const READ: u16 = 952;
 
 /// What happens to a request.
 #[derive(Clone, Copy, PartialEq)]
@@ -25,6 +25,20 @@ pub enum Fault {
     Cut,
     /// Its reply becomes `queue.full`.
     Full,
+    /// Its reply becomes the error with this number.
+    Error(u32),
+}
+
+impl Fault {
+    /// Returns the coded envelope, without a message, that replaces a reply.
+    fn reply(self) -> Option<Vec<u8>> {
+        let number: u32 = match self {
+            Self::Lose | Self::Cut => return None,
+            Self::Full => 4005,
+            Self::Error(number) => number,
+        };
+        Some([&[1][..], &number.to_be_bytes(), &[0; 4]].concat())
+    }
 }
 
 #[derive(Default)]
@@ -40,7 +54,6 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// Starts a proxy that forwards one connection at a time.
     pub async fn start(url: &str) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let proxy = Self { url: format!("fitz://{}", listener.local_addr().unwrap()), state: Arc::default() };
@@ -50,11 +63,14 @@ impl Proxy {
                 let (mut client, _) = listener.accept().await.unwrap();
                 let mut broker = TcpStream::connect(&target).await.unwrap();
                 client.set_nodelay(true).and(broker.set_nodelay(true)).unwrap();
-                let ((from_client, to_client), (from_broker, to_broker)) = (client.split(), broker.split());
-                tokio::select! {
-                    _ = own.requests(from_client, to_broker) => {}
-                    _ = own.replies(from_broker, to_client) => {}
-                }
+                let own = own.clone();
+                tokio::spawn(async move {
+                    let ((from_client, to_client), (from_broker, to_broker)) = (client.split(), broker.split());
+                    tokio::select! {
+                        _ = own.requests(from_client, to_broker) => {}
+                        _ = own.replies(from_broker, to_client) => {}
+                    }
+                });
             }
         });
         proxy
@@ -75,6 +91,12 @@ impl Proxy {
         faults.iter().position(|one| *one == (kind, fault)).map(|index| faults.remove(index)).is_some()
     }
 
+    fn take_reply(&self, kind: u16) -> Option<Vec<u8>> {
+        let faults = &mut self.state.lock().unwrap().faults;
+        let index = faults.iter().position(|one| one.0 == kind && one.1.reply().is_some())?;
+        faults.remove(index).1.reply()
+    }
+
     async fn requests(&self, mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin) -> io::Result<()> {
         loop {
             let message = read(&mut from).await?;
@@ -93,7 +115,7 @@ impl Proxy {
         loop {
             let (message, mut changed) = (read(&mut from).await?, Vec::new());
             for (kind, value) in split_records(&message, u64::MAX).unwrap() {
-                push_record(&mut changed, kind, if self.take(kind, Fault::Full) { &FULL } else { value });
+                push_record(&mut changed, kind, self.take_reply(kind).as_deref().unwrap_or(value));
             }
             write(&mut to, &changed).await?;
         }

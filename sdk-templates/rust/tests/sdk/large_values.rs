@@ -1,0 +1,335 @@
+//! Values of steps, signals and results above 16 KiB.
+
+use std::future::ready;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+
+use fitzwire::testing::BrokerProcess;
+use fitzwire::{
+    Client, Code, Commit, ConnectOptions, ConsumeOptions, Error, QueueConsumer, QueueGetOptions, QueueJobState,
+    QueueMessage, QueueSetStepOptions, QueueSignalOptions, QueueStepsOptions, QueueWaitOptions, ReceiveOptions,
+    SendOptions, handler, typed,
+};
+use futures_util::TryStreamExt;
+
+use crate::support::jobs::{HOUR, JOBS, broker, eventually, finished, suspended_at};
+use crate::support::older::{JOB_HISTORY, without};
+use crate::support::proxy::{CREATE, Fault, Proxy, READ, SET_STEP, SIGNAL};
+
+type Failure = Box<dyn std::error::Error + Send + Sync>;
+
+const CHILDREN: &str = "queue://a/b/children";
+const LARGE: usize = 20_000;
+
+const NOT_FOUND: Fault = Fault::Error(10003);
+const CORRUPT: Fault = Fault::Error(10004);
+const FULL: Fault = Fault::Error(10006);
+const BACKEND_ERROR: Fault = Fault::Error(10008);
+const UNAUTHORIZED: Fault = Fault::Error(10009);
+
+/// Returns a value whose blocks differ.
+fn value(size: usize) -> Vec<u8> {
+    (0..=250).cycle().take(size).collect()
+}
+
+fn step_value(size: usize) -> impl Future<Output = Result<Vec<u8>, Error>> {
+    ready(Ok(value(size)))
+}
+
+/// A broker with a client, and a worker behind a proxy. The worker's `body_max` is below every large value.
+struct Setup {
+    _broker: BrokerProcess,
+    client: Client,
+    worker: Client,
+    proxy: Proxy,
+}
+
+impl Setup {
+    async fn new(args: &[&str]) -> Self {
+        let broker = broker(args);
+        let (proxy, options) = (Proxy::start(broker.url()).await, || ConnectOptions::new().request_timeout(HOUR / 60));
+        let client = options().connect(broker.url()).await.unwrap();
+        let worker = options().body_max(1000).connect(&proxy.url).await.unwrap();
+        Self { _broker: broker, client, worker, proxy }
+    }
+
+    async fn consume<F>(&self, handle: impl Fn(QueueMessage) -> F + Send + Sync + 'static) -> QueueConsumer
+    where
+        F: Future<Output = Result<(), Failure>> + Send + 'static,
+    {
+        self.worker.queue().consume(JOBS, handle, ConsumeOptions::default()).await.unwrap()
+    }
+
+    /// Sends a job that has one attempt.
+    async fn send(&self, body: &str) -> u64 {
+        self.client.queue().send(JOBS, body, SendOptions::default().max_attempts(1).keep_finished(HOUR)).await.unwrap()
+    }
+
+    /// Signals the step `go` once the job waits for it.
+    async fn resume(&self, id: u64, value: &[u8]) {
+        suspended_at(&self.client, id, "go").await;
+        self.client.queue().signal(JOBS, id, "go", value, QueueSignalOptions::default()).await.unwrap();
+    }
+
+    async fn result(&self, id: u64) -> Vec<u8> {
+        let job = finished(&self.client, id).await;
+        assert!(job.state == QueueJobState::Completed && !job.result_dropped, "{:?}: {}", job.state, job.last_error);
+        job.result
+    }
+}
+
+#[tokio::test]
+async fn a_large_step_runs_once_and_is_fetched_only_in_a_replay() {
+    for size in [LARGE, 3 << 20] {
+        let (setup, runs) = (Setup::new(&[]).await, Arc::new(AtomicU32::new(0)));
+        let counted = Arc::clone(&runs);
+        let draft = handler(async move |job: QueueMessage| {
+            let seen = job.flow(async |flow| {
+                let run = || {
+                    counted.fetch_add(1, Relaxed);
+                    step_value(size)
+                };
+                let draft = flow.step("draft", run).await?;
+                anyhow::ensure!(draft == value(size));
+                Ok([draft, flow.wait::<Vec<u8>>("go", None).await.unwrap().value].concat())
+            });
+            anyhow::Ok(job.set_result(seen.await?)?)
+        });
+        let _consumer = setup.consume(draft).await;
+        let id = setup.send("").await;
+        suspended_at(&setup.client, id, "go").await;
+        assert_eq!(setup.proxy.seen(READ), 0);
+        setup.resume(id, &value(30_000)).await;
+        assert!(setup.result(id).await == [value(size), value(30_000)].concat());
+        assert_eq!(runs.load(Relaxed), 1);
+    }
+}
+
+#[tokio::test]
+async fn a_replay_returns_a_large_value_before_a_small_one_that_was_stored_later() {
+    let (setup, winners) = (Setup::new(&[]).await, Arc::new(Mutex::new(Vec::new())));
+    let seen = Arc::clone(&winners);
+    let race = handler(async move |job: QueueMessage| {
+        let won = tokio::sync::Notify::new();
+        job.flow(async |flow| {
+            let small = async {
+                let slow = || async {
+                    won.notified().await;
+                    step_value(1).await
+                };
+                flow.step("small", slow).await.map(|_| seen.lock().unwrap().push("small"))
+            };
+            let large = async {
+                flow.step("large", || step_value(1 << 20)).await?;
+                seen.lock().unwrap().push("large");
+                won.notify_one();
+                Ok(())
+            };
+            tokio::try_join!(small, large)?;
+            flow.wait::<()>("go", None).await;
+            anyhow::Ok(())
+        })
+        .await
+    });
+    let _consumer = setup.consume(race).await;
+    let id = setup.send("").await;
+    setup.resume(id, b"").await;
+    setup.result(id).await;
+    assert_eq!(*winners.lock().unwrap(), ["large", "small", "large", "small"]);
+}
+
+#[tokio::test]
+async fn the_scope_and_the_deprecated_calls_read_large_signals_and_results() {
+    let setup = Setup::new(&[]).await;
+    let child = async |job: QueueMessage| Ok(job.set_result(value(LARGE))?);
+    let _children = setup.client.queue().consume(CHILDREN, child, ConsumeOptions::default()).await.unwrap();
+    let queue = setup.client.queue().clone();
+    let parent = handler(async move |job: QueueMessage| {
+        let send = |parent| queue.send(CHILDREN, "", SendOptions::default().parent(parent));
+        let seen = if job.body == b"scope" {
+            let seen = job.flow(async |flow| {
+                let own = flow.step("own", || step_value(LARGE)).await?;
+                flow.send("child", send).await;
+                flow.wait::<()>("child", None).await;
+                let signal = flow.first::<Vec<u8>>(&["go", "stop"], None).await.unwrap().value;
+                anyhow::Ok([own, signal, flow.results("child").await.remove(0).result.unwrap()])
+            });
+            seen.await?
+        } else {
+            let own = job.step("own", || step_value(LARGE)).await?;
+            send(job.as_parent("child")).await?;
+            job.wait("child", None).await?;
+            [own, job.wait("go", None).await?.unwrap(), job.results("child").next().await.unwrap()?.result]
+        };
+        anyhow::Ok(job.set_result(seen.concat())?)
+    });
+    let _parents = setup.consume(parent).await;
+    for (body, awaited) in [("scope", "first:go"), ("deprecated", "go")] {
+        let id = setup.send(body).await;
+        suspended_at(&setup.client, id, awaited).await;
+        setup.client.queue().signal(JOBS, id, "go", value(LARGE), QueueSignalOptions::default()).await.unwrap();
+        assert!(setup.result(id).await == value(LARGE).repeat(3), "{body}");
+    }
+}
+
+#[tokio::test]
+async fn every_completion_carries_a_large_result() {
+    let setup = Setup::new(&[]).await;
+    let complete = async |job: QueueMessage| {
+        job.set_result(value(2 * LARGE))?;
+        job.set_result(value(LARGE))?;
+        match &job.body[..] {
+            b"complete" => job.complete().await?,
+            b"commit" => drop(job.commit(&Commit::new()).await?),
+            _ => {}
+        }
+        Ok(())
+    };
+    for body in ["complete", "commit"] {
+        let id = setup.send(body).await;
+        complete(setup.worker.queue().receive(JOBS, ReceiveOptions::default()).await.unwrap().remove(0)).await.unwrap();
+        assert!(setup.result(id).await == value(LARGE), "{body}");
+    }
+    let _consumer = setup.consume(complete).await;
+    for body in ["complete", "commit", "return"] {
+        let id = setup.send(body).await;
+        assert!(setup.result(id).await == value(LARGE), "{body}");
+        assert!(setup.worker.queue().get(JOBS, id, QueueGetOptions::default()).await.unwrap().result == value(LARGE));
+    }
+    assert_eq!(setup.proxy.seen(CREATE), 5);
+}
+
+#[tokio::test]
+async fn a_typed_handle_stores_and_reads_a_large_result() {
+    let setup = Setup::new(&[]).await;
+    let texts = typed::Queue::<usize, String>::new(&setup.client, JOBS);
+    let _consumer = texts.consume(async |size, _| Ok("x".repeat(size)), ConsumeOptions::default()).await.unwrap();
+    let id = setup.send("20000").await;
+    let job = texts.wait(id, HOUR / 60, QueueWaitOptions::default()).await.unwrap();
+    assert!(job.result == Some("x".repeat(20_000)));
+}
+
+#[tokio::test]
+async fn a_step_repeats_its_upload_without_running_again() {
+    for (kind, fault) in [(CREATE, FULL), (SET_STEP, NOT_FOUND)] {
+        let (setup, runs) = (Setup::new(&[]).await, Arc::new(AtomicU32::new(0)));
+        let counted = Arc::clone(&runs);
+        let draft = handler(async move |job: QueueMessage| {
+            let run = || {
+                counted.fetch_add(1, Relaxed);
+                step_value(LARGE)
+            };
+            anyhow::ensure!(job.flow(async |flow| anyhow::Ok(flow.step("draft", run).await?)).await? == value(LARGE));
+            Ok(())
+        });
+        let _consumer = setup.consume(draft).await;
+        setup.proxy.fail(kind, fault);
+        setup.result(setup.send("").await).await;
+        assert_eq!((runs.load(Relaxed), setup.proxy.seen(CREATE)), (1, 2));
+    }
+}
+
+#[tokio::test]
+async fn an_upload_that_can_never_succeed_makes_a_dead_letter() {
+    let setup = Setup::new(&[]).await;
+    let store = handler(async |job: QueueMessage| {
+        if job.body == b"step" {
+            job.flow(async |flow| anyhow::Ok(flow.step("a", || step_value(LARGE)).await?)).await?;
+        }
+        anyhow::Ok(job.set_result(value(LARGE))?)
+    });
+    let _consumer = setup.consume(store).await;
+    for body in ["step", "result"] {
+        setup.proxy.fail(CREATE, UNAUTHORIZED);
+        let id = setup.client.queue().send(JOBS, body, SendOptions::default().max_attempts(2)).await.unwrap();
+        let job = finished(&setup.client, id).await;
+        assert!(job.state == QueueJobState::Dead && job.attempts == 1 && job.last_error.contains("10009"), "{job:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_result_without_room_is_dropped() {
+    let setup = Setup::new(&["--limit=attachment_family_bytes_max=100000"]).await;
+    let _consumer = setup.consume(async |job: QueueMessage| Ok(job.set_result(value(1 << 20))?)).await;
+    let job = finished(&setup.client, setup.send("").await).await;
+    assert!(job.state == QueueJobState::Completed && job.result_dropped && job.result.is_empty(), "{:?}", job.state);
+}
+
+#[tokio::test]
+async fn a_cancelled_upload_of_a_result_is_a_retry_with_its_error() {
+    let setup = Setup::new(&[]).await;
+    let consumer = setup.consume(async |job: QueueMessage| Ok(job.set_result(value(LARGE))?)).await;
+    setup.proxy.fail(CREATE, BACKEND_ERROR);
+    let id = setup.send("").await;
+    eventually(async || (setup.proxy.seen(CREATE) > 0).then_some(())).await;
+    consumer.close();
+    let job = finished(&setup.client, id).await;
+    assert!(job.state == QueueJobState::Dead && job.last_error.contains("10008"), "{job:?}");
+}
+
+#[tokio::test]
+async fn a_failed_fetch_uses_no_attempt_unless_the_value_is_corrupt() {
+    let run = async |body: &str, fault| {
+        let setup = Setup::new(&[]).await;
+        let id = setup.send(body).await;
+        setup.client.queue().set_step(JOBS, id, "a", value(LARGE), QueueSetStepOptions::default()).await.unwrap();
+        setup.proxy.fail(READ, fault);
+        let read = handler(async |job: QueueMessage| {
+            let stored = if job.body == b"scope" {
+                let step = async |flow: &fitzwire::Flow| flow.step("a", || step_value(1)).await;
+                job.flow(async |flow| anyhow::Ok(step(flow).await.unwrap_or_else(|_| b"caught".into()))).await?
+            } else {
+                job.step("a", || step_value(1)).await.unwrap_or_else(|_| b"caught".into())
+            };
+            anyhow::Ok(job.set_result(stored)?)
+        });
+        let _consumer = setup.consume(read).await;
+        let job = finished(&setup.client, id).await;
+        if fault == CORRUPT {
+            assert!(job.state == QueueJobState::Dead && job.last_error.contains("attachment.corrupt"), "{job:?}");
+        } else {
+            assert!(job.state == QueueJobState::Completed && job.result == value(LARGE), "{body}: {}", job.last_error);
+        }
+    };
+    let cases = ["scope", "deprecated"].into_iter().flat_map(|body| [run(body, BACKEND_ERROR), run(body, CORRUPT)]);
+    futures_util::future::join_all(cases).await;
+}
+
+#[tokio::test]
+async fn a_method_uploads_again_a_few_times_and_a_listing_fetches_lazily() {
+    let setup = Setup::new(&[]).await;
+    let (queue, id) = (setup.worker.queue(), setup.send("").await);
+    let long_name = "b".repeat(9000);
+    let set = |name, size| queue.set_step(JOBS, id, name, value(size), QueueSetStepOptions::default());
+    assert!(set("a", LARGE).await.unwrap().value == value(LARGE) && setup.proxy.seen(READ) == 0);
+    assert!(set("a", LARGE + 1).await.unwrap().value == value(LARGE));
+    let error = set("b", (16 << 20) + 1).await.unwrap_err();
+    assert!(error.code() == Code::ConfigInvalid && error.text().contains("queue_value_bytes_max"), "{error}");
+    assert_eq!(set(&long_name, LARGE).await.unwrap_err().code(), Code::ConfigInvalid);
+    assert_eq!(setup.proxy.seen(CREATE), 2);
+
+    for fault in [NOT_FOUND, FULL, NOT_FOUND] {
+        setup.proxy.fail(SIGNAL, fault);
+    }
+    let signal = queue.signal(JOBS, id, "c", value(LARGE), QueueSignalOptions::default().key("once"));
+    assert_eq!((signal.await.unwrap_err().code(), setup.proxy.seen(CREATE)), (Code::AttachmentNotFound, 5));
+
+    let (mut steps, reads) = (queue.steps(JOBS, id, QueueStepsOptions::default()), setup.proxy.seen(READ));
+    assert!(steps.try_next().await.unwrap().unwrap().value == value(LARGE));
+    assert_eq!(setup.proxy.seen(READ), reads + 1);
+    setup.proxy.fail(READ, BACKEND_ERROR);
+    assert_eq!(steps.try_next().await.unwrap_err().code(), Code::AttachmentBackendError);
+}
+
+#[tokio::test]
+async fn an_older_broker_keeps_the_limit_of_16_kib() {
+    let broker = broker(&[]);
+    let client = fitzwire::connect(without(JOB_HISTORY, broker.url()).await).await.unwrap();
+    client.queue().send(JOBS, "", SendOptions::default()).await.unwrap();
+    let job = client.queue().receive(JOBS, ReceiveOptions::default()).await.unwrap().remove(0);
+    let signal = client.queue().signal(JOBS, job.id, "a", value(LARGE), QueueSignalOptions::default()).await;
+    let step = job.step("a", || step_value(LARGE)).await;
+    for error in [signal.unwrap_err(), step.unwrap_err(), job.set_result(value(LARGE)).unwrap_err()] {
+        assert!(error.code() == Code::ConfigInvalid && error.text().contains("queue_result_bytes_max"), "{error}");
+    }
+}
