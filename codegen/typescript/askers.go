@@ -39,7 +39,12 @@ func (f *file) asker(m *descriptor.Method) (function string, arguments []string)
 	if m.Attaches() {
 		arguments = append(arguments, "options.attachment")
 	}
-	switch body := bodyOf(m.Request); {
+	resends := m.Domain.Name == "queue" && len(m.Idempotent) > 0 // like a send with a key
+	switch body, value := bodyOf(m.Request), largeValueKey(m.Request); {
+	case value != "" && resends:
+		return f.use(valuesModule, "askWithValue"), []string{value, f.use("../durable/resend.js", "exchangeKeyed")}
+	case value != "":
+		return f.use(valuesModule, "askWithValue"), []string{value}
 	case m.SendsMessages():
 		return f.use("../durable/sending.js", "askSending"), arguments
 	case body != nil:
@@ -54,7 +59,7 @@ func (f *file) asker(m *descriptor.Method) (function string, arguments []string)
 		return f.use("../transfer/bodies.js", "askBody"), []string{"($r) => $r." + property(filesOf(m.Reply))}
 	case m.WaitsForWriter:
 		return f.use("../durable/writing.js", "askWriting"), nil
-	case m.Domain.Name == "queue" && len(m.Idempotent) > 0: // resent like a send with a key
+	case resends:
 		return f.use("../durable/resend.js", "askResending"), nil
 	}
 	return f.use("../core/method.js", "ask"), nil

@@ -112,7 +112,11 @@ func (f *file) method(m *descriptor.Method) {
 	if m.Stores && !m.SendsMessages() {
 		ask = f.use("../durable/levels.js", "stored") + "(this.#engine, " + ask + ")"
 	}
+	ask = f.withValue(m.Reply, ask, subject)
 	switch {
+	case m.Returns != nil && m.Returns.Shape == descriptor.Struct && largeValueKey(m.Returns.Record) != "":
+		f.P("    const $r = %s;", ask)
+		f.P("    return %s;", f.decode(m.Returns, f.withValue(m.Returns.Record, "$r."+property(m.Returns.Field), subject), "this.#engine"))
 	case m.Result != nil:
 		f.P("    return %s(this.#engine, %s);", f.converter("decode", m.Result), ask)
 	case m.Returns != nil:
@@ -166,7 +170,7 @@ func (f *file) pages(pager *descriptor.Pager, operation, subject string) {
 		more = "$r." + property(pager.More)
 	}
 	f.P("    return %s(this.#engine, %s, %s, $request, options.signal, {", f.use("../core/pages.js", "paged"), operation, subject)
-	f.P("      items: ($r) => %s,", f.decodeField(pager.Items, "this.#engine"))
+	f.P("      items: %s,", f.pageItems(pager.Items, subject))
 	f.P("      more: ($r) => %s,", more)
 	f.P("      next: ($r) => %s,", next)
 	f.P("      cursor: %s,", quoted(property(pager.Cursor)))

@@ -6740,7 +6740,7 @@ var Content = class {
 };
 
 // ../../generated/typescript/src/transfer/upload.ts
-async function create(transfer, pipe) {
+async function create(transfer, pipe, value) {
   const { link: link2, route, signal } = transfer;
   const { engine } = link2;
   const until3 = engine.clock.now() + engine.limits.requestTimeoutMs;
@@ -6748,7 +6748,7 @@ async function create(transfer, pipe) {
   for (let attempt = 0; ; attempt++) {
     const session = await link2.session(signal);
     try {
-      const created = await session.exchange(partOf(transfer, attachmentCreate), { route, pipe }, signal, more);
+      const created = await session.exchange(partOf(transfer, attachmentCreate), { route, pipe, value }, signal, more);
       return { ...created, session, pipe };
     } catch (error) {
       signal.throwIfAborted();
@@ -6775,21 +6775,22 @@ async function fill(transfer, { session, key: key2, pipe }, blocks) {
     flow2.end();
   }
 }
-function upload(engine, route, source2, signal, isBody) {
+function upload(engine, route, source2, signal, kind) {
+  const isBody = kind !== "attachment";
   return engine.service(Link).run("attachment.upload", route, isBody, signal, async (transfer) => {
     const { link: link2 } = transfer;
     const blocks = new Content(source2);
     try {
       await orAbort(blocks.current, transfer.signal);
       await link2.takeSlot(transfer, "upload", isBody);
-      return await store(transfer, blocks);
+      return await store(transfer, blocks, kind === "value" || void 0);
     } finally {
       blocks.close();
     }
   });
 }
-async function store(transfer, blocks) {
-  const file = await create(transfer, false);
+async function store(transfer, blocks, value) {
+  const file = await create(transfer, false, value);
   try {
     return stringifiable(transfer.link.engine, { id: file.id, size: await fill(transfer, file, blocks) });
   } catch (error) {
@@ -6841,7 +6842,7 @@ var Client = class {
   async upload(route, source2, options = {}) {
     const signal = signalOf(options, this.engine);
     if (this.engine.closed !== void 0) throw named("attachment.upload", route, this.engine.closed);
-    return await upload(this.engine, route, source2, signal, false);
+    return await upload(this.engine, route, source2, signal, "attachment");
   }
   /**
    * Returns the content of an attachment. The transfer starts with the first read, is never far ahead of the reader, and

@@ -101,7 +101,7 @@ export class Client implements AsyncDisposable {
   async upload(route: string, source: AttachmentSource, options: CallOptions = {}): Promise<Attachment> {
     const signal = signalOf(options, this.engine);
     if (this.engine.closed !== undefined) throw named('attachment.upload', route, this.engine.closed);
-    return await upload(this.engine, route, source, signal, false);
+    return await upload(this.engine, route, source, signal, 'attachment');
   }
 
   /**

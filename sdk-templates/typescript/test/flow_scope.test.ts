@@ -14,6 +14,7 @@ import { bytes, json, typedQueue } from '@fitzwire/client/typed';
 import { z } from 'zod';
 import { Deferred } from '../src/base/clock.js';
 import type { Engine } from '../src/core/engine.js';
+import { queueValueBytesMax } from '../src/gen/bounds.js';
 import {
   flowAbandonedGraceMs,
   flowNotAbandonedMessage,
@@ -381,7 +382,7 @@ test('a value that does not decode ends the scope and fails the attempt', async 
 });
 
 for (const [what, value, expected] of [
-  ['is too large', 'x'.repeat(20_000), /queue_result_bytes_max/],
+  ['is too large', 'x'.repeat(queueValueBytesMax), /queue_value_bytes_max/],
   ['has no JSON form', new Map(), /cannot be stored: .*Map/],
   ['is bytes without their type', Uint8Array.of(1), /\{ type: bytes \}/],
 ] as const) {

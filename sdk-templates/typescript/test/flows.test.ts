@@ -9,6 +9,7 @@ import { type ConsumeOptions, type QueueHandler, type QueueMessage, queue } from
 import { json, step, typedQueue, wait } from '@fitzwire/client/typed';
 import * as z from 'zod';
 import { Deferred, sleep } from '../src/base/clock.js';
+import { queueValueBytesMax } from '../src/gen/bounds.js';
 import { requestTimeoutMs } from '../src/gen/defaults.js';
 import { QueueAwaitState, QueueOutcome, queueAwaitStep, queueKeep, queueSettle, queueTake } from '../src/gen/queue.js';
 import { Capability } from '../src/gen/session.js';
@@ -196,7 +197,7 @@ test('a misplaced after or parent sends nothing', async (t) => {
 
 test('a value that cannot be stored is not made again', async (t) => {
   const handlers: QueueHandler[] = [
-    (job) => job.step('pay', () => 'x'.repeat(20_000)),
+    (job) => job.step('pay', () => 'x'.repeat(queueValueBytesMax + 1)),
     (job) => job.step('pay', () => ({}) as string),
     (job) => step(job, 'pay', () => Number.NaN),
   ];

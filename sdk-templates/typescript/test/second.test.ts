@@ -11,7 +11,7 @@ import { type Client, type ConnectOptions, connect, type Dial, type FitzError, t
 import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
 import { rpc } from '@fitzwire/client/rpc';
-import { ManualClock } from '@fitzwire/client/testing';
+import { ManualClock, runFlow } from '@fitzwire/client/testing';
 import { Deferred } from '../src/base/clock.js';
 import { nodeDial } from '../src/core/node_transport.js';
 import { attachmentBlockBytes } from '../src/gen/bounds.js';
@@ -29,7 +29,10 @@ const large = new Uint8Array(2 * attachmentBlockBytes + 17);
 const route = (scheme: string): string => `${scheme}://second/test/${randomUUID()}`;
 
 function jwt(): string {
-  const permissions = ['kv://**#*', 'queue://**#*', 'rpc://**#*'];
+  return jwtWith(['kv://**#*', 'queue://**#*', 'rpc://**#*']);
+}
+
+function jwtWith(permissions: string[]): string {
   const claims = { aud: 'fitz', exp: 2 ** 32, iss: '', sub: 'dev', tid: 'dev', permissions };
   const signed = [{ alg: 'HS256' }, claims].map((one) => Buffer.from(JSON.stringify(one)).toString('base64url'));
   return [...signed, createHmac('sha256', secret).update(signed.join('.')).digest('base64url')].join('.');
@@ -195,4 +198,19 @@ test('a draining client finishes an upload with the ticket of its next session',
   assert.equal((await uploading).size, BigInt(large.length));
   await draining;
   assert.deepEqual([token.mock.callCount(), taps.length], [2, 4]);
+});
+
+test('a worker that may only consume stores and replays a large step, and has a large result', async () => {
+  const [url, jobs] = [`tcp://${broker.addresses.tcp}`, route('queue')];
+  await using sender = await connect(url, { token: jwt() });
+  await using worker = await connect(url, { token: jwtWith(['queue://**#consume']) });
+  const id = await queue(sender).send(jobs, '', { keepFinishedMs: 60_000 });
+  const draft = 'x'.repeat(20_000);
+  await queue(worker).consume(jobs, (job) =>
+    job.flow(async (flow) => {
+      job.setResult(await flow.step('draft', () => draft));
+      await flow.sleep('nap', 60_000);
+    }),
+  );
+  assert.equal(new TextDecoder().decode((await runFlow(sender, jobs, id)).result), draft);
 });

@@ -21,10 +21,10 @@ after(async () => {
 let routes = 0;
 const newRoute = (): string => `queue://traces/jobs/q${routes++}`;
 
-/** Waits until a job is a dead letter, and returns its only failure. */
+/** Waits until a job is a dead letter, and returns its last failure. */
 async function failureOf(on: Client, route: string, id: bigint) {
   const { state, lastError } = await queue(on).wait(route, id, 60_000);
-  const [failure] = await queue(on).failures(route, id);
+  const failure = (await queue(on).failures(route, id)).at(-1);
   assert.ok(state === 'dead' && failure !== undefined);
   assert.equal(failure.reason, lastError);
   return failure;
@@ -78,7 +78,17 @@ test('cycles, endless chains and getters that throw do not keep a job from faili
   const broken = Object.defineProperties(new Error(), { stack: getter, message: getter, cause: getter });
   assert.equal((await fail(throwing(new Error('top', { cause: broken })), {}, logging)).causes, 'Error');
   const endless = (): Error => Object.defineProperty(new Error('more'), 'cause', { get: endless });
-  assert.equal((await fail(throwing(endless()), {}, logging)).causes.length, queueReasonBytesMax);
+  const lines = Math.floor((queueReasonBytesMax + 1) / 'Error: more\n'.length);
+  assert.equal((await fail(throwing(endless()), {}, logging)).causes, Array(lines).fill('Error: more').join('\n'));
+});
+
+test('long causes leave the root cause, and those that fit stay whole', async () => {
+  const chain = (...texts: string[]) => texts.reduceRight<unknown>((cause, text) => new Error(text, { cause }), null);
+  const long = [...'abcde'].map((letter) => letter.repeat(600));
+  const { causes } = await fail(throwing(chain('top', ...long, 'disk full')));
+  const cut = long.slice(0, 3).map((text) => `Error: ${text}`.slice(0, 255));
+  assert.deepEqual(causes.split('\n'), [...cut, 'Error: disk full']);
+  assert.equal((await fail(throwing(chain('top', ...long.slice(0, 1))))).causes, `Error: ${long[0]}`);
 });
 
 test('500 jobs that fail at once with long traces are all settled', async () => {
@@ -89,7 +99,7 @@ test('500 jobs that fail at once with long traces are all settled', async () => 
   await using _ = await queue(client).consume(route, handler, { concurrency: 500 });
   for (const i of entries.keys()) {
     const { causes, trace } = await failureOf(client, route, firstId + BigInt(i));
-    assert.match(causes, /^Error: €{339}$/);
+    assert.match(causes, /^Error: €{82}$/);
     assert.match(trace, /^Error: top\n.*€\n\.\.\.\n€+\n +at /s);
     assert.ok(Buffer.byteLength(trace) > queueTraceBytesMax - 8);
   }

@@ -19,7 +19,7 @@ import {
 } from '@fitzwire/client/typed';
 import * as z from 'zod';
 import { Deferred } from '../src/base/clock.js';
-import { queueResultBytesMax } from '../src/gen/bounds.js';
+import { queueValueBytesMax } from '../src/gen/bounds.js';
 import { startBroker } from './fitzd.js';
 
 const broker = await startBroker('fitzd');
@@ -115,12 +115,12 @@ test('a result that cannot be stored is a dead letter, and a settled job gets no
     if (kind === 'rejected') await message.reject('by the handler');
     if (kind === 'completed') await message.complete();
     if (kind === 'committed') await message.commit(new Commit());
-    if (kind === 'large') return { text: 'x'.repeat(queueResultBytesMax) };
+    if (kind === 'large') return { text: 'x'.repeat(queueValueBytesMax) };
     return kind === 'unfit' ? ({ text: 1 } as never) : kind === 'committed' ? { text: 'late' } : undefined;
   });
   const outcomes = {
     unfit: /^dead payload\.invalid: result: text: /,
-    large: /^dead payload\.invalid: result: \d+ bytes.*queue_result_bytes_max/,
+    large: /^dead payload\.invalid: the result has \d+ bytes.*queue_value_bytes_max/,
     rejected: /^dead by the handler$/,
     completed: /^completed $/,
     committed: /^completed $/,

@@ -9,7 +9,7 @@ import { ask, checked } from './method.js';
 
 /** How the replies of a paged operation are read. */
 interface Paging<Q, A, T> {
-  readonly items: (reply: A) => readonly T[];
+  readonly items: (reply: A, signal: AbortSignal) => readonly T[] | AsyncIterable<T>;
   readonly more: (reply: A) => boolean;
   readonly next: (reply: A) => unknown;
   /** The field of the request that takes what `next` returns. */
@@ -29,7 +29,7 @@ export function paged<Q, A, T>(
   return new Sequence(signal, async (emit, either) => {
     for (let request = checked(name, route, first); ; ) {
       const reply = await ask(engine, op, route, () => request, either);
-      for (const item of items(reply)) if (!(await emit(item))) return;
+      for await (const item of items(reply, either)) if (!(await emit(item))) return;
       if (!more(reply)) return;
       const following = next(reply);
       if (following === undefined || following === '' || following === request[cursor]) {

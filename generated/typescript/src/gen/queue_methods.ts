@@ -20,10 +20,11 @@ import { type CallOptions, units } from '../core/options.js';
 import { paged } from '../core/pages.js';
 import { checkOptions } from '../core/unknown.js';
 import { stored } from '../durable/levels.js';
-import { askResending } from '../durable/resend.js';
+import { exchangeKeyed } from '../durable/resend.js';
 import { askSending } from '../durable/sending.js';
 import type { Attachment } from '../transfer/attachment.js';
 import { askBody } from '../transfer/bodies.js';
+import { askWithValue, withValue, withValues } from '../transfer/values.js';
 import { queueDelaySecsMax, queueKeyLifetimeSecsMax } from './bounds.js';
 import {
   type QueueCancelGroupRequest,
@@ -2035,7 +2036,7 @@ export class QueueMethods {
       messageId: encodeId('messageId', messageId),
     });
     const $r = await ask(this.#engine, queueGet, route, $request, options.signal);
-    return decodeQueueJobRecord(this.#engine, $r.record);
+    return decodeQueueJobRecord(this.#engine, await withValue(this.#engine, route, $r.record, 'result', options.signal));
   }
 
   /**
@@ -2061,7 +2062,7 @@ export class QueueMethods {
       knownFor: options.knownForMs === undefined ? undefined : unlessZero(BigInt(units('knownForMs', options.knownForMs, 1))),
     });
     const $r = await ask(this.#engine, queueWait, route, $request, options.signal);
-    return decodeQueueJobRecord(this.#engine, $r.record);
+    return decodeQueueJobRecord(this.#engine, await withValue(this.#engine, route, $r.record, 'result', options.signal));
   }
 
   /**
@@ -2080,7 +2081,7 @@ export class QueueMethods {
       finished: options.finished === undefined ? undefined : unlessZero(options.finished),
     });
     const $r = await ask(this.#engine, queueGetUnique, route, $request, options.signal);
-    return decodeQueueJobRecord(this.#engine, $r.record);
+    return decodeQueueJobRecord(this.#engine, await withValue(this.#engine, route, $r.record, 'result', options.signal));
   }
 
   /**
@@ -2266,7 +2267,7 @@ export class QueueMethods {
       name: name,
       value: copyOf(value, 'value'),
     });
-    return decodeQueueStepValue(this.#engine, await askResending(this.#engine, queueSetStep, route, $request, options.signal));
+    return decodeQueueStepValue(this.#engine, await withValue(this.#engine, route, await askWithValue(this.#engine, queueSetStep, route, $request, options.signal, 'value', exchangeKeyed), 'value', options.signal));
   }
 
   /**
@@ -2287,7 +2288,7 @@ export class QueueMethods {
       finished: options.finished === undefined ? undefined : unlessZero(options.finished),
     });
     return paged(this.#engine, queueSteps, route, $request, options.signal, {
-      items: ($r) => $r.steps.map((one) => decodeQueueStep(this.#engine, one)),
+      items: ($r, $signal) => withValues(this.#engine, route, $r.steps, 'value', $signal, (one) => decodeQueueStep(this.#engine, one)),
       more: ($r) => $r.next !== undefined,
       next: ($r) => $r.next,
       cursor: 'after',
@@ -2314,7 +2315,7 @@ export class QueueMethods {
       finished: options.finished === undefined ? undefined : unlessZero(options.finished),
     });
     return paged(this.#engine, queueStepJobs, route, $request, options.signal, {
-      items: ($r) => $r.jobs.map((one) => decodeQueueStepJob(this.#engine, one)),
+      items: ($r, $signal) => withValues(this.#engine, route, $r.jobs, 'result', $signal, (one) => decodeQueueStepJob(this.#engine, one)),
       more: ($r) => $r.next !== undefined,
       next: ($r) => $r.next,
       cursor: 'start',
@@ -2342,7 +2343,7 @@ export class QueueMethods {
       value: copyOf(value, 'value'),
       key: options.key === undefined ? undefined : unlessZero(options.key),
     });
-    return decodeQueueSignalReceipt(this.#engine, await ask(this.#engine, queueSignal, route, $request, options.signal));
+    return decodeQueueSignalReceipt(this.#engine, await askWithValue(this.#engine, queueSignal, route, $request, options.signal, 'value'));
   }
 
   /**

@@ -20,7 +20,7 @@ import { ResultOrder, unlisted } from './flow_order.js';
 import type { FlowRun } from './flow_run.js';
 import { checkTryOptions, tryStep } from './flow_tries.js';
 import { FlowValues, type PayloadType, type StoredJson } from './flow_values.js';
-import { checkFunction, checkWaitOptions, waitOf } from './steps.js';
+import { checkFunction, checkWaitOptions, hasValue, type StoredValue, waitOf } from './steps.js';
 
 /** Options of a flow's calls that return values. */
 export interface FlowValueOptions<T> {
@@ -63,7 +63,7 @@ export interface FlowSignal<T = unknown, Name extends string = string> {
   readonly value: T;
 }
 
-type StepResult = { readonly value: Uint8Array } | { readonly failure: QueueStepFailure } | NewFailure;
+type StepResult = { readonly value: StoredValue } | { readonly failure: QueueStepFailure } | NewFailure;
 
 /**
  * The calls of a flow, which a message's `flow` passes to its function. Each takes a step by name. Names are counted,
@@ -84,8 +84,11 @@ export class Flow {
   }
 
   /**
-   * Returns a step's stored value, of at most 16 KiB (queue_result_bytes_max). If there is none, it first calls `fn`
-   * and stores what that returns. `fn` runs at least once: a crash before its value is stored repeats it.
+   * Returns a step's stored value. If there is none, it first calls `fn` and stores what that returns. `fn` runs at
+   * least once: a crash before its value is stored repeats it.
+   *
+   * A value has at most 16 MiB (queue_value_bytes_max). One above 16 KiB (queue_result_bytes_max) needs the broker's
+   * capability job_history, and is downloaded again by every later run that reaches this call.
    *
    * If `fn` throws anything but a `FinalError`, it is tried again with exponential backoff. After the last try the call
    * rejects with `StepFailed`. If the flow continues after that, the failure is stored, and later runs get it too. If
@@ -148,11 +151,18 @@ export class Flow {
         this.#names.returned(name);
         throw run.failures.returnFailure(step, result.failure, 'cause' in result ? result : undefined);
       }
-      const value = await values.decode(step, result.value);
+      const value = await values.decode(step, await this.#read(result.value));
       this.#names.returned(name);
       run.failures.returnValue(step);
       return value;
     });
+  }
+
+  /** Returns the bytes of a value. A scope that has ended fetches no large one. */
+  #read(stored: StoredValue): Promise<Uint8Array> {
+    const run = this.#run;
+    if (stored.valueFile !== undefined) run.checkNotEnded();
+    return run.steps.readValue(stored, run.handlerSignal);
   }
 
   /**
@@ -196,7 +206,7 @@ export class Flow {
       const step = this.#names.wait(name);
       return await run.wait(step, async () => {
         const stored = await this.#await(step, timeout);
-        return stored && { name, value: await values.decode(step, stored) };
+        return stored && { name, value: await values.decode(step, await this.#read(stored)) };
       });
     });
   }
@@ -226,11 +236,11 @@ export class Flow {
       return await run.wait(step, async () => {
         const decided = await this.#await(step, timeout, [...candidates.keys()]);
         if (decided === undefined) return undefined;
-        const name = candidates.get(new TextDecoder().decode(decided)) as Name | undefined;
+        const name = candidates.get(new TextDecoder().decode(await this.#read(decided))) as Name | undefined;
         if (name === undefined) throw new Unreplayable(step, flowOtherKindMessage);
         const winner = this.#names.wait(name);
         const stored = await this.#await(winner, undefined);
-        return stored && { name, value: await values.decode(winner, stored) };
+        return stored && { name, value: await values.decode(winner, await this.#read(stored)) };
       });
     });
   }
@@ -244,11 +254,11 @@ export class Flow {
   }
 
   /** Returns a step's value, or undefined after its timeout. It rejects if the job is suspended. */
-  async #await(name: string, timeout: bigint | undefined, any?: readonly string[]): Promise<Uint8Array | undefined> {
+  async #await(name: string, timeout: bigint | undefined, any?: readonly string[]): Promise<StoredValue | undefined> {
     const run = this.#run;
     const listed = run.store.listed.get(name);
     if (listed?.failure !== undefined) throw new Unreplayable(name, flowOtherKindMessage);
-    if (listed?.closed) return listed.timedOut ? undefined : (listed.value ?? new Uint8Array());
+    if (listed?.closed) return listed.timedOut ? undefined : listed;
     await run.failures.store(run.failures.unstored, () => run.check());
     run.check();
     const { route, id: messageId, delivery } = run.message;
@@ -270,7 +280,7 @@ export class Flow {
       // Every run makes this request, so stored results must not overtake it.
       return await this.#order.add(-1, async () => {
         const children: QueueStepJob<T | undefined>[] = [];
-        for await (const job of run.message.results(step)) {
+        for await (const job of run.message.results(step, { signal: run.handlerSignal })) {
           const result = job.state === 'completed' ? await values.decodeResult(step, job.result) : undefined;
           children.push(stringifiable(run.engine, { ...job, result }));
         }
@@ -289,7 +299,7 @@ function checkObject(options: object): void {
 /** Returns the result of a step that a `step` meets, or undefined if its function is to run. */
 function resultOf(step: QueueStep | undefined): StepResult | undefined {
   if (step?.failure !== undefined) return { failure: step.failure };
-  if (step?.value !== undefined) return { value: step.value };
+  if (step !== undefined && hasValue(step)) return { value: step };
   if (step === undefined || (step.jobs === 0 && step.state === QueueStepState.open)) return undefined;
   throw new Unreplayable(step.name, flowOtherKindMessage);
 }
@@ -298,6 +308,6 @@ function resultOf(step: QueueStep | undefined): StepResult | undefined {
 function isSent(step: QueueStep | undefined): boolean {
   if (step === undefined) return false;
   if (step.jobs > 0) return true;
-  if (step.value !== undefined || step.timedOut) throw new Unreplayable(step.name, flowOtherKindMessage);
+  if (hasValue(step) || step.timedOut) throw new Unreplayable(step.name, flowOtherKindMessage);
   return step.state === QueueStepState.done;
 }

@@ -64,7 +64,7 @@ export class FlowFailures {
         const unstored = this.#unstored.get(error);
         if (unstored === undefined) continue;
         check();
-        await this.#store.setFailure(error.step, unstored.failure, unstored.follows);
+        await this.#store.setFailure(error.step, unstored, unstored.follows);
         this.#unstored.delete(error);
       }
     });

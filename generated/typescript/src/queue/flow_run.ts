@@ -205,6 +205,11 @@ export class FlowRun {
     return error;
   }
 
+  /** Aborts when the handler is cancelled or has ended. */
+  get handlerSignal(): AbortSignal {
+    return this.#handling.cancellation;
+  }
+
   /** Throws if the scope has ended. */
   checkNotEnded(): void {
     if (this.#end !== undefined) throw this.#end.cause;

@@ -2,25 +2,33 @@
 
 // The requests that read and write the steps of a flow (Q-172, Q-174).
 
-import { failure } from '../base/failures.js';
+import { failure, isUnsupported } from '../base/failures.js';
 import { quote } from '../base/logging.js';
 import type { Operation } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
 import { ask } from '../core/method.js';
 import { paged } from '../core/pages.js';
+import { encode } from '../core/session.js';
 import { exchangeUntil } from '../durable/resend.js';
 import { flowOtherKindMessage } from '../gen/defaults.js';
 import {
+  type QueueFailStepReply,
+  type QueueFailStepRequest,
+  type QueueSetStepReply,
+  type QueueSetStepRequest,
   type QueueStep,
-  type QueueStepFailure,
   type QueueStepsRequest,
   queueFailStep,
   queueSetStep,
   queueSteps,
 } from '../gen/queue.js';
+import { Capability } from '../gen/session.js';
 import { Unreplayable } from './flow_errors.js';
+import type { NewFailure } from './flow_failures.js';
+import { storeStep } from './large_values.js';
 import type { Handling, QueueMessage } from './message.js';
-import { checkedValue } from './steps.js';
+import { diagnosisBeside } from './settle.js';
+import { copyOfValue, type StoredValue } from './steps.js';
 
 /** A step as it was when the flow was opened. */
 export interface ListedStep extends QueueStep {
@@ -63,26 +71,44 @@ export class FlowStore {
     return steps[0];
   }
 
-  /** Returns a step's stored value. Values are sent one at a time, so that the broker lists them in this order. */
-  setValue(name: string, returned: Uint8Array): Promise<Uint8Array> {
-    const request = { ...this.#job, name, value: checkedValue(name, returned) };
-    const stored = this.#latest.then(async () => {
-      const { value, timedOut } = await this.#write(queueSetStep, request);
-      if (timedOut) throw new Unreplayable(name, flowOtherKindMessage);
-      return value;
-    });
+  /** Returns a step's stored value. */
+  async setValue(name: string, returned: Uint8Array): Promise<StoredValue> {
+    const owner = { engine: this.#engine, route: this.#job.route, handling: this.#handling };
+    const request = { ...this.#job, name, value: copyOfValue(name, returned) };
+    const reply = await storeStep(owner, request, (sent) => this.#setInOrder(sent));
+    if (reply.timedOut) throw new Unreplayable(name, flowOtherKindMessage);
+    return reply;
+  }
+
+  /** Sends one SET_STEP at a time, so that the broker lists the values in this order. An upload delays no other. */
+  #setInOrder(request: QueueSetStepRequest): Promise<QueueSetStepReply> {
+    const stored = this.#latest.then(() => this.#write(queueSetStep, request));
     this.#latest = stored.catch(() => {});
     return stored;
   }
 
   /** Stores a step's failure. If the step has another result, it interrupts the delivery, so the next run gets that. */
-  async setFailure(name: string, failed: QueueStepFailure, follows: string | undefined): Promise<void> {
+  async setFailure(name: string, failed: NewFailure, follows: string | undefined): Promise<void> {
     const { token } = this.#message.delivery;
-    const { stored } = await this.#write(queueFailStep, { ...this.#job, token, name, failure: failed, follows });
+    const { stored } = await this.#fail({ ...this.#job, token, name, failure: failed.failure, follows }, failed.cause);
     if (stored) return;
     const error = failure('handle.stale', `step ${quote(name)} has failed in this run, but has another result`);
     this.#handling.postpone(error);
     throw error;
+  }
+
+  /** Sends FAIL_STEP with the causes and the stack trace of what the function threw (Q-204). */
+  async #fail(request: QueueFailStepRequest, thrown: unknown): Promise<QueueFailStepReply> {
+    const session = this.#engine.latest;
+    if (this.#handling.traces && session?.offers(Capability.jobHistory)) {
+      const diagnosis = diagnosisBeside(session, encode(queueFailStep, request).length, thrown);
+      try {
+        return await this.#write(queueFailStep, { ...request, ...diagnosis });
+      } catch (error) {
+        if (!isUnsupported(error)) throw error; // otherwise a failover has led to an earlier release
+      }
+    }
+    return await this.#write(queueFailStep, request);
   }
 
   #write<Q, A>(op: Operation<Q, A>, request: Q): Promise<A> {

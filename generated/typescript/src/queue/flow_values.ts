@@ -59,7 +59,7 @@ export class FlowValues<T> {
     const type = this.#type;
     if (type === undefined && stored.length === 0) return null as T;
     try {
-      return await asPayload(() => this.#codec.decode(stored), { item: `step ${quote(step)}` });
+      return await asPayload(() => this.#codec.decode(stored), { item: `step ${quote(step)}`, isValue: true });
     } catch (error) {
       // The shell and the deprecated calls store plain text.
       const text = new TextDecoder().decode(stored);

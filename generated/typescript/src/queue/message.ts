@@ -27,8 +27,10 @@ import type { QueueParent, QueueStepJob } from '../gen/queue_methods.js';
 import { Capability } from '../gen/session.js';
 import type { Attachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, type WireFile } from '../transfer/bodies.js';
+import { isLarge } from '../transfer/values.js';
 import { Flow } from './flow.js';
 import { FlowRun } from './flow_run.js';
+import { commitResult, uploadResult, type ValueOwner } from './large_values.js';
 import { releaseDeliveries } from './release.js';
 import { checkResult, completionOf, delayOf, reservationEnded, sendSettle, settlementOf } from './settle.js';
 import type { StepSupervisor } from './step_history.js';
@@ -92,6 +94,8 @@ export interface Handling extends StepSupervisor {
   checkUnsettled(completes: boolean): void;
   /** Lets the retry or rejection that follows carry an error's causes and stack trace (Q-203). */
   blame(error: unknown): void;
+  /** Whether failures carry their causes and stack trace. */
+  readonly traces: boolean;
   /** Reports a failed request that does not fail the handler. */
   reportFailure(error: unknown): void;
   /** Whether the handler was told to stop, or has ended. */
@@ -106,7 +110,7 @@ export interface Handling extends StepSupervisor {
   releaseInDoubt(): void;
   /** Fails the attempt, because the handler has cancelled a wait that may have suspended the job (Q-152). */
   failCancelledWait(error: Error): void;
-  /** Fixes the delivery's outcome as `reject`, because a call of its flow could not be replayed (Q-176). */
+  /** Fixes the delivery's outcome as `reject`, because a call could not be replayed (Q-176, Q-219). */
   rejectFlow(error: Error): void;
   /** Notes why the flow has ended before its code has finished (Q-175). */
   flowEnded(cause: unknown): void;
@@ -260,9 +264,13 @@ export class QueueMessage {
    * Sets the job's result, which `get` and `wait` return. It sends nothing: a copy of the last result travels with the
    * message's completion or commit, and with no other outcome. The result outlasts the job only with `keepFinishedMs`.
    *
-   * It throws `config.invalid` above 16 KiB (queue_result_bytes_max), `conn.unsupported` if the broker lacks the
-   * capability job_control, and `handle.stale` once the delivery has an outcome. If one of the first two errors escapes
-   * a handler, its job becomes a dead letter, because a retry would repeat the work and fail again.
+   * A result above 16 KiB (queue_result_bytes_max) is uploaded first. If storage has no room for it, the job completes
+   * and its record has `resultDropped`, but a commit rejects with `attachment.full`.
+   *
+   * It throws `config.invalid` above 16 MiB (queue_value_bytes_max), or above 16 KiB if the broker lacks the capability
+   * job_history. It throws `conn.unsupported` if the broker lacks the capability job_control, and `handle.stale` once
+   * the delivery has an outcome. If one of the first two errors escapes a handler, its job becomes a dead letter,
+   * because a retry would repeat the work and fail again.
    */
   setResult(body: Uint8Array | string): void {
     try {
@@ -428,7 +436,11 @@ export class QueueMessage {
     const last: CommitPartComplete = { kind: 'complete', route: this.route, messageId, sentAt };
     if (engine.offers(Capability.jobControl)) {
       try {
-        return await commit.applyIn(engine, signal, { ...last, token, result: this.#result });
+        const result = this.#result;
+        if (!isLarge(result)) return await commit.applyIn(engine, signal, { ...last, token, result });
+        return await commitResult(this.#valueOwner, result, commit.size, signal, (resultFile) =>
+          commit.applyIn(engine, signal, { ...last, token, resultFile }),
+        );
       } catch (error) {
         // The commit may have waited for a session, and found an earlier release there. It was then not sent.
         if (codeOf(error) !== 'conn.unsupported' || engine.offers(Capability.jobControl)) throw error;
@@ -501,9 +513,9 @@ export class QueueMessage {
    * run once the delivery has an outcome or the handler is cancelled (`handle.stale`), or if the broker lacks the
    * capability flows (`conn.unsupported`).
    *
-   * A value above 16 KiB (queue_result_bytes_max) rejects with `config.invalid`, and a step beyond queue_steps_max with
-   * `queue.bad_request`. If either escapes a handler, its job becomes a dead letter, because a retry would repeat the
-   * work and fail again.
+   * A value above 16 MiB (queue_value_bytes_max), or above 16 KiB if the broker lacks the capability job_history,
+   * rejects with `config.invalid`, and a step beyond queue_steps_max with `queue.bad_request`. If either escapes a
+   * handler, its job becomes a dead letter, because a retry would repeat the work and fail again.
    *
    * In a handler, the value is resent after an outage until the handler is cancelled. A step whose request fails with
    * a transient error, or with the handler's cancellation, is interrupted. Until the same name succeeds, `step`, `wait`,
@@ -536,7 +548,7 @@ export class QueueMessage {
       checkWaitOptions(options);
       return options.timeoutMs === undefined ? undefined : waitOf(options.timeoutMs, 'timeoutMs');
     };
-    return quietly(this.#steps.wait(name, timeout, options.signal));
+    return quietly(this.#steps.wait(name, timeout, options.signal, true));
   }
 
   /**
@@ -547,7 +559,7 @@ export class QueueMessage {
   sleep(name: string, durationMs: number, options: CallOptions = {}): Promise<void> {
     if (this.#run !== undefined) return Promise.reject(this.#run.rejectSecondUse());
     const signal = signalOf(options, this.#session.engine);
-    return quietly(this.#steps.wait(name, () => waitOf(durationMs, 'durationMs'), signal).then(() => {}));
+    return quietly(this.#steps.wait(name, () => waitOf(durationMs, 'durationMs'), signal, false).then(() => {}));
   }
 
   /**
@@ -555,8 +567,11 @@ export class QueueMessage {
    * jobs that a commit's `after` names are the step `after`.
    */
   results(name: string, options: CallOptions = {}): AsyncIterableIterator<QueueStepJob<Uint8Array>> {
-    const { engine } = this.#session;
-    return stepJobs(engine, this, name, signalOf(options, engine));
+    return stepJobs(this.#valueOwner, this.id, name, signalOf(options, this.#session.engine));
+  }
+
+  get #valueOwner(): ValueOwner {
+    return { engine: this.#session.engine, route: this.route, handling: this.#handling };
   }
 
   get #steps(): Steps {
@@ -603,7 +618,8 @@ export class QueueMessage {
     this.#settled = true;
     try {
       await this.#session.engine.operation(queueSettle, this.route, async () => {
-        const { stale } = await sendSettle(this.#session, this.route, [settlement], signal);
+        const sent = isLarge(settlement.result) ? await uploadResult(this.#valueOwner, settlement, signal) : settlement;
+        const { stale } = await sendSettle(this.#session, this.route, [sent], signal);
         if (stale.length > 0) throw reservationEnded();
       });
     } catch (error) {

@@ -23,7 +23,8 @@ import {
   queueSettle,
 } from '../gen/queue.js';
 import { Capability } from '../gen/session.js';
-import { diagnose } from './diagnosis.js';
+import { checkValue, isLarge, takesLargeValues } from '../transfer/values.js';
+import { type Diagnosis, diagnose } from './diagnosis.js';
 
 /** The most that a settlement takes besides the text of its reason. */
 const settlementBytes = 39;
@@ -41,7 +42,10 @@ const markBytes = 13;
 const pauseBytes = 23;
 
 /** The most that causes and a trace take besides their texts, including the head of their list. */
-const diagnosisBytes = 23;
+const diagnosisBytes = 25;
+
+/** The most that a result's file or `resultDropped` takes, including the head of their list. */
+const resultFileBytes = 48;
 
 /** The most that a transport message with a SETTLE takes besides its route and settlements. */
 const envelopeBytes = 32;
@@ -66,6 +70,11 @@ export function settlementOf(
 export function withDiagnosis(session: Session, route: string, settlement: Settlement, error: unknown): Settlement {
   if (settlement.outcome !== QueueOutcome.retry && settlement.outcome !== QueueOutcome.reject) return settlement;
   return { ...settlement, ...diagnose(error, roomOf(session, route) - sizeOf(settlement) - diagnosisBytes) };
+}
+
+/** Returns an error's causes and stack trace, as far as they fit a request that takes `bytes` without them. */
+export function diagnosisBeside(session: Session, bytes: number, error: unknown): Diagnosis {
+  return diagnose(error, roomOf(session, '') - bytes - diagnosisBytes);
 }
 
 /** Checks a delay, and rounds it up to milliseconds. */
@@ -93,7 +102,9 @@ export function unstartedRelease(delivery: QueueDelivery): QueueSettlement {
 }
 
 /** Throws if a result is too large, because its SETTLE would fail and the job would run again. */
-export function checkResult(session: Session, route: string, { length }: Uint8Array): void {
+export function checkResult(session: Session, route: string, result: Uint8Array): void {
+  const { length } = result;
+  if (isLarge(result) && takesLargeValues(session.engine)) return checkValue(session.engine, 'the result', result);
   const room = roomOf(session, route) - settlementBytes - resultBytes;
   const limit = room < queueResultBytesMax ? "the broker's frame_recv_max" : 'queue_result_bytes_max';
   const max = Math.min(room, queueResultBytesMax);
@@ -113,11 +124,15 @@ function roomOf(session: Session, route: string): number {
 }
 
 /** Returns the most that a settlement takes in a SETTLE. */
-function sizeOf({ reason, unconfirmed, result, unstarted, undecodable, pause, causes, trace }: Settlement): number {
+function sizeOf(settlement: Settlement): number {
+  const { reason, unconfirmed, result, unstarted, undecodable, pause, causes, trace } = settlement;
+  const file = settlement.resultFile || settlement.resultDropped ? resultFileBytes : 0;
   const optional = (reason === undefined ? 0 : textBytes(reason)) + (unconfirmed ? unconfirmedBytes : 0);
   const mark = (unstarted || undecodable ? markBytes : 0) + (pause === undefined ? 0 : pauseBytes);
   const diagnosis = causes || trace ? diagnosisBytes + textBytes(causes ?? '') + textBytes(trace ?? '') : 0;
-  return settlementBytes + optional + mark + diagnosis + (result === undefined ? 0 : resultBytes + result.length);
+  return (
+    settlementBytes + optional + mark + diagnosis + file + (result === undefined ? 0 : resultBytes + result.length)
+  );
 }
 
 /** Splits the settlements of one queue into requests that fit. */
@@ -162,11 +177,11 @@ export function knownTo(session: Session, settlements: readonly QueueSettlement[
   const known = session.offers(Capability.jobSteering) ? settlements : settlements.map(snoozeForPause);
   const history = session.offers(Capability.jobHistory);
   if (results && marks && history) return known;
-  return known.map(({ result, unstarted, undecodable, causes, trace, ...plain }) => ({
+  return known.map(({ result, unstarted, undecodable, causes, trace, resultFile, resultDropped, ...plain }) => ({
     ...plain,
     ...(results && { result }),
     ...(marks && { unstarted, undecodable }),
-    ...(history && { causes, trace }),
+    ...(history && { causes, trace, resultFile, resultDropped }),
   }));
 }
 

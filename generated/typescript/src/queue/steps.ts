@@ -12,7 +12,6 @@ import { ask, checked, copyOf } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
 import { paged } from '../core/pages.js';
 import { exchangeKeyed, exchangeUntil } from '../durable/resend.js';
-import { queueResultBytesMax } from '../gen/bounds.js';
 import { queueFailureJoinMaxMs, queueWaitJoinMaxMs } from '../gen/defaults.js';
 import {
   QueueAwaitState,
@@ -27,6 +26,8 @@ import {
 } from '../gen/queue.js';
 import { decodeQueueStepJob, type QueueStepJob } from '../gen/queue_methods.js';
 import { Capability } from '../gen/session.js';
+import type { Valued } from '../transfer/values.js';
+import { fetchInto, storeStep, type ValueOwner } from './large_values.js';
 import type { Handling, QueueMessage } from './message.js';
 import { delayOf } from './settle.js';
 import { StepHistory } from './step_history.js';
@@ -43,6 +44,9 @@ export interface WaitOptions extends CallOptions {
   readonly timeoutMs?: number | undefined;
 }
 
+/** A step's value as a reply has it. A large one is still to be fetched. */
+export type StoredValue = Valued<'value'>;
+
 /** Whoever holds a delivery's reservation. */
 export type Holder = Pick<Handling, 'cancelled' | 'checkUnsettled' | 'setAwaiting' | 'suspend' | 'releaseInDoubt'>;
 
@@ -56,6 +60,7 @@ export class Steps {
   readonly #message: QueueMessage;
   readonly #holder: Holder;
   readonly #handling: Handling | undefined;
+  readonly #owner: ValueOwner;
   readonly #history: StepHistory | undefined; // only in a handler
   readonly #steps: Set<Promise<void>> = new Set(); // the ends of the calls of `step` in flight
   readonly #started: Set<Promise<void>> = new Set(); // those whose function was called
@@ -69,6 +74,7 @@ export class Steps {
     this.#message = message;
     this.#holder = holder;
     this.#handling = handling;
+    this.#owner = { engine, route: message.route, handling };
     this.#history = handling && new StepHistory(handling);
   }
 
@@ -134,13 +140,14 @@ export class Steps {
     const end = new Deferred<void>();
     this.#steps.add(end.promise);
     try {
-      let value = await this.#read(name, fn, signal);
-      if (value === undefined) {
+      let stored = await this.#read(name, fn, signal);
+      if (stored === undefined) {
         this.#started.add(end.promise);
         const returned = await this.#run(name, fn);
         // The value is stored even after an abort, because the work is done.
-        value = await this.#watch(name, orAbort(this.#store(name, returned), signal), signal);
+        stored = await this.#watch(name, orAbort(this.#store(name, returned), signal), signal);
       }
+      const value = await this.#watch(name, this.readValue(stored, signal), signal);
       this.#history?.returned(name);
       return value;
     } finally {
@@ -150,8 +157,13 @@ export class Steps {
     }
   }
 
+  /** Returns the bytes of a value, after fetching a large one. */
+  async readValue(stored: StoredValue, signal: AbortSignal | undefined): Promise<Uint8Array> {
+    return (await fetchInto(this.#owner, stored, 'value', signal)).value ?? new Uint8Array();
+  }
+
   /** Returns a step's value, or undefined if its function is to run. */
-  async #read(name: string, fn: StepFunction, signal: AbortSignal | undefined): Promise<Uint8Array | undefined> {
+  async #read(name: string, fn: StepFunction, signal: AbortSignal | undefined): Promise<StoredValue | undefined> {
     const { route } = this.#message;
     const key = checked('queue.steps', route, () => {
       checkFunction(fn);
@@ -164,7 +176,7 @@ export class Steps {
         signal,
       )
     ).steps;
-    if (step?.value !== undefined) return step.value;
+    if (step !== undefined && hasValue(step)) return step;
     return checked('queue.steps', route, () => {
       if (step !== undefined && (step.jobs > 0 || step.state !== QueueStepState.open)) throw notACheckpoint(name);
       this.#checkStillOpen(name);
@@ -189,30 +201,37 @@ export class Steps {
     }
   }
 
-  async #store(name: string, returned: Uint8Array | string): Promise<Uint8Array> {
+  async #store(name: string, returned: Uint8Array | string): Promise<StoredValue> {
     const { route, id: messageId } = this.#message;
     const [engine, handling] = [this.#engine, this.#handling];
     try {
       return await engine.operation(queueSetStep, route, async () => {
-        const request = { route, messageId, name, value: checkedValue(name, returned) };
-        const { value, timedOut } = await (handling === undefined
-          ? exchangeKeyed(engine, queueSetStep, request, undefined)
-          : exchangeUntil(engine, queueSetStep, request, () => handling.cancellation));
-        if (timedOut) throw notACheckpoint(name);
-        return value;
+        const value = copyOfValue(name, returned);
+        const reply = await storeStep(this.#owner, { route, messageId, name, value }, (request) =>
+          handling === undefined
+            ? exchangeKeyed(engine, queueSetStep, request, undefined)
+            : exchangeUntil(engine, queueSetStep, request, () => handling.cancellation),
+        );
+        if (reply.timedOut) throw notACheckpoint(name);
+        return reply;
       });
     } catch (error) {
       const code = codeOf(error);
       if (code === 'config.invalid' || code === 'queue.bad_request') this.#message.markFatal(error as FitzError);
+      else if (this.#holder.cancelled && code?.startsWith('attachment.')) this.#history?.interrupted(name, error);
       throw error;
     }
   }
 
-  /** Returns a step's value, or undefined after its timeout. It rejects with `job.suspended` if the delivery ends. */
+  /**
+   * Returns a step's value, or undefined after its timeout or unless `wantsValue` is set. It rejects with
+   * `job.suspended` if the delivery ends.
+   */
   async wait(
     name: string,
     timeout: () => bigint | undefined,
     signal: AbortSignal | undefined,
+    wantsValue: boolean,
   ): Promise<Uint8Array | undefined> {
     const { route, delivery } = this.#message;
     const make = () => ({ timeout: timeout(), ...this.#keyOf(name), token: delivery.token });
@@ -224,7 +243,8 @@ export class Steps {
     });
     const watched = this.#watch(name, waiting, signal);
     this.waits = Promise.allSettled([this.waits, watched]);
-    const value = await watched;
+    const stored = await watched;
+    const value = wantsValue && stored ? await this.#watch(name, this.readValue(stored, signal), signal) : undefined;
     this.#history?.returned(name);
     return value;
   }
@@ -247,15 +267,15 @@ export class Steps {
     }
   }
 
-  /** Sends AWAIT_STEP at once, and settles like `wait`. */
-  async sendWait(request: QueueAwaitStepRequest, signal: AbortSignal | undefined): Promise<Uint8Array | undefined> {
+  /** Sends AWAIT_STEP at once, and settles like `wait` without fetching a large value. */
+  async sendWait(request: QueueAwaitStepRequest, signal: AbortSignal | undefined): Promise<StoredValue | undefined> {
     const { route, name } = request;
     checked('queue.await_step', route, () => this.#checkStillOpen(name));
     signal?.throwIfAborted();
     this.#holder.setAwaiting(true);
     try {
       const reply = await this.#engine.operation(queueAwaitStep, route, () => this.#exchange(request, signal));
-      if (reply?.state === QueueAwaitState.done) return reply.value;
+      if (reply?.state === QueueAwaitState.done) return reply;
       if (reply?.state === QueueAwaitState.timedOut) return undefined;
       const error = failure('job.suspended', `the delivery has ended at step ${quote(name)}`);
       this.ended = true;
@@ -304,11 +324,12 @@ export function waitOf(ms: number, name: string): bigint {
   return delayOf(typeof ms === 'number' ? Math.max(ms, 0) : ms, name);
 }
 
-export function checkedValue(name: string, returned: Uint8Array | string): Uint8Array {
-  const what = `the value of step ${quote(name)}`;
-  const value = copyOf(returned, what);
-  if (value.length <= queueResultBytesMax) return value;
-  throw invalid(`${what} has ${value.length} bytes, but at most ${queueResultBytesMax} fit (queue_result_bytes_max)`);
+export function copyOfValue(name: string, returned: Uint8Array | string): Uint8Array {
+  return copyOf(returned, `the value of step ${quote(name)}`);
+}
+
+export function hasValue({ value, valueFile }: StoredValue): boolean {
+  return value !== undefined || valueFile !== undefined;
 }
 
 function waitCancelled(name: string): Error {
@@ -333,17 +354,20 @@ export function quietly<T>(call: Promise<T>): Promise<T> {
 
 /** Is the generated `stepJobs`, whose class would put every queue method into the bundle of a stream consumer. */
 export function stepJobs(
-  engine: Engine,
-  { route, id: messageId }: QueueMessage,
+  owner: ValueOwner,
+  messageId: bigint,
   name: string,
   signal: AbortSignal | undefined,
 ): AsyncIterableIterator<QueueStepJob<Uint8Array>> {
+  const { engine, route } = owner;
   const first = (): QueueStepJobsRequest => {
     engine.require(Capability.flows); // or the read would be retried first
     return { route, messageId, name };
   };
   return paged(engine, queueStepJobs, route, first, signal, {
-    items: ({ jobs }) => jobs.map((job) => decodeQueueStepJob(engine, job)),
+    async *items({ jobs }, either) {
+      for (const job of jobs) yield decodeQueueStepJob(engine, await fetchInto(owner, job, 'result', either));
+    },
     more: ({ next }) => next !== undefined,
     next: ({ next }) => next,
     cursor: 'start',

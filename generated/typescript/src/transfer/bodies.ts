@@ -9,7 +9,7 @@ import { stringifiable } from '../base/stringify.js';
 import type { Engine } from '../core/engine.js';
 import { ask } from '../core/method.js';
 import { encode } from '../core/session.js';
-import { attachmentListBytes } from '../gen/bounds.js';
+import { attachmentListBytes, queueValueBytesMax } from '../gen/bounds.js';
 import { Capability } from '../gen/session.js';
 import { type Attachment, checkAttachment } from './attachment.js';
 import { read } from './download.js';
@@ -120,7 +120,7 @@ export function uploadLargeBodies<Q>(engine: Engine, draft: Draft<Q>, signal: Ab
   return (async () => {
     for (const index of moved.keys()) {
       const { route, body } = draft.items[index] as Item;
-      moved.set(index, (await upload(engine, route, body, signal, true)).id);
+      moved.set(index, (await upload(engine, route, body, signal, 'body')).id);
     }
     return assemble(draft, moved);
   })();
@@ -142,18 +142,29 @@ export function attachmentOf(engine: Engine, files: Files, index = 0): { readonl
   return file && { attachment: stringifiable(engine, { id: file.id, size: file.size }) };
 }
 
-/** Reads a large body into memory. `heldBytes` were read before, and count for the same limit. */
+interface FetchOptions {
+  readonly pipe?: boolean;
+  /** These bytes were read before, and count for the same limit. */
+  readonly heldBytes?: number;
+  /** It is a large value, to which the client's body_max does not apply (Q-218). */
+  readonly isValue?: boolean;
+}
+
+/** Reads a large body or value into memory. */
 export async function fetchBody(
   engine: Engine,
   route: string,
-  file: WireFile,
+  file: Attachment,
   signal: AbortSignal | undefined,
-  { pipe = false, heldBytes = 0 }: { readonly pipe?: boolean; readonly heldBytes?: number } = {},
+  { pipe = false, heldBytes = 0, isValue = false }: FetchOptions = {},
 ): Promise<Uint8Array> {
-  const [size, { bodyMax }] = [Number(file.size), engine.limits];
-  if (size === 0) throw ownRefusal('attachment.corrupt', 'a large body has no size');
-  if (heldBytes + size > bodyMax) {
-    throw ownRefusal('attachment.too_large', `the body has ${heldBytes + size} bytes, above ${bodyMax} (body_max)`);
+  const size = Number(file.size);
+  const [what, max, limit] = isValue
+    ? ['value', queueValueBytesMax, 'queue_value_bytes_max']
+    : ['body', engine.limits.bodyMax, 'body_max'];
+  if (size === 0) throw ownRefusal('attachment.corrupt', `a large ${what} has no size`);
+  if (heldBytes + size > max) {
+    throw ownRefusal('attachment.too_large', `the ${what} has ${heldBytes + size} bytes, above ${max} (${limit})`);
   }
   let body: Uint8Array | undefined; // not while the transfer waits for a slot
   let at = 0;

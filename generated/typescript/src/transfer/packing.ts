@@ -62,7 +62,7 @@ export async function sendBulk<Q, A>(
     // The request that names the upload has no items, so nothing else checks what they need.
     const needs = needsOf(bulk.op, request);
     engine.require(needs);
-    const { id } = await upload(engine, bulk.route(request), file, signal, true);
+    const { id } = await upload(engine, bulk.route(request), file, signal, 'body');
     engine.require(needs); // the session may have changed
     return await send(bulk.naming(request, id));
   }

@@ -24,7 +24,7 @@ export interface Created extends AttachmentCreateReply {
 }
 
 /** Sends CREATE, again after a transient error until the request timeout. */
-export async function create(transfer: Transfer, pipe: boolean): Promise<Created> {
+export async function create(transfer: Transfer, pipe: boolean, value?: true): Promise<Created> {
   const { link, route, signal } = transfer;
   const { engine } = link;
   const until = engine.clock.now() + engine.limits.requestTimeoutMs;
@@ -32,7 +32,7 @@ export async function create(transfer: Transfer, pipe: boolean): Promise<Created
   for (let attempt = 0; ; attempt++) {
     const session = await link.session(signal);
     try {
-      const created = await session.exchange(partOf(transfer, attachmentCreate), { route, pipe }, signal, more);
+      const created = await session.exchange(partOf(transfer, attachmentCreate), { route, pipe, value }, signal, more);
       return { ...created, session, pipe };
     } catch (error) {
       signal.throwIfAborted();
@@ -62,29 +62,30 @@ export async function fill(transfer: Transfer, { session, key, pipe }: Created, 
   }
 }
 
-/** Stores a source as a file. */
+/** Stores a source as a file. A large value counts as a body. */
 export function upload(
   engine: Engine,
   route: string,
   source: AttachmentSource,
   signal: AbortSignal | undefined,
-  isBody: boolean,
+  kind: 'attachment' | 'body' | 'value',
 ): Promise<Attachment> {
+  const isBody = kind !== 'attachment';
   return engine.service(Link).run('attachment.upload', route, isBody, signal, async (transfer) => {
     const { link } = transfer;
     const blocks = new Content(source);
     try {
       await orAbort(blocks.current, transfer.signal); // a source that has nothing yet holds no slot
       await link.takeSlot(transfer, 'upload', isBody);
-      return await store(transfer, blocks);
+      return await store(transfer, blocks, kind === 'value' || undefined);
     } finally {
       blocks.close();
     }
   });
 }
 
-async function store(transfer: Transfer, blocks: Content): Promise<Attachment> {
-  const file = await create(transfer, false);
+async function store(transfer: Transfer, blocks: Content, value: true | undefined): Promise<Attachment> {
+  const file = await create(transfer, false, value);
   try {
     return stringifiable(transfer.link.engine, { id: file.id, size: await fill(transfer, file, blocks) });
   } catch (error) {

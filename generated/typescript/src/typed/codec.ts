@@ -74,11 +74,14 @@ export interface Place {
   readonly operation?: string | undefined;
   readonly route?: string | undefined;
   readonly item?: string | undefined;
+  /** It is a step's value, a signal or a result, which errors must not call a body. */
+  readonly isValue?: boolean | undefined;
 }
 
 /** Makes `payload.invalid`. */
-export function payloadError(text: string, cause: unknown, { operation, route, item }: Place): FitzError {
-  return changed(failure('payload.invalid', item ? `${item}: ${text}` : text, cause), { operation, route });
+export function payloadError(text: string, cause: unknown, { operation, route, item, isValue }: Place): FitzError {
+  const problem = isValue ? text.replace(/^the body is /, 'the value is ') : text;
+  return changed(failure('payload.invalid', item ? `${item}: ${problem}` : problem, cause), { operation, route });
 }
 
 /** Runs a step of a codec, and turns its failure into `payload.invalid`. */

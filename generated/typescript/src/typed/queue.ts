@@ -128,7 +128,7 @@ export class TypedQueue<T, R = unknown> {
   /**
    * Starts a consumer. A job that does not decode is logged and retried like a handler's failure, with a reason that
    * names the field, so that a newer worker can take it. Without a limit of attempts it becomes a dead letter after an
-   * hour of that (queue_undecodable_ms). A job whose result does not encode or exceeds 16 KiB (queue_result_bytes_max)
+   * hour of that (queue_undecodable_ms). A job whose result does not encode or exceeds 16 MiB (queue_value_bytes_max)
    * becomes a dead letter at once.
    */
   async consume(handler: TypedHandler<T, R>, options: ConsumeOptions = {}): Promise<QueueConsumer> {
@@ -205,7 +205,7 @@ export class TypedQueue<T, R = unknown> {
     record: J,
   ): Promise<Omit<J, 'result'> & { readonly result: R | undefined }> {
     const stored = record.state === 'completed' && record.result.length > 0;
-    const place = { operation, item: `result of job ${record.id}` };
+    const place = { operation, item: `result of job ${record.id}`, isValue: true };
     const result = stored ? await this.#results?.decode(record.result, place) : undefined;
     return stringifiable(this.#client.engine, { ...record, result });
   }

@@ -19,7 +19,7 @@ export interface TypedStepOptions<T> extends CallOptions {
 export interface TypedWaitOptions<T> extends TypedStepOptions<T>, WaitOptions {}
 
 export function placeOf(operation: string, name: string): Place {
-  return { operation, item: `step ${quote(String(name))}` };
+  return { operation, item: `step ${quote(String(name))}`, isValue: true };
 }
 
 /**

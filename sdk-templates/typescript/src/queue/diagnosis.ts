@@ -1,11 +1,14 @@
-// The causes and the stack trace that a retry or a rejection carries (Q-203).
+// The causes and the stack trace that a retry, a rejection or a step's failure carries (Q-203, Q-204).
 
 import { cutText, textBytes } from '../base/codec.js';
 import { classOf, fieldOf, readable } from '../base/thrown.js';
 import { queueReasonBytesMax, queueTraceBytesMax } from '../gen/bounds.js';
 
-/** More lines cannot fit. It also ends a chain whose getters make new errors forever. */
+/** It ends a chain whose getters make new errors forever. */
 const causesMax = queueReasonBytesMax / 2;
+
+/** The length of each line of causes that do not all fit. */
+const causeBytesMax = 255;
 
 const cutLine = '\n...\n';
 
@@ -19,9 +22,23 @@ export interface Diagnosis {
 export function diagnose(error: unknown, room: number): Diagnosis {
   const wrapped = causesOf(error);
   const lines = wrapped.map((cause) => headOf(cause).replace(/\r\n|[\n\v\f\r\x85\u2028\u2029]/g, ' '));
-  const causes = cutText(lines.join('\n').toWellFormed(), Math.max(Math.min(room, queueReasonBytesMax), 0));
+  const causes = joinCauses(lines, Math.max(Math.min(room, queueReasonBytesMax), 0));
   const trace = cutMiddle(traceOf([error, ...wrapped]), Math.min(room - textBytes(causes), queueTraceBytesMax));
   return { causes: causes || undefined, trace: trace || undefined };
+}
+
+/** Joins lines as valid UTF-8 of at most `max` bytes. The last one is the root cause, so those before it give way. */
+function joinCauses(lines: readonly string[], max: number): string {
+  const whole = lines.join('\n').toWellFormed();
+  if (textBytes(whole) <= max) return whole;
+  const cut = lines.map((line) => cutText(line.toWellFormed(), causeBytesMax));
+  const root = cutText(cut.pop() ?? '', max);
+  let front = '';
+  for (const line of cut) {
+    if (textBytes(`${front}${line}\n${root}`) > max) break;
+    front += `${line}\n`;
+  }
+  return front + root;
 }
 
 /** Returns each value that an error wraps or groups once, depth first. */

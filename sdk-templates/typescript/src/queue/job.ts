@@ -5,8 +5,10 @@ import type { Session } from '../core/session.js';
 import { handleTraced } from '../durable/propagation.js';
 import { queueKeepAfterMs, queueStepPauseMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
+import { isLarge } from '../transfer/values.js';
 import type { Alarm } from './alarm.js';
 import { originOf, withCause } from './causes.js';
+import { uploadResult } from './large_values.js';
 import type { Handling, QueueMessage } from './message.js';
 import type { Outcomes } from './outcomes.js';
 import { never, Renewal, type Reserved, timerSlackMs } from './renewal.js';
@@ -137,7 +139,8 @@ export class Job implements Handling {
       if (this.message.waits !== undefined) await this.message.waits; // a completion would remove a suspended job
       if (this.#postponed !== undefined && !this.cancelled) await this.message.finishSteps();
       this.#detectStall(engine.clock.now());
-      this.#returned();
+      const uploading = this.#returned();
+      if (uploading !== undefined) await uploading;
     } catch (error) {
       const finishing = this.cancelled ? undefined : this.message.finishSteps();
       if (finishing !== undefined) await finishing;
@@ -156,7 +159,7 @@ export class Job implements Handling {
   }
 
   /** Completes the message, unless the handler may have returned only because it was cancelled. */
-  #returned(): void {
+  #returned(): Promise<void> | void {
     if (this.#rejection !== undefined) return this.#reject(this.#rejection);
     if (this.#postponed !== undefined && !this.#timedOut) return this.#snooze(this.#postponed);
     if (this.#settledBy === 'handler') return;
@@ -164,8 +167,31 @@ export class Job implements Handling {
     if (this.cancelled && this.#flowEnd !== undefined && this.#postponed === undefined)
       return this.#interrupted(this.#flowEnd.cause, false);
     if (this.#state !== 'running' && signalled && !completeOnReturn) this.#interrupted(this.#life?.signal.reason, true);
-    else if (this.#postponed === undefined) this.#deliver(this.message.completion);
+    else if (this.#postponed === undefined) return this.#complete(this.message.completion);
     else if (this.#state === 'timed out') this.#failByTimeout(); // an overdue job has had its retry
+  }
+
+  /** Returns a promise only if it has to upload a large result first. That never rejects. */
+  #complete(completion: QueueSettlement): Promise<void> | void {
+    if (!isLarge(completion.result)) return this.#deliver(completion);
+    const deliver = (settlement: QueueSettlement): void => {
+      if (this.#settledBy !== 'handler') this.#deliver(settlement);
+    };
+    return this.#uploadResult(completion).then(deliver, (error: unknown) => {
+      if (codeOf(error) === 'config.invalid') reportHandler(this.#shop.engine, this.message, error);
+    });
+  }
+
+  /** Returns a completion that names its large result. If the upload fails for good, so does the attempt. */
+  async #uploadResult(completion: QueueSettlement): Promise<QueueSettlement> {
+    try {
+      return await uploadResult({ engine: this.#shop.engine, route: this.message.route, handling: this }, completion);
+    } catch (error) {
+      const outcome = codeOf(error) === 'config.invalid' ? QueueOutcome.reject : QueueOutcome.retry;
+      this.blame(error);
+      if (this.#settledBy === undefined) this.#send(outcome, reasonOf(error));
+      throw error;
+    }
   }
 
   #threw(error: unknown): void {
@@ -213,6 +239,10 @@ export class Job implements Handling {
     this.blame(error);
     this.#deliver(unfetchedSettlement(message.delivery, error));
     this.reportFailure(error);
+  }
+
+  get traces(): boolean {
+    return this.#shop.traces;
   }
 
   blame(error: unknown): void {
@@ -342,6 +372,12 @@ export class Job implements Handling {
 
   async settle(settlement: QueueSettlement): Promise<void> {
     this.checkUnsettled(settlement.outcome === QueueOutcome.complete);
+    if (!isLarge(settlement.result)) return await this.#settleNow(settlement);
+    // Like a commit, the upload excludes other outcomes, and a handler that returns waits for it.
+    await this.commit(async () => this.#settleNow(await this.#uploadResult(settlement)));
+  }
+
+  async #settleNow(settlement: QueueSettlement): Promise<void> {
     // A reply names stale messages by ID, so the consumer's earlier outcome must not share this SETTLE.
     if (this.#settledBy !== undefined) this.#shop.outcomes.flush();
     this.#settleByHandler();

@@ -10,6 +10,7 @@ import { addTo, batchesOf, reservationEnded, type Settlement, sendSettle } from 
 
 const dropped = {
   result: 'result dropped: the broker lacks the capability job_control',
+  resultFile: 'result dropped: the broker lacks the capability job_history',
   pause: 'pause became a snooze: the broker lacks the capability job_steering',
 } as const;
 
@@ -129,6 +130,7 @@ export class Outcomes {
     const send = () => sendSettle(session, batch.route, batch.settlements, signal, sent);
     const { stale } = await engine.background(queueSettle, batch.route, send);
     if (!session.offers(Capability.jobControl)) this.#reportDropped(batch, 'result');
+    if (!session.offers(Capability.jobHistory)) this.#reportDropped(batch, 'resultFile');
     if (!session.offers(Capability.jobSteering)) this.#reportDropped(batch, 'pause');
     return stale;
   }
