@@ -6294,3 +6294,27 @@
       if !s.Wants(wire.CapJobHistory) ||
     put: |-
       if !s.Wants(wire.CapJobHistory) && !fault("values.empty-for-older-client") ||
+
+- id: values.sdk-large-value-inline
+  side: sdk
+  breaks: [Q-218]
+  what: sends a value just above queue_result_bytes_max inline
+  killed_by: [VALUES-SDK]
+  edits:
+  - file: generated/go/fitz/queue_value.go
+    find: |-
+      return len(value) > bounds.QueueResultBytesMax
+    put: |-
+      return len(value) > bounds.QueueResultBytesMax+1 || len(value) > bounds.QueueResultBytesMax && !fault("values.sdk-large-value-inline")
+
+- id: values.sdk-empty-value
+  side: sdk
+  breaks: [Q-219]
+  what: returns a large value as an empty one
+  killed_by: [VALUES-SDK]
+  edits:
+  - file: generated/go/fitz/queue_value.go
+    find: |-
+      if !*v.hasFile {
+    put: |-
+      if !*v.hasFile || fault("values.sdk-empty-value") {

@@ -253,7 +253,10 @@ func (g *lines) wait(f *descriptor.Field) {
 }
 
 // ask returns the call that sends the request and reads its reply.
-func ask(m *descriptor.Method, reply string) string {
+func (g *lines) ask(m *descriptor.Method, reply string) string {
+	if large, found := m.Request.LargeValue(); found {
+		return "c.askWithValue(ctx, &e, &request, " + reply + ", " + g.valueFields(large, "request") + ")"
+	}
 	if m.Attaches() {
 		return "c.askWith(ctx, &e, &request, " + reply + ", o.Attachment)"
 	}
@@ -263,13 +266,15 @@ func ask(m *descriptor.Method, reply string) string {
 func (g *lines) exchange(m *descriptor.Method) {
 	reply := g.use(wirePath, g.typeName(m.Reply))
 	if m.Result == nil && m.Returns == nil {
-		g.P("return %s", ask(m, "&"+reply+"{}"))
+		g.P("return %s", g.ask(m, "&"+reply+"{}"))
 		return
 	}
 	g.P("var r %s", reply)
-	g.P("if err := %s; err != nil {", ask(m, "&r"))
+	g.P("if err := %s; err != nil {", g.ask(m, "&r"))
 	g.P("return v, err")
 	g.P("}")
+	g.reuseUpload(m)
+	g.fetchValues(m.Reply, "r")
 	if m.Result != nil {
 		g.P("return _decode%s(r), nil", g.exported(m.Result.Name))
 		return
@@ -287,15 +292,29 @@ func (g *lines) pages(m *descriptor.Method) {
 	if pager.More != nil {
 		more = g.fieldName(pager.More)
 	}
-	page := fmt.Sprintf("listingPage[%s, %s]", g.resultType(m), cursor)
-	g.P("return paged(&e, func(cursor %s, resumed bool) (%s, error) {", cursor, page)
+	item, items, listing := g.resultType(m), "r."+g.fieldName(pager.Items.Field), "return"
+	element := pager.Items.Elem
+	fetches := hasLargeValue(element.Field)
+	if fetches { // a page keeps its items in their wire form, which names the files
+		item, listing = g.wireType(element.Field), "listing :="
+	} else {
+		items = g.decode(pager.Items, items)
+	}
+	page := fmt.Sprintf("listingPage[%s, %s]", item, cursor)
+	g.P("%s paged(&e, func(cursor %s, resumed bool) (%s, error) {", listing, cursor, page)
 	g.P("request := request // each loop over the result starts from the first page")
 	g.P("request.%s, request.Has%[1]s = cursor, resumed", g.fieldName(pager.Cursor))
 	g.P("var r %s", g.use(wirePath, g.typeName(m.Reply)))
-	g.P("err := %s", ask(m, "&r"))
+	g.P("err := %s", g.ask(m, "&r"))
 	g.P("return %s{", page)
-	g.P("items: %s,", g.decode(pager.Items, "r."+g.fieldName(pager.Items.Field)))
+	g.P("items: %s,", items)
 	g.P("more: r.%s, next: r.%s, hasNext: r.Has%[2]s,", more, next)
 	g.P("}, err")
 	g.P("})")
+	if fetches {
+		g.P("return withValues(listing, func(r %s) (v %s, err error) {", item, g.resultType(m))
+		g.fetchValues(element.Field.Record, "r")
+		g.P("return %s, nil", g.decode(element, "r"))
+		g.P("})")
+	}
 }

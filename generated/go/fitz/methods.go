@@ -2263,6 +2263,9 @@ func (c *QueueClient) Get(ctx context.Context, route string, messageID uint64, o
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
+	if err := c.engine.fetchValue(ctx, e.route, valueFields{&r.Record.Result, &r.Record.ResultFile, &r.Record.HasResultFile}); err != nil {
+		return v, err
+	}
 	v = _decodeQueueJobRecord(r.Record)
 	return v, nil
 }
@@ -2307,6 +2310,9 @@ func (c *QueueClient) Wait(ctx context.Context, route string, messageID uint64, 
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
+	if err := c.engine.fetchValue(ctx, e.route, valueFields{&r.Record.Result, &r.Record.ResultFile, &r.Record.HasResultFile}); err != nil {
+		return v, err
+	}
 	v = _decodeQueueJobRecord(r.Record)
 	return v, nil
 }
@@ -2339,6 +2345,9 @@ func (c *QueueClient) GetUnique(ctx context.Context, route string, unique string
 	}
 	var r wire.QueueGetUniqueReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	if err := c.engine.fetchValue(ctx, e.route, valueFields{&r.Record.Result, &r.Record.ResultFile, &r.Record.HasResultFile}); err != nil {
 		return v, err
 	}
 	v = _decodeQueueJobRecord(r.Record)
@@ -2651,7 +2660,11 @@ func (c *QueueClient) SetStep(ctx context.Context, route string, messageID uint6
 	request.Name = name
 	request.Value = value
 	var r wire.QueueSetStepReply
-	if err := c.ask(ctx, &e, &request, &r); err != nil {
+	if err := c.askWithValue(ctx, &e, &request, &r, valueFields{&request.Value, &request.ValueFile, &request.HasValueFile}); err != nil {
+		return v, err
+	}
+	valueFields{&r.Value, &r.ValueFile, &r.HasValueFile}.reuseUpload(request.ValueFile, value)
+	if err := c.engine.fetchValue(ctx, e.route, valueFields{&r.Value, &r.ValueFile, &r.HasValueFile}); err != nil {
 		return v, err
 	}
 	return _decodeQueueStepValue(r), nil
@@ -2689,15 +2702,22 @@ func (c *QueueClient) Steps(ctx context.Context, route string, messageID uint64,
 	if o.Finished {
 		request.Finished, request.HasFinished = o.Finished, true
 	}
-	return paged(&e, func(cursor string, resumed bool) (listingPage[QueueStep, string], error) {
+	listing := paged(&e, func(cursor string, resumed bool) (listingPage[wire.QueueStep, string], error) {
 		request := request // each loop over the result starts from the first page
 		request.After, request.HasAfter = cursor, resumed
 		var r wire.QueueStepsReply
 		err := c.ask(ctx, &e, &request, &r)
-		return listingPage[QueueStep, string]{
-			items: sdk.Convert(r.Steps, func(one wire.QueueStep) QueueStep { return _decodeQueueStep(one) }),
+		return listingPage[wire.QueueStep, string]{
+			items: r.Steps,
 			more:  r.HasNext, next: r.Next, hasNext: r.HasNext,
 		}, err
+	})
+	return withValues(listing, func(r wire.QueueStep) (v QueueStep, err error) {
+		if err := c.engine.fetchValue(ctx, e.route, valueFields{&r.Value, &r.ValueFile, &r.HasValueFile}); err != nil {
+			return v, err
+		}
+		r.HasValue = r.HasValue || r.HasValueFile
+		return _decodeQueueStep(r), nil
 	})
 }
 
@@ -2731,15 +2751,21 @@ func (c *QueueClient) StepJobs(ctx context.Context, route string, messageID uint
 	if o.Finished {
 		request.Finished, request.HasFinished = o.Finished, true
 	}
-	return paged(&e, func(cursor uint32, resumed bool) (listingPage[QueueStepJob, uint32], error) {
+	listing := paged(&e, func(cursor uint32, resumed bool) (listingPage[wire.QueueStepJob, uint32], error) {
 		request := request // each loop over the result starts from the first page
 		request.Start, request.HasStart = cursor, resumed
 		var r wire.QueueStepJobsReply
 		err := c.ask(ctx, &e, &request, &r)
-		return listingPage[QueueStepJob, uint32]{
-			items: sdk.Convert(r.Jobs, func(one wire.QueueStepJob) QueueStepJob { return _decodeQueueStepJob(one) }),
+		return listingPage[wire.QueueStepJob, uint32]{
+			items: r.Jobs,
 			more:  r.HasNext, next: r.Next, hasNext: r.HasNext,
 		}, err
+	})
+	return withValues(listing, func(r wire.QueueStepJob) (v QueueStepJob, err error) {
+		if err := c.engine.fetchValue(ctx, e.route, valueFields{&r.Result, &r.ResultFile, &r.HasResultFile}); err != nil {
+			return v, err
+		}
+		return _decodeQueueStepJob(r), nil
 	})
 }
 
@@ -2777,7 +2803,7 @@ func (c *QueueClient) Signal(ctx context.Context, route string, messageID uint64
 		request.Key, request.HasKey = o.Key, true
 	}
 	var r wire.QueueSignalReply
-	if err := c.ask(ctx, &e, &request, &r); err != nil {
+	if err := c.askWithValue(ctx, &e, &request, &r, valueFields{&request.Value, &request.ValueFile, &request.HasValueFile}); err != nil {
 		return v, err
 	}
 	return _decodeQueueSignalReceipt(r), nil

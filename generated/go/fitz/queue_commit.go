@@ -22,16 +22,50 @@ import (
 // A cancelled or overdue handler can still commit its finished work, with context.WithoutCancel(ctx).
 func (m *QueueMessage) Commit(ctx context.Context, commit *Commit) ([]uint64, error) {
 	d, all := m.delivery, *cmp.Or(commit, &Commit{})
+	completion := d.settlement(wire.QueueOutcomeComplete, "")
+	if isLarge(completion.Result) {
+		return d.commitLargeResult(ctx, all, completion)
+	}
+	return d.commit(ctx, all, completion)
+}
+
+// commitLargeResult is commit after the upload of the result, which it repeats if the broker does not know the file. A
+// part cannot say that its result was dropped, so a lack of room fails the commit.
+func (d *delivery) commitLargeResult(ctx context.Context, all Commit, completion wire.QueueSettlement) ([]uint64, error) {
+	result := completion.Result
+	completion.Result, completion.HasResult, completion.HasResultFile = nil, false, true
+	for attempt := 0; ; attempt++ {
+		err := d.unlessSettled(func() {})
+		if err == nil {
+			completion.ResultFile, err = d.uploadResult(ctx, ctx, result)
+			d.failIfCancelled(err)
+		}
+		if err != nil {
+			return nil, in(sdk.OpCommit, d.route, err)
+		}
+		results, err := d.commit(ctx, all, completion)
+		part, blamed := meaningOf(err).Part()
+		if !blamed || part != len(all.parts) || CodeOf(err) != sdk.CodeAttachmentNotFound {
+			return results, err
+		}
+		if err := d.pauseBeforeUpload(ctx, attempt, err); err != nil {
+			return nil, in(sdk.OpCommit, d.route, err)
+		}
+	}
+}
+
+// commit sends a commit with one more part, which completes the message.
+func (d *delivery) commit(ctx context.Context, all Commit, settlement wire.QueueSettlement) ([]uint64, error) {
 	own := len(all.parts)
 	if err := d.beginCommit(); err != nil {
 		return nil, in(sdk.OpCommit, d.route, err)
 	}
 	c := d.session.engine
-	completion := d.completionPart(c.latestSession())
+	completion := d.completionPart(c.latestSession(), settlement)
 	all.parts = append(slices.Clip(all.parts), completion)
 	results, err := c.commit(ctx, &all)
 	if CodeOf(err) == sdk.CodeConnUnsupported { // nothing was sent, and the broker may have changed meanwhile
-		all.parts[own] = d.completionPart(c.latestSession())
+		all.parts[own] = d.completionPart(c.latestSession(), settlement)
 		if all.parts[own].Complete.HasToken != completion.Complete.HasToken {
 			results, err = c.commit(ctx, &all)
 		}
@@ -46,11 +80,11 @@ func (m *QueueMessage) Commit(ctx context.Context, commit *Commit) ([]uint64, er
 
 // completionPart returns the part that completes the message, in the form that the broker of a session understands. A
 // broker without job_control keeps no record, so it needs no result.
-func (d *delivery) completionPart(s *session) wire.CommitPart {
+func (d *delivery) completionPart(s *session, one wire.QueueSettlement) wire.CommitPart {
 	part := wire.CommitPartComplete{Route: d.route, MessageID: d.id, SentAt: d.sentAt}
 	if s.has(wire.CapJobControl) {
-		one := d.settlement(wire.QueueOutcomeComplete, "")
 		part.Token, part.HasToken, part.Result, part.HasResult = one.Token, true, one.Result, one.HasResult
+		part.ResultFile, part.HasResultFile = wire.CommitValueFile(one.ResultFile), one.HasResultFile
 	}
 	return wire.CommitPart{Kind: wire.CommitPartKindComplete, Complete: part}
 }

@@ -28,8 +28,8 @@ var (
 type Flow struct {
 	job    *job
 	queue  *QueueClient
-	opener string               // the ID of the goroutine that runs the body
-	listed map[string]QueueStep // the job's steps when the scope opened
+	opener string                    // the ID of the goroutine that runs the body
+	listed map[string]wire.QueueStep // the job's steps when the scope opened
 
 	ctx     context.Context // of requests; its end cancels the running functions
 	cancel  context.CancelCauseFunc
@@ -66,6 +66,7 @@ type Flow struct {
 //   - job.suspended: the job waits. That uses no attempt and is not logged.
 //   - config.invalid: the call could not be replayed. The job becomes a dead letter whose reason says what to write.
 //   - A transient error, such as an outage or a full queue: the job is redelivered without using an attempt.
+//   - A failed fetch of a value above 16 KiB: likewise, but attachment.corrupt makes the job a dead letter.
 //   - payload.invalid: a stored value does not decode. That fails the attempt, as does a panic in a step's function.
 //   - The cause of the cancellation of ctx, or handle.stale once the delivery has an outcome.
 //
@@ -97,11 +98,8 @@ func (m *QueueMessage) Flow(ctx context.Context, body func(ctx context.Context, 
 	if body == nil {
 		return f.reject("", "needs a function")
 	}
-	for step, err := range f.queue.Steps(f.ctx, f.job.route, f.job.id, nil) {
-		if err != nil {
-			return f.fail("", err)
-		}
-		f.listed[step.Name] = step
+	if err := f.listSteps(); err != nil {
+		return err
 	}
 	return body(f.ctx, f)
 }
@@ -120,7 +118,7 @@ func (m *QueueMessage) openFlow(ctx context.Context) (*Flow, error) {
 	}
 	f := &Flow{
 		job: d.job, queue: serviceOf[*QueueClient](d.session.engine), opener: goroutineID(),
-		listed: map[string]QueueStep{}, storing: make(chan struct{}, 1), functions: map[string]bool{},
+		listed: map[string]wire.QueueStep{}, storing: make(chan struct{}, 1), functions: map[string]bool{},
 	}
 	f.ctx, f.cancel = context.WithCancelCause(ctx)
 	f.active, f.stop = context.WithCancel(f.ctx)

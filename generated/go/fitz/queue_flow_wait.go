@@ -200,11 +200,12 @@ func (f *Flow) holdBack(ctx context.Context) {
 // await returns the result of a step from the listing if that is closed, and otherwise sends AWAIT_STEP.
 func (f *Flow) await(w flowWait) (waitResult, error) {
 	j, listed := f.job, f.listed[w.step]
-	if listed.Failure != nil {
+	if listed.HasFailure {
 		return waitResult{}, f.reject(w.step, sdk.MessageFlowOtherKind)
 	}
 	if listed.Closed {
-		return waitResult{w.name, w.step, listed.Value, listed.TimedOut}, nil
+		step, err := f.fetchListed(w.step)
+		return waitResult{w.name, w.step, step.Value, step.TimedOut}, err
 	}
 	var failures int
 	f.gate.update(func() {
@@ -224,7 +225,7 @@ func (f *Flow) await(w flowWait) (waitResult, error) {
 		ResetAttempts: true, HasResetAttempts: true,
 	})
 	if err != nil {
-		return waitResult{}, f.fail(w.step, err)
+		return waitResult{}, f.failToRead(w.step, err)
 	}
 	return waitResult{w.name, w.step, value, !done}, nil
 }

@@ -3,6 +3,7 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime/debug"
@@ -40,6 +41,8 @@ type job struct {
 	overdue  bool // it counts in watchdog.overdue
 	decided  bool // it has an outcome
 	imposed  bool // that outcome was sent for a stuck handler, whose success still counts
+
+	confirmed bool // its handler's nil completes it, even if it is cancelled during the upload of its result
 
 	suspended bool           // AWAIT has ended its reservation, so the handler's result means nothing
 	waits     []*pendingWait // in flight
@@ -139,8 +142,13 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 			k.failCancelledWaits(j)
 		}
 		j.finishSteps(err != nil)
+		success := j.settlement(wire.QueueOutcomeComplete, "")
+		var uploadErr error
+		if err == nil && isLarge(success.Result) {
+			success, uploadErr = k.uploadOnReturn(j, success)
+		}
 		if processed != nil {
-			processed(k.attemptError(j, err))
+			processed(k.attemptError(j, cmp.Or(uploadErr, err)))
 		}
 		reason := ""
 		if err != nil {
@@ -150,7 +158,7 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		now := k.engine.clock.Now()
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		k.finish(j, err, reason, details)
+		k.finish(j, success, err, reason, details)
 		k.noteStall(j, now) // the handler may have resumed before the timer
 		if exits {
 			k.dispatch()
@@ -190,13 +198,18 @@ func (k *QueueConsumer) attemptError(j *job, err error) error {
 	if j.blockedBy != nil {
 		return j.blockedBy.cause
 	}
-	if err != nil || j.ctx.Err() == nil || !j.watched.noticed.Load() || k.options.CompleteOnReturn {
+	if err != nil || !k.isUnconfirmed(j) {
 		return err
 	}
 	if handlerDecided := j.decided && !j.imposed; j.timedOut && !handlerDecided {
 		return context.Cause(j.ctx)
 	}
 	return nil
+}
+
+// isUnconfirmed reports whether a handler's nil may only mean that it has noticed its cancellation. The lock is held.
+func (k *QueueConsumer) isUnconfirmed(j *job) bool {
+	return !j.confirmed && j.ctx.Err() != nil && j.watched.noticed.Load() && !k.options.CompleteOnReturn
 }
 
 // fetchBody loads the large body of a job. From then on, a failure is the handler's.
@@ -208,8 +221,9 @@ func (k *QueueConsumer) fetchBody(ctx context.Context, j *job) error {
 	return err
 }
 
-// finish frees the slot of a handler that has ended, and settles its message. The lock is held.
-func (k *QueueConsumer) finish(j *job, err error, reason string, details diagnosis) {
+// finish frees the slot of a handler that has ended, and settles its message. success is the outcome if the handler's
+// nil counts. The lock is held.
+func (k *QueueConsumer) finish(j *job, success wire.QueueSettlement, err error, reason string, details diagnosis) {
 	delete(k.running, j)
 	if k.observer != nil {
 		k.observer.Ended(&j.message)
@@ -234,10 +248,10 @@ func (k *QueueConsumer) finish(j *job, err error, reason string, details diagnos
 		j.cancel(errWaitInFlight)
 		k.settleCancelled(j)
 	case err == nil && (!j.decided || j.imposed):
-		if cancelled && j.watched.noticed.Load() && !k.options.CompleteOnReturn {
+		if k.isUnconfirmed(j) {
 			k.settleUnconfirmed(j)
 		} else {
-			k.decide(j, j.settlement(wire.QueueOutcomeComplete, ""))
+			k.decide(j, success)
 		}
 	case err == nil:
 	case cancelled:

@@ -20,7 +20,10 @@ var errNotDelivered error = local(sdk.CodeHandleStale, "the message does not com
 // sends nothing: the last result travels with the completion, whether by a handler's return, Complete or Commit, and
 // with no other outcome. An empty body removes an earlier result.
 //
-// It fails with config.invalid above 16 KiB (queue_result_bytes_max), with handle.stale if the delivery already has an
+// A result above 16 KiB (queue_result_bytes_max) needs the broker's capability job_history, and is uploaded as a file
+// before the completion. If storage has no room for it, the job's record says ResultDropped, and a Commit fails.
+//
+// It fails with config.invalid above 16 MiB (queue_value_bytes_max), with handle.stale if the delivery already has an
 // outcome, and with conn.unsupported if the broker lacks the capability job_control. If a handler returns the first or the
 // last of these errors, its job becomes a dead letter, because a retry would repeat the work and fail again.
 func (m *QueueMessage) SetResult(body []byte) error {
@@ -50,12 +53,11 @@ func (d *delivery) failedOfResult(err error, reason string) bool {
 
 // checkResult reports why a completion could not carry a result.
 func (d *delivery) checkResult(body []byte) error {
-	if len(body) > bounds.QueueResultBytesMax {
-		return invalid(fmt.Errorf("a result holds at most %d bytes (queue_result_bytes_max), not %d",
-			bounds.QueueResultBytesMax, len(body)))
+	if err := d.session.checkValueSize(body); err != nil {
+		return invalid(fmt.Errorf("a result %w", err))
 	}
 	completion := outcome{route: d.route, settlement: wire.QueueSettlement{Result: body, HasResult: true}}
-	if completion.requestSize()+completion.size() > d.session.valueMax() {
+	if !isLarge(body) && completion.requestSize()+completion.size() > d.session.valueMax() {
 		return invalid(fmt.Errorf("a result of %d bytes does not fit the broker's frame_recv_max", len(body)))
 	}
 	return d.session.require(wire.CapJobControl)

@@ -106,21 +106,32 @@ func (m *QueueMessage) awaitStep(
 	return value, ok, d.noteInterruption(name, err)
 }
 
-// sendAwait sends AWAIT, and gives the delivery an outcome unless it is certain that the job still runs.
+// sendAwait returns the value of a step that is done, and whether it is.
 func (d *delivery) sendAwait(ctx context.Context, request wire.QueueAwaitStepRequest) (value []byte, ok bool, _ error) {
+	var reply wire.QueueAwaitStepReply
+	err := d.askAwait(ctx, request, &reply)
+	if err == nil {
+		err = d.session.engine.fetchValue(ctx, d.route, valueFields{&reply.Value, &reply.ValueFile, &reply.HasValueFile})
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	return reply.Value, reply.State == wire.QueueAwaitStateDone, nil
+}
+
+// askAwait sends AWAIT, and gives the delivery an outcome unless it is certain that the job still runs.
+func (d *delivery) askAwait(ctx context.Context, request wire.QueueAwaitStepRequest, reply *wire.QueueAwaitStepReply) error {
 	op, name := &sdk.QueueAwaitStepOperation, request.Name
 	request.Route, request.MessageID, request.Token = d.route, d.id, d.token
 	if err := d.beginCommit(); err != nil { // like a commit, it can be why a KEEP is rejected
-		return nil, false, in(op.Name, d.route, err)
+		return in(op.Name, d.route, err)
 	}
 	defer d.endCommit(false)
-	var reply wire.QueueAwaitStepReply
-	err := d.session.engine.askAcrossSessions(ctx, op, d.route, &request, &reply)
+	err := d.session.engine.askAcrossSessions(ctx, op, d.route, &request, reply)
 	switch code := CodeOf(err); {
 	case err == nil && reply.State == wire.QueueAwaitStateSuspended:
 		err = d.suspend(fmt.Sprintf("the job waits for its step %q", name))
 	case err == nil:
-		return reply.Value, reply.State == wire.QueueAwaitStateDone, nil
 	case code == sdk.CodeQueueInflightExpired || code == sdk.CodeQueueMessageNotFound:
 		err = d.suspend(fmt.Sprintf("the reservation had ended before the wait for step %q: %s", name, code))
 		d.postRelease() // a cancelled job holds its group until then
@@ -129,7 +140,7 @@ func (d *delivery) sendAwait(ctx context.Context, request wire.QueueAwaitStepReq
 	case OutcomeOf(err) != sdk.OutcomeRejected:
 		d.releaseInDoubt(err)
 	}
-	return nil, false, err
+	return err
 }
 
 // pendingWait is a call of Wait or Sleep in a handler.

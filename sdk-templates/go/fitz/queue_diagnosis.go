@@ -1,3 +1,5 @@
+//lint:file-ignore U1000 The files of the flow use addToStep, and compile only with the generated methods.
+
 package fitz
 
 import (
@@ -27,9 +29,41 @@ func (k *QueueConsumer) diagnose(err error) diagnosis {
 		trace = w.verbose
 	}
 	return diagnosis{
-		causes: fitText(strings.Join(w.causes, "\n"), bounds.QueueReasonBytesMax),
+		causes: joinCauses(w.causes),
 		trace:  codec.CutMiddle(strings.ToValidUTF8(trace, "\uFFFD"), bounds.QueueTraceBytesMax),
 	}
+}
+
+// causeBytesMax is the length to which each cause is cut if they do not all fit.
+const causeBytesMax = 255
+
+// joinCauses returns the lines within queue_reason_bytes_max. The last one always stays, because it is the root cause.
+func joinCauses(lines []string) string {
+	whole := strings.ToValidUTF8(strings.Join(lines, "\n"), "\uFFFD")
+	if len(whole) <= bounds.QueueReasonBytesMax {
+		return whole
+	}
+	front, root := "", fitText(lines[len(lines)-1], causeBytesMax)
+	for _, line := range lines[:len(lines)-1] {
+		line = fitText(line, causeBytesMax) + "\n"
+		if len(front)+len(line)+len(root) > bounds.QueueReasonBytesMax {
+			break
+		}
+		front += line
+	}
+	return front + root
+}
+
+// addToStep returns a FAIL_STEP with the diagnosis, unless the session's broker cannot take that.
+func (d diagnosis) addToStep(bare wire.QueueFailStepRequest, s *session) wire.QueueFailStepRequest {
+	request := bare
+	request.Causes, request.HasCauses = d.causes, d.causes != ""
+	request.Trace, request.HasTrace = d.trace, d.trace != ""
+	value, err := request.AppendValue(nil)
+	if err != nil || len(value) > s.valueMax() || !s.has(wire.CapJobHistory) {
+		return bare
+	}
+	return request
 }
 
 // addTo returns a settlement with the diagnosis, if it is a retry or a rejection.

@@ -23,7 +23,7 @@ func (f *Flow) Send(ctx context.Context, name string, send func(ctx context.Cont
 		return err
 	}
 	defer call.finish()
-	step := f.listed[call.step]
+	step := _decodeQueueStep(f.listed[call.step])
 	if step.Jobs == 0 {
 		step, err = call.lookUp()
 	}
@@ -95,7 +95,7 @@ func ResultsWith[T any](ctx context.Context, flow *Flow, name string, codec Code
 	var children []StepJob[T]
 	for listed, err := range flow.queue.StepJobs(flow.ctx, flow.job.route, flow.job.id, step, nil) {
 		if err != nil {
-			return nil, flow.fail(step, err)
+			return nil, flow.failToRead(step, err)
 		}
 		child := StepJob[T]{QueueStepJob: listed}
 		if listed.State == QueueJobStateCompleted && len(listed.Result) > 0 {

@@ -119,11 +119,21 @@ func (f *Flow) storeFailures(count int) error {
 // storeFailure sends FAIL_STEP.
 func (f *Flow) storeFailure(failure *stepFailure) error {
 	j, op := f.job, &sdk.QueueFailStepOperation
-	var reply wire.QueueFailStepReply
-	err := j.consumer.engine.askAcrossSessions(f.ctx, op, j.route, &wire.QueueFailStepRequest{
+	c := j.consumer.engine
+	bare := wire.QueueFailStepRequest{
 		Route: j.route, MessageID: j.id, Token: j.token, Name: failure.step, Failure: failure.record,
 		Follows: failure.follows, HasFollows: failure.follows != "",
-	}, &reply)
+	}
+	request := j.consumer.diagnose(failure.original).addToStep(bare, c.latestSession())
+	var reply wire.QueueFailStepReply
+	var err error
+	diagnosed := request.HasCauses || request.HasTrace
+	if diagnosed {
+		err = c.askAcrossSessions(f.ctx, op.Needing(wire.CapJobHistory), j.route, &request, &reply)
+	}
+	if !diagnosed || CodeOf(err) == sdk.CodeConnUnsupported { // a later session may have an older broker
+		err = c.askAcrossSessions(f.ctx, op, j.route, &bare, &reply)
+	}
 	if err != nil {
 		return f.fail(failure.step, err)
 	}

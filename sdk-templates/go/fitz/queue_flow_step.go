@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
@@ -28,8 +27,9 @@ type StepOptions struct {
 // it. run must make no call of the flow.
 //
 // The value is stored as JSON, like that of typed.JSON, and a []byte as it is. Step returns the decoded stored value,
-// also in the first run. A value that does not encode or exceeds 16 KiB (queue_result_bytes_max) makes the job a dead
-// letter.
+// also in the first run. A value that does not encode or exceeds 16 MiB (queue_value_bytes_max) makes the job a dead
+// letter. One above 16 KiB (queue_result_bytes_max) needs the broker's capability job_history. It is uploaded as a
+// file, which every later run fetches again.
 //
 // After the last try, or after an error that Final has marked, Step fails with a *StepFailed. If the flow then
 // continues, that failure is stored, and every later run gets it too.
@@ -121,8 +121,8 @@ func (c *flowCall) finish() {
 
 // lookUp returns the call's step from the listing if that is closed, and otherwise from the broker.
 func (c *flowCall) lookUp() (QueueStep, error) {
-	if listed := c.flow.listed[c.step]; listed.Closed {
-		return listed, nil
+	if c.flow.listed[c.step].Closed {
+		return c.flow.fetchListed(c.step)
 	}
 	return c.read()
 }
@@ -132,7 +132,7 @@ func (c *flowCall) read() (QueueStep, error) {
 	f := c.flow
 	for step, err := range f.queue.Steps(f.ctx, f.job.route, f.job.id, &QueueStepsOptions{Name: c.step}) {
 		if err != nil {
-			return step, f.fail(c.step, err)
+			return step, f.failToRead(c.step, err)
 		}
 		return step, nil
 	}
@@ -171,13 +171,15 @@ func (c *flowCall) store(value []byte) ([]byte, error) {
 	if err := f.ended(); err == errSettled { // the function or the handler has chosen an outcome
 		return nil, err
 	}
-	if len(value) > bounds.QueueResultBytesMax {
-		return nil, f.reject(c.step, fmt.Sprintf("holds at most %d bytes (queue_result_bytes_max), not %d",
-			bounds.QueueResultBytesMax, len(value)))
+	if err := f.job.consumer.engine.latestSession().checkValueSize(value); err != nil {
+		return nil, f.reject(c.step, err.Error())
 	}
 	stored, err := f.job.storeStep(context.WithoutCancel(f.ctx), c.step, value)
+	if isLarge(value) && isUnstorable(err) && !isFailedFetch(err) {
+		return nil, f.reject(c.step, fmt.Sprint("has a value that cannot be stored: ", err))
+	}
 	if err != nil {
-		return nil, f.fail(c.step, err)
+		return nil, f.failToRead(c.step, err)
 	}
 	if stored.TimedOut {
 		return nil, f.reject(c.step, sdk.MessageFlowOtherKind)

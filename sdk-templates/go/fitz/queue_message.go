@@ -100,17 +100,21 @@ func (m *QueueMessage) Extend(ctx context.Context, reservation time.Duration) er
 // is cancelled or overdue, and then waits for the broker at most for the request timeout.
 func (m *QueueMessage) Complete(ctx context.Context) error {
 	d, op := m.delivery, &sdk.QueueCompleteOperation
+	completion, err := d.completion(ctx)
+	if err != nil {
+		return in(op.Name, d.route, err)
+	}
 	if d.job != nil {
-		return in(op.Name, d.route, d.job.consumer.settleFor(ctx, d.job, d.settlement(wire.QueueOutcomeComplete, "")))
+		return in(op.Name, d.route, d.job.consumer.settleFor(ctx, d.job, completion))
 	}
 	if d.result.Load() != nil { // COMPLETE cannot carry it
-		return in(op.Name, d.route, d.settleReceived(ctx, d.settlement(wire.QueueOutcomeComplete, "")))
+		return in(op.Name, d.route, d.settleReceived(ctx, completion))
 	}
 	if d.settled.Load() {
 		return in(op.Name, d.route, errSettled)
 	}
 	complete := &wire.QueueCompleteRequest{Route: d.route, MessageID: d.id, Token: d.token}
-	err := d.session.engine.askVia(ctx, d.session, op, d.route, complete, &wire.QueueCompleteReply{})
+	err = d.session.engine.askVia(ctx, d.session, op, d.route, complete, &wire.QueueCompleteReply{})
 	if err == nil {
 		d.completed.Store(true)
 	} else {

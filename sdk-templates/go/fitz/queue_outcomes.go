@@ -132,6 +132,9 @@ func (k *QueueConsumer) nextBatches(s *session) []batch {
 	if !s.has(wire.CapJobControl) {
 		k.dropResults(ready)
 	}
+	if !s.has(wire.CapJobHistory) {
+		k.rejectLargeResults(ready)
+	}
 	if !s.has(wire.CapJobSteering) {
 		k.snoozeForPauses(ready)
 	}
@@ -154,8 +157,9 @@ func (o *outcome) isDiagnosed() bool { return o.settlement.HasCauses || o.settle
 // their lost results. The lock is held.
 func (k *QueueConsumer) dropResults(outcomes []*outcome) {
 	for _, o := range outcomes {
-		if o.settlement.HasResult {
+		if o.settlement.HasResult || o.hasLargeResult() {
 			o.settlement.Result, o.settlement.HasResult = nil, false
+			o.settlement.HasResultFile, o.settlement.HasResultDropped = false, false
 			lost := local(sdk.CodeConnUnsupported, "result dropped: the broker lacks the capability job_control", nil)
 			k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: o.route, Err: in(sdk.OpQueueSettle, o.route, lost)})
 		}
@@ -270,8 +274,9 @@ func (o *outcome) size() int {
 		const element, carrier = 4 + 9 + 2, 4 + 4 // its index and two fields; the trailing flags and the count
 		size += element + carrier
 	}
-	if o.isDiagnosed() {
-		const element, carrier = 4 + 2*(1+4), 8 + 4 // its index, two flags and lengths; the trailing flags and the count
+	if o.isDiagnosed() || o.hasLargeResult() {
+		const element = 4 + 2*(1+4) + (1 + wire.QueueValueFileMaxSize) + 2 // its index, causes, trace, file and mark
+		const carrier = 8 + 4                                              // the trailing flags and the count
 		size += element + carrier + len(o.settlement.Causes) + len(o.settlement.Trace)
 	}
 	return size

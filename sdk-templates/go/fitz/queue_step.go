@@ -9,7 +9,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
@@ -42,14 +41,16 @@ func (m *QueueMessage) AsParent(name string) *QueueParent {
 // cancelled meanwhile, unless run can have noticed that and returned early (see QueueHandler).
 //
 // Step fails with handle.stale if the delivery already has an outcome, with conn.unsupported if the broker lacks the
-// capability flows, and with config.invalid if the step has jobs or has timed out. A value above 16 KiB
-// (queue_result_bytes_max) is config.invalid too, and a step beyond queue_steps_max is queue.bad_request. If a handler
-// returns one of these two errors, its job becomes a dead letter, because a retry would repeat the work and fail again.
+// capability flows, and with config.invalid if the step has jobs or has timed out. A value above 16 MiB
+// (queue_value_bytes_max), or above 16 KiB without the capability job_history, is config.invalid too. A step beyond
+// queue_steps_max is queue.bad_request. If a handler returns one of these two errors, its job becomes a dead letter,
+// because a retry would repeat the work and fail again.
 //
 // In a handler, Step resends the value across any outage until the handler is cancelled. If a request of Step, Wait or
 // Sleep fails with a transient error or because the handler is cancelled, that step is interrupted: it has not failed.
 // Until a call with its name succeeds, calls with other names fail with handle.stale. After such a failure the handler
-// can choose no outcome, and its job is redelivered 5 seconds after it returns, without using an attempt.
+// can choose no outcome, and its job is redelivered 5 seconds after it returns, without using an attempt. The same
+// follows at once if a value above 16 KiB cannot be fetched, except that attachment.corrupt makes a dead letter.
 //
 // Deprecated: Use Flow with Flow.Step, or with the function Step for a value. They also store a failure that the
 // handler acts on, and count repeated names.
@@ -123,26 +124,14 @@ func (d *delivery) checkpoint(
 		return nil, err
 	}
 	stored, err := d.storeStep(context.WithoutCancel(ctx), name, value)
-	if CodeOf(err) == sdk.CodeQueueBadRequest { // such as too many steps, which no retry repairs
+	unstorable := isLarge(value) && isUnstorable(err) && !isFailedFetch(err)
+	if CodeOf(err) == sdk.CodeQueueBadRequest || unstorable { // such as too many steps, which no retry repairs
 		d.resultErr.Store(&err)
 	}
 	if stored.TimedOut {
 		return nil, d.invalidStep(name, "has timed out, so it takes no value")
 	}
 	return stored.Value, d.noteInterruption(name, err)
-}
-
-// storeStep sends SET_STEP. In a handler it resends that until it is answered or the handler is cancelled, because the
-// step's work is done.
-func (d *delivery) storeStep(ctx context.Context, name string, value []byte) (QueueStepValue, error) {
-	c := d.session.engine
-	for attempt := 0; ; attempt++ {
-		stored, err := serviceOf[*QueueClient](c).SetStep(ctx, d.route, d.id, name, value, nil)
-		unanswered := isSessionLoss(err) || CodeOf(err) == sdk.CodeRequestTimeout
-		if d.job == nil || !unanswered || c.pause(d.job.ctx, c.delay(sdk.DefaultRetryBackoff, attempt)) != nil {
-			return stored, err
-		}
-	}
 }
 
 // runStep calls a step's function, and returns its value if that may be stored.
@@ -152,6 +141,7 @@ func (d *delivery) runStep(ctx context.Context, name string, run func(context.Co
 	value, err := run(watched)
 	unencodable, isUnencodable := errors.AsType[sdk.UnencodableValue](err)
 	d.inHandler(func(j *job) { j.noteRun(name, err == nil || isUnencodable) })
+	tooLarge := d.session.engine.latestSession().checkValueSize(value)
 	trusted := d.job != nil && d.job.consumer.options.CompleteOnReturn
 	switch {
 	case err != nil && !isUnencodable:
@@ -160,9 +150,8 @@ func (d *delivery) runStep(ctx context.Context, name string, run func(context.Co
 		return nil, ctx.Err()
 	case isUnencodable:
 		err = unencodable.Err
-	case len(value) > bounds.QueueResultBytesMax:
-		err = d.invalidStep(name, fmt.Sprintf("holds at most %d bytes (queue_result_bytes_max), not %d",
-			bounds.QueueResultBytesMax, len(value)))
+	case tooLarge != nil:
+		err = d.invalidStep(name, tooLarge.Error())
 	default:
 		return value, nil
 	}
@@ -193,10 +182,21 @@ func (d *delivery) invalidStep(name, why string) error {
 // Results yields the jobs of one of this job's steps with their states and results, in the order of sending. A job
 // that a commit has sent with After finds the jobs before it in the step "after". For the children of a flow, use the
 // function Results.
+//
+// A result above 16 KiB is fetched when the loop reaches it. If that fails in a handler, the handler can choose no
+// outcome, and its job is redelivered without using an attempt. attachment.corrupt makes it a dead letter instead.
 func (m *QueueMessage) Results(ctx context.Context, name string) iter.Seq2[QueueStepJob, error] {
 	d := m.delivery
 	if d == nil {
 		return sequence(func(func(QueueStepJob) bool) error { return in(sdk.OpQueueStepJobs, m.Route, errNotDelivered) })
 	}
-	return serviceOf[*QueueClient](d.session.engine).StepJobs(ctx, d.route, d.id, name, nil)
+	return sequence(func(yield func(QueueStepJob) bool) error {
+		for job, err := range serviceOf[*QueueClient](d.session.engine).StepJobs(ctx, d.route, d.id, name, nil) {
+			d.noteFailedFetch(name, err)
+			if err != nil || !yield(job) {
+				return err
+			}
+		}
+		return nil
+	})
 }

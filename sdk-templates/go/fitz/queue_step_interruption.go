@@ -65,6 +65,7 @@ func (d *delivery) noteInterruption(name string, err error) error {
 	if j == nil || err == nil {
 		return err
 	}
+	d.noteFailedFetch(name, err)
 	interrupted := j.interrupts(err)
 	j.consumer.mu.Lock()
 	defer j.consumer.mu.Unlock()
@@ -72,6 +73,18 @@ func (d *delivery) noteInterruption(name string, err error) error {
 		j.interrupted = append(j.interrupted, interruptedStep{name, err})
 	}
 	return err
+}
+
+// noteFailedFetch fixes the outcome of a handler's job if err is that of fetching a large value: a snooze, or a dead
+// letter if the file is corrupt.
+func (d *delivery) noteFailedFetch(name string, err error) {
+	switch {
+	case d.job == nil || !isFailedFetch(err):
+	case CodeOf(err) == sdk.CodeAttachmentCorrupt:
+		d.job.rejectFlow(fmt.Sprintf("%s: step %q: %s", sdk.CodeAttachmentCorrupt, name, meaningOf(err).Text))
+	default:
+		d.job.block(name, err)
+	}
 }
 
 // interrupts reports whether a request's error is transient, or comes from the handler's cancellation.

@@ -46,6 +46,7 @@ type transfer struct {
 	engine  *engine
 	typ     wire.MessageType // WRITE or READ
 	pipe    bool
+	isValue bool // of a step, a signal or a result
 	id, key uuid
 	slots   *slots // of which it holds one; nil for a pipe that needs none
 

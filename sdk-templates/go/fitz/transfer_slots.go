@@ -27,6 +27,8 @@ const (
 	bodyContent content = iota
 	attachmentContent
 	contents
+
+	valueContent // of a step, a signal or a result; it takes the slot of a body
 )
 
 var (
@@ -57,6 +59,9 @@ func (c *engine) slotsFor(use slotUse, what content) *slots {
 // takeSlot waits until another transfer of a kind may run. It fails if the running ones stand still for a request
 // timeout, because they may be waiting for its caller.
 func (c *engine) takeSlot(ctx context.Context, use slotUse, what content) (*slots, error) {
+	if what == valueContent {
+		what = bodyContent
+	}
 	p := c.slotsFor(use, what)
 	select {
 	case p.held <- struct{}{}:

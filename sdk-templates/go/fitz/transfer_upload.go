@@ -26,6 +26,7 @@ func (c *engine) upload(ctx context.Context, route string, what content, source 
 		return Attachment{}, err
 	}
 	t := c.newTransfer(wire.TypeAttachmentWrite, false)
+	t.isValue = what == valueContent
 	defer t.close()
 	first, err := t.fill(ctx, 0, source) // before the slot, which a source that never starts must not hold
 	if err != nil {
@@ -47,10 +48,14 @@ func (c *engine) upload(ctx context.Context, route string, what content, source 
 
 // create starts the file or pipe in the broker.
 func (t *transfer) create(ctx context.Context, route string) error {
-	value, err := encode(uploadOperation, route, &wire.AttachmentCreateRequest{Route: route, Pipe: t.pipe})
+	request := &wire.AttachmentCreateRequest{Route: route, Pipe: t.pipe, Value: t.isValue, HasValue: t.isValue}
+	value, err := encode(uploadOperation, route, request)
 	for err == nil {
 		if err = t.connect(ctx); err != nil {
 			break
+		}
+		if t.isValue && !t.session.Load().has(wire.CapJobHistory) { // that broker would ignore the flag
+			return t.session.Load().require(wire.CapJobHistory)
 		}
 		var reply wire.AttachmentCreateReply
 		if err = t.session.Load().create(ctx, value, &reply); err == nil {

@@ -13,9 +13,10 @@ import (
 
 // ResultHandler is a Handler that returns the job's result.
 //
-// If the result does not encode or exceeds 16 KiB (queue_result_bytes_max), the job becomes a dead letter, because a
+// If the result does not encode or exceeds 16 MiB (queue_value_bytes_max), the job becomes a dead letter, because a
 // retry would only repeat its effects. If the handler has settled the message itself, what it returns is not stored:
-// call ResultQueue.SetResult before the message's Commit or Complete.
+// call ResultQueue.SetResult before the message's Commit or Complete. Without the broker's capability job_history, the
+// limit is 16 KiB.
 type ResultHandler[T, R any] func(ctx context.Context, job T, message *fitz.QueueMessage) (R, error)
 
 // ResultQueue is a queue of jobs of the type T that have a result of the type R. A job that it sends is kept

@@ -143,7 +143,7 @@ func TestLastResultTravelsWithTheCompletion(t *testing.T) {
 				last := []byte("last")
 				must(t, errors.Join(m.SetResult([]byte("first")), m.SetResult(last), m.Progress(ctx, "half")))
 				clear(last)
-				wantCode(t, m.SetResult(make([]byte, bounds.QueueResultBytesMax+1)), fitz.ErrConfigInvalid)
+				wantCode(t, m.SetResult(make([]byte, bounds.QueueValueBytesMax+1)), fitz.ErrConfigInvalid)
 				must(t, m.Progress(ctx, strings.Repeat("€", bounds.QueueProgressBytesMax)))
 				if r := recordOf(t, q, m.ID); r.Progress != strings.Repeat("€", bounds.QueueProgressBytesMax/3) || m.MaxAttempts != 3 {
 					t.Errorf("%+v, %d attempts at most", r, m.MaxAttempts)

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/fitztest"
@@ -83,7 +85,7 @@ func TestCausesAndTraceOfAHandlersError(t *testing.T) {
 		"line breaks": {err: fmt.Errorf("x: %w", errors.New("a\r\nb\nc")), causes: "a b c"},
 		"final":       {err: fitz.Final(fmt.Errorf("x: %w", fitz.Final(a))), causes: "a"},
 		"cycle":       {err: cycle, causes: "cyclic"},
-		"endless":     {err: endlessError{}, causes: strings.Repeat("endless\n", bounds.QueueReasonBytesMax/8)},
+		"endless":     {err: endlessError{}, causes: strings.Repeat("endless\n", bounds.QueueReasonBytesMax/8-1) + "endless"},
 		"nil pointer": {err: (*fs.PathError)(nil)},
 		"verbose":     {err: tracedError{"at \xff"}, trace: "at \uFFFD"},
 		"wrapped":     {err: fmt.Errorf("x: %w", tracedError{"at y"}), causes: "traced", trace: "at y"},
@@ -92,6 +94,58 @@ func TestCausesAndTraceOfAHandlersError(t *testing.T) {
 		if got.Reason != fmt.Sprint(test.err) || got.Causes != test.causes || got.Trace != test.trace {
 			t.Errorf("%s: %+v", name, got)
 		}
+	}
+}
+
+// Q-203
+func TestLongCausesLeaveTheRootCause(t *testing.T) {
+	long, root := errors.New(strings.Repeat("é", 600)), errors.New("connection refused")
+	cut := strings.Repeat("é", 127) + "\n"
+	for want, err := range map[string]error{
+		cut + root.Error():                    errors.Join(long, root),
+		strings.Repeat(cut, 3) + root.Error(): errors.Join(slices.Concat(copiesOf(long, 5), []error{errDeclined, root})...),
+	} {
+		if got := failureOf(t, nil, failingWith(err)).Causes; got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func copiesOf(err error, count int) (copies []error) {
+	for range count {
+		copies = append(copies, errors.New(err.Error()))
+	}
+	return copies
+}
+
+// Q-204
+func TestCaughtStepFailureHasItsTrace(t *testing.T) {
+	for name, test := range map[string]struct {
+		options       fitz.ConsumeOptions
+		older         bool
+		causes, trace string
+	}{
+		"by default":   {causes: "traced", trace: "at y"},
+		"NoTraces":     {options: fitz.ConsumeOptions{NoTraces: true}},
+		"older broker": {older: true},
+	} {
+		testFlow(t, func(x *flowTest) {
+			worker := x.client
+			if test.older {
+				editHello(x.T, x.broker, withoutJobHistory)
+				worker = connect(x.T, x.broker, discardLog)
+			}
+			consume(x.T, worker, &test.options, func(ctx context.Context, m *fitz.QueueMessage) error {
+				return m.Flow(ctx, func(ctx context.Context, f *fitz.Flow) error {
+					_ = f.Step(ctx, "ship", x.effect("ship", fmt.Errorf("x: %w", tracedError{"at y"})), once)
+					return f.Sleep(ctx, "nap", time.Hour)
+				})
+			})
+			got := firstFailure(x.T, x.client, x.id)
+			if !strings.HasPrefix(got.Reason, `step "ship" failed`) || got.Causes != test.causes || got.Trace != test.trace {
+				x.Errorf("%s: %+v", name, got)
+			}
+		})
 	}
 }
 

@@ -246,7 +246,7 @@ func TestInvalidCallsMakeADeadLetter(t *testing.T) {
 	for reason, call := range map[string]func(context.Context, *fitz.Flow){
 		"cannot be stored: is not a finite number": storing(math.NaN()),
 		"declare the function's value as []byte":   storing([]byte("x")),
-		`step "a" holds at most 16384 bytes`:       storing(strings.Repeat("x", bounds.QueueResultBytesMax)),
+		`step "a" holds at most 16777216 bytes`:    storing(strings.Repeat("x", bounds.QueueValueBytesMax)),
 
 		`step "a" needs a function`: func(ctx context.Context, flow *fitz.Flow) { _ = flow.Step(ctx, "a", nil, nil) },
 		"flow: first needs":         func(ctx context.Context, flow *fitz.Flow) { _, _ = flow.First(ctx, nil, 0) },

@@ -244,7 +244,7 @@ func TestCancelledStepIsStoredUnlessItsFunctionCanHaveNoticed(t *testing.T) {
 //
 func TestStepValueThatCannotBeStoredIsNotRetried(t *testing.T) {
 	for reason, value := range map[string]any{
-		"queue_result_bytes_max": strings.Repeat("x", bounds.QueueResultBytesMax), "finite": math.NaN(),
+		"queue_value_bytes_max": strings.Repeat("x", bounds.QueueValueBytesMax), "finite": math.NaN(),
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := connect(t, fitztest.Start(t))

@@ -127,7 +127,7 @@ func TestEscapedErrorOfSetResultMakesADeadLetter(t *testing.T) {
 			id, err := c.Queue().Send(t.Context(), jobs, nil, nil)
 			must(t, err)
 			consume(t, c, nil, func(_ context.Context, m *fitz.QueueMessage) error {
-				err := m.SetResult(make([]byte, bounds.QueueResultBytesMax+1))
+				err := m.SetResult(make([]byte, bounds.QueueValueBytesMax+1))
 				if wrap == "" {
 					return errors.New("the upload of the large result has failed")
 				}
@@ -135,7 +135,7 @@ func TestEscapedErrorOfSetResultMakesADeadLetter(t *testing.T) {
 			})
 			pass(100 * time.Millisecond)
 			job, err := c.Queue().Get(t.Context(), jobs, id, nil)
-			if err != nil || job.State != want || strings.Contains(job.LastError, "queue_result_bytes_max") != (wrap != "") {
+			if err != nil || job.State != want || strings.Contains(job.LastError, "queue_value_bytes_max") != (wrap != "") {
 				t.Errorf("%q: %+v, %v", wrap, job, err)
 			}
 		})

@@ -146,7 +146,7 @@ func TestTypedResultOutcomes(t *testing.T) {
 			return unwritable, nil
 		}, fitz.QueueJobStateDead, `payload.invalid: result: field "quantity"`},
 		"too large": {func(context.Context, *queue, *fitz.QueueMessage) (order, error) {
-			return order{Item: strings.Repeat("x", bounds.QueueResultBytesMax)}, nil
+			return order{Item: strings.Repeat("x", bounds.QueueValueBytesMax)}, nil
 		}, fitz.QueueJobStateDead, "payload.invalid: result: a result holds at most"},
 		"rejected": {func(ctx context.Context, _ *queue, m *fitz.QueueMessage) (order, error) {
 			return order{}, m.Reject(ctx, "sold out")
