@@ -5456,9 +5456,9 @@
   edits:
   - file: generated/go/fitz/queue_job.go
     find: |-
-      cancelled && j.watched.noticed.Load()
+      j.ctx.Err() != nil && j.watched.noticed.Load()
     put: |-
-      cancelled && j.watched.noticed.Load() && !fault("sdk.queue-trusts-cancelled-return")
+      j.ctx.Err() != nil && j.watched.noticed.Load() && !fault("sdk.queue-trusts-cancelled-return")
 
 - id: sdk.queue-starts-before-keep
   side: sdk
@@ -6045,11 +6045,11 @@
   what: fails a handler's step whose value is not stored within the request timeout
   killed_by: [FLOW-SDK-OUTAGE]
   edits:
-  - file: generated/go/fitz/queue_step.go
+  - file: generated/go/fitz/queue_step_store.go
     find: |-
-      || !unanswered
+      if !unanswered
     put: |-
-      || !unanswered || fault("flow.sdk-step-fails-in-outage")
+      if !unanswered || fault("flow.sdk-step-fails-in-outage")
 
 - id: flow.sdk-step-after-interruption
   side: sdk
