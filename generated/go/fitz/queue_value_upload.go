@@ -44,11 +44,6 @@ func (d *delivery) reportFailedUpload(cause error) {
 	})
 }
 
-// uploadStepValue uploads the large value of a step. A handler repeats that unless the value is unstorable.
-func (d *delivery) uploadStepValue(ctx context.Context, value []byte) (wire.QueueValueFile, error) {
-	return d.uploadUntil(ctx, ctx, value, isUnstorable)
-}
-
 // uploadResult uploads a large result. A handler repeats that until ctx ends, unless the result is unstorable or has no
 // room. A try lasts as long as trying.
 func (d *delivery) uploadResult(ctx, trying context.Context, result []byte) (wire.QueueValueFile, error) {

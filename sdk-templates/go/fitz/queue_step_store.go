@@ -53,7 +53,7 @@ func (d *delivery) resendLargeStep(
 ) error {
 	value := request.Value
 	for attempt := 0; ; attempt++ {
-		file, err := d.uploadStepValue(ctx, value)
+		file, err := d.uploadUntil(ctx, ctx, value, isUnstorable)
 		if isUnstorable(err) {
 			return in(sdk.OpQueueSetStep, d.route, err)
 		}
