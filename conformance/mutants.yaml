@@ -4076,9 +4076,10 @@
   edits:
   - file: broker/queue/remove.go
     find: |-
-      if !r.ResultDropped {
+      kept.Inline = bytes.Clone(kept.Inline)
     put: |-
-      if !r.ResultDropped && !fault("queue.result-lost") {
+      kept.Inline = bytes.Clone(kept.Inline)
+      if fault("queue.result-lost") { kept.Inline = nil }
 
 - id: queue.wait-misses-death
   side: broker
@@ -5708,9 +5709,9 @@
   edits:
   - file: broker/queue/setstep.go
     find: |-
-      case step.HasValue
+      case step.Decided():
     put: |-
-      case step.HasValue && !fault("flow.value-overwritten")
+      case step.Decided() && !(step.HasValue && fault("flow.value-overwritten")):
 
 - id: flow.await-without-token
   side: broker

@@ -32,9 +32,6 @@ steps:
   - mark: local
   - {do: queue.set_result, args: {message: $a, bytes: "6e6f"}}
   - {do: queue.set_result, args: {message: $a, bytes: "6f6b"}}
-  - do: queue.set_result
-    args: {message: $a, bytes: {$repeat: {text: "00", times: {$sum: [$bound.queue_result_bytes_max, 1]}}}}
-    err: config.invalid
   - count: {link: c1, dir: up, since: local, is: 0}
   - {do: queue.complete, args: {message: $a}}
   - {do: queue.get, on: p, args: {route: $R, message_id: $a}, ok: {record: {state: completed, result: ok}}}

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: VALUES-SDK
-title: a step's value and a signal above 16 KiB are uploaded, and every read returns them whole
+title: a step's value, a signal and a result above 16 KiB are uploaded, and every read returns them whole
 subject: client
 transports: [tcp]
 time: virtual
@@ -15,6 +15,7 @@ vars:
   R: "queue://$REALM/a/b"
   inline: {$repeat: {text: x, times: 16384}}
   least: {$repeat: {text: x, times: 16385}}
+  least_hex: {$repeat: {text: "78", times: 16385}}
   draft: {$repeat: {text: "79", times: 70000}}
 steps:
   - connect: c1
@@ -38,11 +39,22 @@ steps:
   - advance: {ms: 200}
   - event: {of: k1, ev: queue.message, where: {message: $a, attempt: 1}}
   - {do: queue.step, args: {message: $a, name: draft, bytes: "01"}, ok: {ran: false, bytes: $draft}}
-  - {do: queue.wait_step, args: {message: $a, name: review}, ok: {state: done, bytes: {$repeat: {text: "78", times: 16385}}}}
+  - {do: queue.wait_step, args: {message: $a, name: review}, ok: {state: done, bytes: $least_hex}}
   - {do: queue.finish, of: k1, args: {message: $a}}
   - {do: queue.drain, of: k1}
+  - do: method.call
+    on: c1
+    args: {method: queue.send, values: {route: "${R}2", body: report, keep_finished: "60000"}}
+    save: {report: values}
+  - {do: queue.receive, on: c1, args: {selector: "${R}2"}, save: {b: items.0.message}}
+  - {do: queue.set_result, args: {message: $b, bytes: $least_hex}}
+  - {do: queue.complete, args: {message: $b}}
+  - {do: method.call, on: c1, args: {method: queue.get, values: {route: "${R}2", message_id: $report}}, ok: {values: {result: $least}}}
   # With an older broker the limit stays 16 KiB, and nothing is sent.
   - {link: c2, hides: [job_history]}
   - connect: c2
   - {do: method.call, on: c2, args: {method: queue.set_step, values: {route: $R, message_id: $id, name: note, value: $least}}, err: config.invalid}
   - count: {link: c2, dir: up, message: queue.set_step, is: 0}
+  - {do: queue.send, on: c2, args: {route: "${R}3"}}
+  - {do: queue.receive, on: c2, args: {selector: "${R}3"}, save: {c: items.0.message}}
+  - {do: queue.set_result, args: {message: $c, bytes: $least_hex}, err: config.invalid}
