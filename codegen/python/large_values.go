@@ -2,29 +2,15 @@ package python
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 )
 
 const largeValuesModule = ".._transfer.values"
 
-// largeValue returns that of a record, which may be nil. Its file may be a later field, as in the items of a list.
-func largeValue(r *descriptor.Record) (_ descriptor.LargeValue, found bool) {
-	if r == nil {
-		return descriptor.LargeValue{}, false
-	}
-	for _, file := range r.Later {
-		if file.NamesLargeValue() {
-			return descriptor.LargeValue{Inline: r.Find(strings.TrimSuffix(file.Name, "_file")), File: file}, true
-		}
-	}
-	return r.LargeValue()
-}
-
 // uploading returns the expression that awaits a call which sends _request, after the upload of its large value.
 func (f *file) uploading(m *descriptor.Method, operation, call string) string {
-	large, found := largeValue(m.Request)
+	large, found := m.Request.LargeValue()
 	if !found {
 		return "await " + call
 	}
@@ -35,7 +21,7 @@ func (f *file) uploading(m *descriptor.Method, operation, call string) string {
 
 // fetched returns the expression for a record in which the bytes of its large value replace the file. r may be nil.
 func (f *file) fetched(r *descriptor.Record, operation, record string) string {
-	large, found := largeValue(r)
+	large, found := r.LargeValue()
 	if !found {
 		return record
 	}
@@ -45,7 +31,7 @@ func (f *file) fetched(r *descriptor.Record, operation, record string) string {
 
 // fetchInto writes the statement that fetches the large value of the record in a variable, if it can have one.
 func (f *file) fetchInto(indent string, r *descriptor.Record, operation, variable string) {
-	if _, found := largeValue(r); found {
+	if _, found := r.LargeValue(); found {
 		f.P("%s%s = %s", indent, variable, f.fetched(r, operation, variable))
 	}
 }
