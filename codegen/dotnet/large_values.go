@@ -2,7 +2,6 @@ package dotnet
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 )
@@ -22,22 +21,9 @@ func (f *file) offer(m *descriptor.Method, large descriptor.LargeValue, operatio
 	return "_asked"
 }
 
-// largeValue returns that of a record, also if its file travels in a carrier, as that of a list's item does.
-func largeValue(r *descriptor.Record) (_ descriptor.LargeValue, found bool) {
-	if r == nil {
-		return descriptor.LargeValue{}, false
-	}
-	for _, file := range r.Values() {
-		if file.NamesLargeValue() {
-			return descriptor.LargeValue{Inline: r.Value(strings.TrimSuffix(file.Name, "_file")), File: file}, true
-		}
-	}
-	return descriptor.LargeValue{}, false
-}
-
 // namesLargeValue reports whether a record, or a struct that it always has, may name a file in place of a value.
 func namesLargeValue(r *descriptor.Record) bool {
-	_, found := largeValue(r)
+	_, found := r.LargeValue()
 	return found || len(structsWithLargeValues(r)) > 0
 }
 
@@ -97,7 +83,7 @@ func (f *file) fetcher(r *descriptor.Record) {
 	for _, field := range structsWithLargeValues(r) {
 		f.fetchInto(field, field, "WholeAsync(engine, route, %s, offered, cancellationToken)")
 	}
-	if large, found := largeValue(r); found {
+	if large, found := r.LargeValue(); found {
 		f.fetchInto(large.Inline, large.File, "FetchAsync(engine, route, %s, offered, cancellationToken)")
 	}
 	f.P("        return r;")
