@@ -256,7 +256,7 @@ async fn a_wrapped_error_keeps_its_code() {
         let reporter = report.clone();
         let plain = handler(async move |message: QueueMessage| {
             report.send(())?;
-            let too_large = message.set_result(vec![0; 1 << 20]);
+            let too_large = message.set_result(vec![0; (16 << 20) + 1]);
             match &*message.body {
                 b"bare" => Ok(too_large?),
                 b"context" => too_large.context("cannot bill"),
@@ -265,7 +265,7 @@ async fn a_wrapped_error_keeps_its_code() {
         });
         let counted = typed::handler(async move |_: u32, message: QueueMessage| {
             reporter.send(())?;
-            anyhow::Ok(message.set_result(vec![0; 1 << 20])?)
+            anyhow::Ok(message.set_result(vec![0; (16 << 20) + 1])?)
         });
         let numbers = typed::Queue::<u32>::new(client, "queue://a/b/typed");
         let plain = client.queue().consume(JOBS, plain, ConsumeOptions::default().concurrency(1)).await.unwrap();

@@ -97,7 +97,7 @@ async fn a_bad_job_or_result_is_a_dead_letter_and_is_logged() {
         async move {
             match order.quantity {
                 0 => Ok(receipt(f64::NAN)),
-                1 => Ok(Receipt { total: 1.0, note: "x".repeat(20_000) }),
+                1 => Ok(Receipt { total: 1.0, note: "x".repeat(16 << 20) }),
                 _ => Ok(message.reject("sold out").await.map(|()| receipt(0.0))?),
             }
         }
@@ -106,7 +106,7 @@ async fn a_bad_job_or_result_is_a_dead_letter_and_is_logged() {
     for (body, reason) in [
         (BAD, "payload.invalid: the job: field quantity: invalid type: string, expected u32"),
         (r#"{"quantity":0}"#, "payload.invalid: the result: field total: JSON has no NaN"),
-        (r#"{"quantity":1}"#, "payload.invalid: result: 20023 bytes"),
+        (r#"{"quantity":1}"#, "payload.invalid: result: 16777239 bytes"),
         (r#"{"quantity":2}"#, "sold out"),
     ] {
         let id = client.queue().send(JOBS, body, SendOptions::default()).await.unwrap();
