@@ -155,12 +155,17 @@ func (c *flowCall) abandon() error {
 	return c.noteFailure(newStepFailure(c.step, stored, nil), c.ctx.Err())
 }
 
-// awaitCancellation replays an abandoned step, for which no wait holds back.
+// awaitCancellation replays an abandoned step, for which no wait holds back. A fetch may delay the winner of
+// its race, so the time starts again if one has run during it.
 func (c *flowCall) awaitCancellation(ranFor time.Duration) error {
 	f := c.flow
 	c.counted = false
 	f.gate.update(func() { f.gate.steps-- })
-	c.pause(ranFor + sdk.DefaultFlowAbandonedGrace)
+	for again := true; again; {
+		ended := f.fetches.ended.Load()
+		c.pause(ranFor + sdk.DefaultFlowAbandonedGrace)
+		again = f.fetches.begun.Load() > ended && c.ctx.Err() == nil && f.active.Err() == nil
+	}
 	if err := f.inactive(); err != nil {
 		return err
 	}

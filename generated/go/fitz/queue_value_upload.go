@@ -44,10 +44,12 @@ func (d *delivery) reportFailedUpload(cause error) {
 	})
 }
 
-// uploadResult uploads a large result. A handler repeats that until ctx ends, unless the result is unstorable or has no
-// room. A try lasts as long as trying.
-func (d *delivery) uploadResult(ctx, trying context.Context, result []byte) (wire.QueueValueFile, error) {
-	file, err := d.uploadUntil(ctx, trying, result, func(err error) bool { return isUnstorable(err) || hasNoRoom(err) })
+// uploadResult uploads a large result. A handler repeats that until ctx ends, unless the error is final. A try lasts as
+// long as trying.
+func (d *delivery) uploadResult(
+	ctx, trying context.Context, result []byte, isFinal func(error) bool,
+) (wire.QueueValueFile, error) {
+	file, err := d.uploadUntil(ctx, trying, result, isFinal)
 	err = in(sdk.OpQueueSettle, d.route, err)
 	if isUnstorable(err) {
 		d.resultErr.Store(&err)

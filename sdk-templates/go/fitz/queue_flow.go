@@ -36,6 +36,7 @@ type Flow struct {
 	active  context.Context // ends when no further try may begin
 	stop    context.CancelFunc
 	storing chan struct{} // holds something while failures are stored
+	fetches fetchCount    // of large values under ctx
 
 	// The gate counts the calls for which a wait and the end of the scope hold back. Its lock guards the rest, and may
 	// be held while taking the consumer's.
@@ -120,7 +121,7 @@ func (m *QueueMessage) openFlow(ctx context.Context) (*Flow, error) {
 		job: d.job, queue: serviceOf[*QueueClient](d.session.engine), opener: goroutineID(),
 		listed: map[string]wire.QueueStep{}, storing: make(chan struct{}, 1), functions: map[string]bool{},
 	}
-	f.ctx, f.cancel = context.WithCancelCause(ctx)
+	f.ctx, f.cancel = context.WithCancelCause(context.WithValue(ctx, fetchCountKey{}, &f.fetches))
 	f.active, f.stop = context.WithCancel(f.ctx)
 	if err := d.claimScope(f.reject); err != nil {
 		f.cancel(err)

@@ -15,7 +15,8 @@ func (d *delivery) withResultFile(ctx context.Context, completion wire.QueueSett
 	if d.job != nil {
 		trying = context.WithValue(context.WithoutCancel(ctx), closingMark{}, true)
 	}
-	file, err := d.uploadResult(ctx, trying, completion.Result)
+	isFinal := func(err error) bool { return isUnstorable(err) || hasNoRoom(err) }
+	file, err := d.uploadResult(ctx, trying, completion.Result, isFinal)
 	completion.Result, completion.HasResult = nil, false
 	if hasNoRoom(err) {
 		d.reportFailedUpload(err)

@@ -19,7 +19,8 @@ var errNotDelivered error = local(sdk.CodeHandleStale, "the message does not com
 // with no other outcome. An empty body removes an earlier result.
 //
 // A result above 16 KiB (queue_result_bytes_max) needs the broker's capability job_history, and is uploaded as a file
-// before the completion. If storage has no room for it, the job's record says ResultDropped, and a Commit fails.
+// before the completion. If storage has no room for it, the job's record says ResultDropped. A handler's Commit
+// instead repeats the upload until it is cancelled, and a Commit after Receive fails with attachment.full.
 //
 // It fails with config.invalid above 16 MiB (queue_value_bytes_max), with handle.stale if the delivery already has an
 // outcome, and with conn.unsupported if the broker lacks the capability job_control. If a handler returns the first or the

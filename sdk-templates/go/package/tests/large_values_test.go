@@ -16,6 +16,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/fitz/typed"
+	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -140,6 +141,41 @@ func TestConcurrentLargeAndSmallStepsKeepTheirValuesAndOrder(t *testing.T) {
 		})
 		x.want(r, "completed 0", "", "7 true <nil>", "large 20000", "small 1", "7 true <nil>", "large 20000", "small 1", "nap 0")
 	})
+}
+
+// in the replay, the loser's time runs out while the winner is fetched.
+func TestSlowFetchRestartsTheTimeOfAnAbandonedStep(t *testing.T) {
+	for _, cancelsAgain := range []bool{true, false} {
+		testFlow(t, func(x *flowTest) {
+			replay := false
+			r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+				racing, cancel := context.WithCancel(ctx)
+				defer cancel()
+				lost := make(chan error, 1)
+				go func() { lost <- flow.Step(racing, "loser", untilCancelled, nil) }()
+				if replay {
+					<-time.After(sdk.DefaultFlowAbandonedGrace - time.Second)
+					held := x.broker.Network().Hold(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeAttachmentRead})
+					time.AfterFunc(2*time.Second, held.Remove)
+				}
+				got, err := fitz.Step(ctx, flow, "winner", returning(largeValue), nil)
+				if x.noteValue(largeValue, got, err) != nil {
+					return err
+				}
+				if !replay || cancelsAgain {
+					cancel()
+				}
+				<-lost
+				replay = true
+				return flow.Sleep(ctx, "nap", time.Hour)
+			})
+			if cancelsAgain {
+				x.want(r, "completed 0", "", "true", "true")
+			} else {
+				x.want(r, "dead 1", sdk.MessageFlowNotAbandoned, "true", "true")
+			}
+		})
+	}
 }
 
 //
@@ -314,17 +350,30 @@ func TestLargeResultAfterReceive(t *testing.T) {
 	})
 }
 
-// a commit cannot drop its result, so it fails.
+// a commit cannot drop its result, so its handler waits for room.
 func TestResultWithoutRoomIsDropped(t *testing.T) {
 	eachCompletion(t, func(x *flowTest, way string, handler fitz.QueueHandler) {
-		rejectReplies(x.broker, wire.TypeAttachmentCreate, 0, wire.CodeAttachmentFull)
+		rejectReplies(x.broker, wire.TypeAttachmentCreate, 2, wire.CodeAttachmentFull)
 		r := x.handle(handler)
 		if way == "Commit" {
-			x.want(r, "dead 2", "attachment.full", "ran", "ran")
+			x.want(r, "completed 0", "", "ran")
+			wantResult(x.T, x.client.Queue(), x.id, string(largeValue))
 			return
 		}
 		x.note(r.ResultDropped, len(r.Result))
 		x.want(r, "completed 0", "", "ran", "true 0")
+	})
+}
+
+//
+func TestCommitAfterReceiveFailsWithoutRoomForItsResult(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		rejectReplies(x.broker, wire.TypeAttachmentCreate, 1, wire.CodeAttachmentFull)
+		m := receiveJob(x.T, x.client.Queue())
+		must(x.T, m.SetResult(largeValue))
+		if _, err := m.Commit(x.Context(), nil); fitz.CodeOf(err) != fitz.CodeAttachmentFull {
+			x.Errorf("%v, want attachment.full", err)
+		}
 	})
 }
 
