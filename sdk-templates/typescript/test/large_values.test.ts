@@ -11,10 +11,23 @@ import { ManualClock, runFlow } from '@fitzwire/client/testing';
 import { json, typedQueue } from '@fitzwire/client/typed';
 import { z } from 'zod';
 import { Deferred } from '../src/base/clock.js';
+import type { Engine } from '../src/core/engine.js';
 import { attachmentCreate, attachmentRead } from '../src/gen/attachment.js';
 import { queueResultBytesMax, queueValueBytesMax } from '../src/gen/bounds.js';
-import { queueFetchPauseMs, retryAttempts } from '../src/gen/defaults.js';
-import { QueueOutcome, type QueueSettlement, queueSetStep, queueSettle, queueSignal } from '../src/gen/queue.js';
+import {
+  flowAbandonedGraceMs,
+  flowNotAbandonedMessage,
+  queueFetchPauseMs,
+  retryAttempts,
+} from '../src/gen/defaults.js';
+import {
+  QueueOutcome,
+  type QueueSettlement,
+  queueFailStep,
+  queueSetStep,
+  queueSettle,
+  queueSignal,
+} from '../src/gen/queue.js';
 import { startBroker } from './fitzd.js';
 import { type Fate, Interceptor } from './intercepted.js';
 
@@ -97,6 +110,47 @@ for (const winner of ['large', 'small']) {
     );
     assert.equal((await runFlow(operator, route, id)).state, 'completed');
     assert.deepEqual(winners, [winner, winner]);
+  });
+}
+
+for (const races of [true, false]) {
+  test(`a slow fetch restarts the time of an abandoned step that ${races ? 'loses' : 'is awaited'}`, async (t) => {
+    const { client, wire, clock, route, id, consume, outcome } = await shop(t);
+    const [job] = await jobs.receive(route);
+    const { engine } = operator as unknown as { engine: Engine };
+    const { token } = (job as unknown as { delivery: { token: bigint } }).delivery;
+    const failure = { errorType: '', reason: '', timedOut: false, stillRunning: false, abandoned: true, ranFor: 0n };
+    await engine.exchange(queueFailStep, { route, messageId: id, token, name: 'loser', failure });
+    await jobs.setStep(route, id, 'winner', JSON.stringify(large));
+    await job?.snooze(0);
+    /** Lets the broker answer heartbeats in between. */
+    const pass = async (ms: number): Promise<void> => {
+      for (let left = ms; left > 0; left -= 1000) {
+        await clock.pass(Math.min(left, 1000));
+        await queue(client).get(route, id);
+      }
+    };
+    wire.on(attachmentRead, () => {
+      queueMicrotask(() => clock.advance(1)); // the loser's time runs out
+      return 'pass';
+    });
+    const [begun, late, raced] = [new Deferred<void>(), new Deferred<void>(), new Deferred<unknown>()];
+    await consume((job) =>
+      job.flow(async (flow) => {
+        const loser = flow.step('loser', () => '');
+        begun.resolve();
+        await late.promise;
+        raced.resolve(await Promise.race([loser, flow.step('winner', () => '')]).catch(String));
+        if (!races) await loser;
+      }),
+    );
+    await begun.promise;
+    await pass(flowAbandonedGraceMs - 1);
+    late.resolve();
+    assert.ok((await raced.promise) === large);
+    if (races) return assert.equal((await outcome()).outcome, QueueOutcome.complete);
+    await pass(2 * flowAbandonedGraceMs);
+    assert.equal((await outcome()).reason, `config.invalid: step "loser" ${flowNotAbandonedMessage}`);
   });
 }
 
@@ -184,6 +238,21 @@ test('a result without room is dropped, and its job completes', async (t) => {
   await consume((job) => job.setResult(large));
   const { state, resultDropped, result } = await record();
   assert.deepEqual([state, resultDropped, result.length], ['completed', true, 0]);
+});
+
+test("a handler's commit waits for room for its result, and one after receive fails", async (t) => {
+  const commit: QueueHandler = (job) => {
+    job.setResult(large);
+    return job.commit(new Commit());
+  };
+  const [handled, received] = [await shop(t), await shop(t)];
+  for (const { wire } of [handled, received]) wire.on(attachmentCreate, first('attachment.full'));
+  await handled.consume(commit);
+  assert.equal(await Promise.race([handled.failure(), handled.outcome()]), 'attachment.full');
+  await handled.clock.pass(queueFetchPauseMs);
+  assert.ok(decode((await handled.record()).result) === large);
+  const [job] = await queue(received.client).receive(received.route);
+  await assert.rejects(async () => job && commit(job, t.signal), { code: 'attachment.full' });
 });
 
 test("a result's upload is repeated, and a cancellation then retries the job with the last error", async (t) => {

@@ -128,7 +128,7 @@ export class Flow {
       } else if ('failure' in result && result.failure.abandoned) {
         await undefined; // the call is registered
         detach();
-        await run.pause(Number(result.failure.ranFor) + flowAbandonedGraceMs);
+        await run.outlastFetches(Number(result.failure.ranFor) + flowAbandonedGraceMs);
         throw new Unreplayable(step, flowNotAbandonedMessage);
       }
       return await this.#return(name, step, rank, result, values);

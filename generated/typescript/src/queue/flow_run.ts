@@ -240,6 +240,16 @@ export class FlowRun {
     this.check();
   }
 
+  /** Is `pause` that starts again if a fetch has run during it, because that may delay a race's winner (Q-219). */
+  async outlastFetches(ms: number): Promise<void> {
+    const { fetches } = this.#handling;
+    let ended: number;
+    do {
+      ended = fetches.ended;
+      await this.pause(ms);
+    } while (fetches.begun > ended);
+  }
+
   /**
    * Runs one call of the flow. `work` begins at once, and any error but its step's failure ends the scope. Waits and
    * the scope's end hold back for it until it settles or calls `detach`.

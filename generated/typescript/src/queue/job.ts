@@ -88,6 +88,7 @@ let handlerEnded: DOMException | undefined;
 export class Job implements Handling {
   readonly startedAt: number;
   readonly message: QueueMessage;
+  readonly fetches: Handling['fetches'] = { begun: 0, ended: 0 };
   readonly #shop: Workshop;
   readonly #session: Session;
   readonly #renewal: Renewal;

@@ -141,8 +141,8 @@ export async function uploadResult(
 }
 
 /**
- * Uploads a large result, and applies the commit whose part at `index` names it. A commit is all or nothing, so a
- * result without room fails it.
+ * Uploads a large result, and applies the commit whose part at `index` names it. A commit cannot drop its result,
+ * so a handler waits for room, and any other caller gets the error.
  */
 export function commitResult<A>(
   owner: ValueOwner,
@@ -151,7 +151,7 @@ export function commitResult<A>(
   signal: AbortSignal | undefined,
   apply: (file: Attachment) => Promise<A>,
 ): Promise<A> {
-  const uploader = uploaderOf(owner, result, { what: 'the result', waitsForRoom: false, signal });
+  const uploader = uploaderOf(owner, result, { what: 'the result', waitsForRoom: true, signal });
   const again: Uploader['again'] = (error, failures) =>
     (error as { readonly part?: number } | undefined)?.part === index && uploader.again(error, failures);
   return sendFile({ upload: () => uploader.upload(), again }, apply);
@@ -164,11 +164,15 @@ export async function fetchInto<K extends string, R extends Valued<K>>(
   key: K,
   signal: AbortSignal | undefined,
 ): Promise<R> {
+  const fetches = record[`${key}File`] && handling?.fetches;
+  if (fetches) fetches.begun++;
   try {
     return await withValue(engine, route, record, key, signal);
   } catch (error) {
     if (codeOf(error) === 'attachment.corrupt') handling?.rejectFlow(error as Error);
     else if (!signal?.aborted) handling?.postpone(error);
     throw error;
+  } finally {
+    if (fetches) fetches.ended++;
   }
 }

@@ -94,6 +94,8 @@ export interface Handling extends StepSupervisor {
   blame(error: unknown): void;
   /** Whether failures carry their causes and stack trace. */
   readonly traces: boolean;
+  /** Counts the handler's fetches of large values. */
+  readonly fetches: { begun: number; ended: number };
   /** Reports a failed request that does not fail the handler. */
   reportFailure(error: unknown): void;
   /** Whether the handler was told to stop, or has ended. */
@@ -263,7 +265,8 @@ export class QueueMessage {
    * message's completion or commit, and with no other outcome. The result outlasts the job only with `keepFinishedMs`.
    *
    * A result above 16 KiB (queue_result_bytes_max) is uploaded first. If storage has no room for it, the job completes
-   * and its record has `resultDropped`, but a commit rejects with `attachment.full`.
+   * and its record has `resultDropped`. A handler's commit instead repeats the upload until it is cancelled, and a
+   * commit after `receive` rejects with `attachment.full`.
    *
    * It throws `config.invalid` above 16 MiB (queue_value_bytes_max), or above 16 KiB if the broker lacks the capability
    * job_history. It throws `conn.unsupported` if the broker lacks the capability job_control, and `handle.stale` once
