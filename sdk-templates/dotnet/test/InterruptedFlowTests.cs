@@ -89,10 +89,9 @@ public sealed partial class InterruptedStepTests
         }
     }
 
-    [Fact]
-    public async Task AStepThatAnotherSdkHasAbandonedIsRejectedAfterItsTime()
+    /// <summary>Stores that the queue's one job has abandoned its step "ship" after 2 seconds.</summary>
+    private async Task AbandonShipAsync()
     {
-        ulong id = await SendAsync();
         QueueMessage earlier = Assert.Single(await _sender.Queue.ReceiveAsync(Jobs));
         var failure = new Wire.QueueStepFailure
         {
@@ -105,7 +104,13 @@ public sealed partial class InterruptedStepTests
         };
         await new Checkpoint(earlier.Reservation!, null, "ship").FailAsync(failure, null, null, default);
         await earlier.SnoozeAsync(TimeSpan.Zero);
+    }
 
+    [Fact]
+    public async Task AStepThatAnotherSdkHasAbandonedIsRejectedAfterItsTime()
+    {
+        ulong id = await SendAsync();
+        await AbandonShipAsync();
         var awaited = new Deferred<Task>();
         Task<QueueJobRecord> delivered = DeliverAsync(
             (job, _) => job.FlowAsync(async flow =>

@@ -64,6 +64,43 @@ public sealed partial class InterruptedStepTests
         Assert.Equal(QueueJobState.Completed, record.State);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task ASlowFetchRestartsTheTimeOfAnAbandonedStep(bool staysAwaited)
+    {
+        ulong id = await SendWithLargeStepAsync();
+        await AbandonShipAsync();
+        TimeSpan second = TimeSpan.FromSeconds(1), limit = (2 * second) + Defaults.FlowAbandonedGrace;
+        Deferred begun = new(), late = new(), raced = new(), later = new();
+        Task<QueueJobRecord> delivered = DeliverAsync((job, _) => job.FlowAsync(RaceAsync), id);
+        await begun.Task.WaitAsync(Patience);
+        await _time.PassAsync(limit - second);
+        OnReply(Operations.AttachmentRead, reply =>
+        {
+            _time.Advance(second); // the abandoned step's time runs out
+            return reply;
+        });
+        late.SetResult();
+        await raced.Task.WaitAsync(Patience);
+        await _time.PassAsync(staysAwaited ? 2 * limit : second);
+        later.SetResult();
+        QueueJobRecord record = await delivered;
+        if (staysAwaited) Assert.EndsWith($"step \"ship\" {Defaults.FlowNotAbandonedMessage}", record.LastError);
+        else Assert.Equal((QueueJobState.Completed, ""), (record.State, record.LastError));
+
+        async Task RaceAsync(Flow flow)
+        {
+            Task ship = flow.StepAsync("ship", Done);
+            await flow.SleepAsync("its time has begun", TimeSpan.Zero);
+            begun.SetResult();
+            await late.Task;
+            await Task.WhenAny(ship, flow.StepAsync("draft", _ => Task.FromResult(LargeValue)));
+            raced.SetResult();
+            await (staysAwaited ? ship : later.Task);
+        }
+    }
+
     [Fact]
     public async Task AMethodUploadsALostFileAgain()
     {

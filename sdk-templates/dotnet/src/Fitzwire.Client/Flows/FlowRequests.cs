@@ -57,12 +57,26 @@ internal sealed class FlowRequests(FlowScope scope)
         if (stored.Failure is { Abandoned: true } abandoned)
         {
             call.Kind = FlowCallKind.Abandoned;
-            await scope.Engine.Clock.Delay(Units.Time(abandoned.RanFor, 1) + Defaults.FlowAbandonedGrace, scope.Open);
+            await OutlastFetchesAsync(Units.Time(abandoned.RanFor, 1) + Defaults.FlowAbandonedGrace);
             throw FlowCall.Rejection(call.Step, Defaults.FlowNotAbandonedMessage);
         }
         if (stored.Failure is { } failure) call.Failure = new(call.Step, failure) { IsStored = true };
         else if (stored.ValueFile is { } file) call.Unfetched = file;
         else call.Value = stored.Value ?? throw OtherKind(call);
+    }
+
+    /// <summary>
+    /// Waits for a time, which starts again if a fetch has run during it: that may delay a race's winner.
+    /// </summary>
+    private async Task OutlastFetchesAsync(TimeSpan time)
+    {
+        int ended;
+        do
+        {
+            ended = scope.Job.Steps.FetchesEnded;
+            await scope.Engine.Clock.Delay(time, scope.Open);
+        }
+        while (scope.Job.Steps.FetchesBegun > ended);
     }
 
     /// <summary>Fetches a large value. Its call is already queued, so the speed of this decides no race.</summary>

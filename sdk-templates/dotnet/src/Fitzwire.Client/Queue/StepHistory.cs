@@ -48,6 +48,12 @@ internal sealed class StepHistory(Job job, Reporter reporter)
             cause);
     }
 
+    /// <summary>How many fetches of large values have begun.</summary>
+    public int FetchesBegun { get; set; }
+
+    /// <summary>How many fetches of large values have ended.</summary>
+    public int FetchesEnded { get; set; }
+
     /// <summary>Throws if another step was interrupted, or a call has been rejected for that.</summary>
     public void Admit(string name)
     {

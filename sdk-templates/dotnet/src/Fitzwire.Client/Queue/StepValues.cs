@@ -16,6 +16,7 @@ internal sealed class StepValues(Reservation held, Job? job, string name)
     public async Task<byte[]> FetchAsync(
         QueueValueFile file, CancellationToken cancellationToken, OfferedValue? offered = null)
     {
+        if (job is not null) Engine.Loop.Do(() => job.Steps.FetchesBegun++);
         try
         {
             return await LargeValues.FetchAsync(Engine, held.Route, file, offered, cancellationToken)
@@ -25,6 +26,10 @@ internal sealed class StepValues(Reservation held, Job? job, string name)
         {
             Engine.Loop.Do(() => job.Steps.FetchFailed(name, error));
             throw;
+        }
+        finally
+        {
+            if (job is not null) Engine.Loop.Do(() => job.Steps.FetchesEnded++);
         }
     }
 
