@@ -30,7 +30,7 @@ func (m *QueueMessage) Commit(ctx context.Context, commit *Commit) ([]uint64, er
 }
 
 // commitLargeResult is commit after the upload of the result, which it repeats if the broker does not know the file. A
-// part cannot say that its result was dropped, so a handler waits for room, and any other caller gets the error.
+// part cannot say that its result was dropped, so a handler waits for room, and other callers get the error.
 func (d *delivery) commitLargeResult(ctx context.Context, all Commit, completion wire.QueueSettlement) ([]uint64, error) {
 	result := completion.Result
 	completion.Result, completion.HasResult, completion.HasResultFile = nil, false, true
