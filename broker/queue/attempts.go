@@ -22,6 +22,7 @@ type attempts struct {
 	timer.Deadline // the end of that second
 	family         *family
 	deadLetters    int // in that second
+	failedSteps    int // likewise
 }
 
 // fate is an outcome with its times. It is first written and then published.
@@ -208,11 +209,7 @@ func (s *replacedJobs) Expire() {
 func (a *attempts) reportDead(x fate) {
 	f := a.family
 	f.domain.metrics.DeadLettersTotal.WithLabelValues(x.DeadOf).Inc()
-	if !a.Links().Filed() {
-		f.Wheel.Set(a, f.Clock.Now().Add(time.Second))
-	}
-	a.deadLetters++
-	if a.deadLetters <= bounds.QueueDeadLoggedMax {
+	if a.countLine(&a.deadLetters) {
 		f.Then(func() {
 			f.Log.Warn("dead letter", "family", f.Number, "route", x.job.Queue.Route.Text(),
 				"id", strconv.FormatUint(x.job.ID, 10), "cause", x.DeadOf, "attempts", x.Details.Attempts,
@@ -221,12 +218,34 @@ func (a *attempts) reportDead(x fate) {
 	}
 }
 
-// Expire logs how many dead letters got no log line of their own.
+// reportFailedStep logs a step's failure that a handler has caught. Its job may complete, and then leaves no other trace.
+func (a *attempts) reportFailedStep(j *backlog.Job, reason string) {
+	if f := a.family; a.countLine(&a.failedSteps) {
+		f.Then(func() {
+			f.Log.Warn("failed step", "family", f.Number, "route", j.Queue.Route.Text(), "id", strconv.FormatUint(j.ID, 10),
+				"reason", reason)
+		})
+	}
+}
+
+// countLine counts an event of this second, and reports whether it gets a log line of its own.
+func (a *attempts) countLine(count *int) bool {
+	if !a.Links().Filed() {
+		a.family.Wheel.Set(a, a.family.Clock.Now().Add(time.Second))
+	}
+	*count++
+	return *count <= bounds.QueueDeadLoggedMax
+}
+
+// Expire logs how many dead letters and failed steps got no log line of their own.
 func (a *attempts) Expire() {
 	if f, count := a.family, a.deadLetters-bounds.QueueDeadLoggedMax; count > 0 {
 		f.Then(func() { f.Log.Warn("more dead letters", "family", f.Number, "count", count) })
 	}
-	a.deadLetters = 0
+	if f, count := a.family, a.failedSteps-bounds.QueueDeadLoggedMax; count > 0 {
+		f.Then(func() { f.Log.Warn("more failed steps", "family", f.Number, "count", count) })
+	}
+	a.deadLetters, a.failedSteps = 0, 0
 }
 
 // FlushLog logs the counts of dead letters that are still held back. It is for the end of the broker.

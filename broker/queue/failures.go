@@ -69,6 +69,7 @@ func (f *family) storeFailure(batch *store.Batch, x *fate) {
 func (f *family) storeStepFailure(batch *store.Batch, j *backlog.Job, s peer.Session, req *wire.QueueFailStepRequestView) {
 	reason := fmt.Sprintf("step %q failed: %s", req.Name, rows.FailureText(req.Failure.Owned()))
 	reason = strings.ToValidUTF8(reason[:min(len(reason), bounds.QueueReasonBytesMax)], "")
+	f.attempts.reportFailedStep(j, reason)
 	e := &failure{peer.OriginOf(s), reason, string(req.Causes), string(req.Trace), f.measuredFull()}
 	if d := f.addFailure(batch, j, j.Details, e); d != j.Details {
 		j.SetDetails(batch, d)

@@ -1,7 +1,9 @@
 package queue_test
 
 import (
+	"bytes"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -75,6 +77,22 @@ func TestCaughtStepFailureKeepsItsTrace(t *testing.T) {
 		equal(t, s.beginForce(d.MessageID).Result(nil), 0)
 		w.hasRowsIn("")
 	}
+}
+
+// Q-204
+func TestCaughtStepFailuresAreLogged(t *testing.T) {
+	var log bytes.Buffer
+	w := world{storetest.New(t, storetest.Options{Memory: true, Log: slog.New(slog.NewTextHandler(&log, nil))}), t}
+	s := w.stepper()
+	s.send(plain("order")...)
+	d := s.next()
+	for i := range bounds.QueueDeadLoggedMax + 2 {
+		s.failStep(d, fmt.Sprint("ship", i), "")
+	}
+	w.Advance(time.Second)
+	equal(t, strings.Count(log.String(), `msg="failed step" family=1 route=`+jobs+" id=1"), bounds.QueueDeadLoggedMax)
+	equal(t, strings.Contains(log.String(), "Error: ship0 is down"), true)
+	equal(t, strings.Contains(log.String(), `msg="more failed steps" family=1 count=2`), true)
 }
 
 // storedFailures returns the number and the bytes of the rows.
