@@ -35,8 +35,15 @@ export function bodyContent(title: string, base64: string, item: Item): Record<s
   return isLarge(item) ? {} : { [title]: base64 };
 }
 
-/** Returns the inspector's content for a step's value or a result. Its title says so if it is only the start. */
-export function valueContent(title: string, base64: string, wholeSize = 0): Record<string, string> {
-  const shown = fromBase64(base64).length;
-  return { [shown < wholeSize ? `${title}: the first ${size(shown)} of ${size(wholeSize)}` : title]: base64 };
+/** Returns the inspector's parts for a step's value or a result. Of a large one the broker sends only the start. */
+export function valueParts(
+  title: string,
+  base64: string,
+  wholeSize: number | undefined,
+  command: string,
+): { facts: Fact[]; contents: Record<string, string> } {
+  if (wholeSize === undefined || fromBase64(base64).length >= wholeSize) {
+    return { facts: [], contents: { [title]: base64 } };
+  }
+  return { facts: [[title, `${size(wholeSize)}. ${command} prints all of it.`]], contents: { 'Its start': base64 } };
 }

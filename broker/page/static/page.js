@@ -8989,9 +8989,11 @@ function payloadFacts(title, item) {
 function bodyContent(title, base64, item) {
   return isLarge(item) ? {} : { [title]: base64 };
 }
-function valueContent(title, base64, wholeSize = 0) {
-  const shown = fromBase64(base64).length;
-  return { [shown < wholeSize ? `${title}: the first ${size(shown)} of ${size(wholeSize)}` : title]: base64 };
+function valueParts(title, base64, wholeSize, command) {
+  if (wholeSize === void 0 || fromBase64(base64).length >= wholeSize) {
+    return { facts: [], contents: { [title]: base64 } };
+  }
+  return { facts: [[title, `${size(wholeSize)}. ${command} prints all of it.`]], contents: { "Its start": base64 } };
 }
 
 // src/views/failures.ts
@@ -9639,7 +9641,8 @@ function finishedDetail(job) {
   if (job.sent_at) facts.push(["Sent", moment(job.sent_at)]);
   if (job.finished_at) facts.push(["Finished", moment(job.finished_at)]);
   if (job.result_dropped) facts.push(["Result", "Not kept, because there was no room."]);
-  facts.push(...optionFacts(job));
+  const result = valueParts("Result", job.result ?? "", job.result_size, "fitz queue get --raw");
+  facts.push(...result.facts, ...optionFacts(job));
   if (job.last_error) facts.push(["Earlier error", job.last_error]);
   const payload = { ...job, size: job.size ?? 0, has_attachment: job.attachment_size !== void 0 };
   facts.push(...payloadFacts("Body", payload));
@@ -9650,7 +9653,7 @@ function finishedDetail(job) {
     facts,
     ...job.headers && { headers: job.headers.map(({ name, value }) => [name, value]) },
     contents: {
-      ...job.result && valueContent("Result", job.result, job.result_size),
+      ...job.result && result.contents,
       ...job.history_kept && bodyContent("Body", job.body ?? "", payload)
     }
   };
@@ -9898,7 +9901,7 @@ function failureEvent(failure2) {
   return {
     at: failure2.failed_at,
     look: "bad",
-    title: `Attempt ${failure2.attempt} failed`,
+    title: `Failure in attempt ${failure2.attempt}`,
     details: [element("p", {}, printable2(failure2.reason)), element("p", { class: "note" }, about)]
   };
 }
@@ -9946,7 +9949,7 @@ function summary({ flow: flow2, chosen, timeline }) {
   const forgotten = !inQueue(chosen) && !chosen.history_kept;
   if (forgotten && (timeline || flow2.job_count === 1)) return `This job has ended. ${historyNeeds}`;
   if (flow2.job_count === 1 && chosen.step_count === 0) return "This job has no steps, and no job waits for it.";
-  if (timeline) return "Choose a step to see all of its value, or a job to see its own timeline.";
+  if (timeline) return "Choose a step to see its value, or a job to see its own timeline.";
   const all = `${flow2.partial ? "at least " : ""}${counted(flow2.job_count, "job")}`;
   const rest = flow2.jobs.length < flow2.job_count ? " Choose a job or a step to see more around it." : "";
   const partial = flow2.partial ? " The flow is too large to examine in full." : "";
@@ -10049,6 +10052,7 @@ var FlowView = class extends View {
     const step = chosen.steps.find(({ name }) => name === shown.step);
     const open2 = element("a", { href: queueLink(shown, chosen) }, "Open in its queue");
     const actions = inQueue(chosen) ? [this.#actions.runNowButton(), this.#actions.signalButton(), open2] : [this.#actions.rerunButton(), chosen.history_kept ? open2 : ""];
+    const value = valueParts("Value", flow2.value ?? "", flow2.value_size, "fitz queue steps --raw");
     return {
       title: `Job ${chosen.id}`,
       badge: jobBadge(chosen),
@@ -10058,9 +10062,10 @@ var FlowView = class extends View {
         ["Queue", chosen.route],
         ...relations(shown),
         ...step ? [["Step", step.name]] : [],
-        ...step?.has_failure ? [["Failure", flow2.failure ?? ""]] : []
+        ...step?.has_failure ? [["Failure", flow2.failure ?? ""]] : [],
+        ...value.facts
       ],
-      contents: step?.has_value ? valueContent("Value", flow2.value ?? "", flow2.value_size) : {}
+      contents: step?.has_value ? value.contents : {}
     };
   }
 };

@@ -139,7 +139,7 @@ test('a timeline has each step with its value, each failed attempt and each chil
   await unlock(page);
   await follow(page, 'Show the timeline');
   const timeline = text(page, '.timeline');
-  await eventually(timeline, /Sent.*<i>reserve\s+<img src=x.*Attempt 1 failed\s+<i>no carrier\s+caused by <b>refused/s);
+  await eventually(timeline, /Sent.*<i>reserve\s+<img src=x.*Failure in attempt 1\s+<i>no carrier\s+caused by <b>refused/s);
   await eventually(timeline, /reserve.*pay\s+1 of 2 done\s+completed job 2 in.*ready job 3 in/s);
   await follow(page, '<i>reserve');
   await eventually(text(page, '#flow .viewer pre'), markup);
@@ -169,7 +169,7 @@ test('a flow shows the start of a large value, and the trace of a step failure t
   await eventually(text(page, '#jobs .failures details[open]'), /step "ship" failed: Error: no carrier.*ship\.js:7/s);
   await follow(page, 'Show the timeline');
   await follow(page, 'draft');
-  await eventually(text(page, '#flow .viewer'), /Value: the first 16.* of (39|40).*<img src=x/s);
+  await eventually(text(page, '#flow .inspector'), /39.* fitz queue steps --raw prints all.*Its start.*<img src=x/s);
   assert.equal(await markupElements(page), 0);
 });
 
@@ -203,7 +203,7 @@ test('a finished flow is found by its body, shows what it did, and runs again', 
   await eventually(text(page, '#finished .viewer pre'), '<i>order 5217');
   await follow(page, 'Show the timeline');
   const timeline = text(page, '.timeline');
-  await eventually(timeline, /Sent.*reserve\s+<img src=x.*Attempt 1 failed\s+<i>no carrier.*Completed/s);
+  await eventually(timeline, /Sent.*reserve\s+<img src=x.*Failure in attempt 1\s+<i>no carrier.*Completed/s);
   await eventually(timeline, /pay took.*2 of 2 done\s+completed job 2 in.*completed job 3 in.*approval.*"yes"/s);
   await eventually(text(page, '#flow details[open]'), /<b>refused.*at <img src=x/s);
   assert.equal(await markupElements(page), 0);

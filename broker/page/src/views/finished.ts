@@ -7,7 +7,7 @@ import { find, onTyped } from '../dom.js';
 import { count, counted, instant, moment, printable } from '../format.js';
 import { type Answers, queueFinishedPath, queueJobPath } from '../gen/admin.js';
 import type { Detail, Fact } from '../inspector.js';
-import { bodyContent, payloadFacts, valueContent } from '../payload.js';
+import { bodyContent, payloadFacts, valueParts } from '../payload.js';
 import { link } from '../view.js';
 import { FailureSection, hasFailed } from './failures.js';
 import { historyNeeds } from './flow_parts.js';
@@ -41,7 +41,8 @@ export function finishedDetail(job: Job): Detail {
   if (job.sent_at) facts.push(['Sent', moment(job.sent_at)]);
   if (job.finished_at) facts.push(['Finished', moment(job.finished_at)]);
   if (job.result_dropped) facts.push(['Result', 'Not kept, because there was no room.']);
-  facts.push(...optionFacts(job));
+  const result = valueParts('Result', job.result ?? '', job.result_size, 'fitz queue get --raw');
+  facts.push(...result.facts, ...optionFacts(job));
   if (job.last_error) facts.push(['Earlier error', job.last_error]);
   const payload = { ...job, size: job.size ?? 0, has_attachment: job.attachment_size !== undefined };
   facts.push(...payloadFacts('Body', payload));
@@ -52,7 +53,7 @@ export function finishedDetail(job: Job): Detail {
     facts,
     ...(job.headers && { headers: job.headers.map(({ name, value }): Fact => [name, value]) }),
     contents: {
-      ...(job.result && valueContent('Result', job.result, job.result_size)),
+      ...(job.result && result.contents),
       ...(job.history_kept && bodyContent('Body', job.body ?? '', payload)),
     },
   };

@@ -4,7 +4,7 @@ import { element, find, redraw, setText } from '../dom.js';
 import { count, counted, printable } from '../format.js';
 import { type Answers, queueJobPath } from '../gen/admin.js';
 import { type Detail, drawDetail } from '../inspector.js';
-import { valueContent } from '../payload.js';
+import { valueParts } from '../payload.js';
 import { View } from '../view.js';
 import { FailureSection } from './failures.js';
 import { FlowActions } from './flow_actions.js';
@@ -23,7 +23,7 @@ function summary({ flow, chosen, timeline }: Shown): string {
   const forgotten = !inQueue(chosen) && !chosen.history_kept;
   if (forgotten && (timeline || flow.job_count === 1)) return `This job has ended. ${historyNeeds}`;
   if (flow.job_count === 1 && chosen.step_count === 0) return 'This job has no steps, and no job waits for it.';
-  if (timeline) return 'Choose a step to see all of its value, or a job to see its own timeline.';
+  if (timeline) return 'Choose a step to see its value, or a job to see its own timeline.';
   const all = `${flow.partial ? 'at least ' : ''}${counted(flow.job_count, 'job')}`;
   const rest = flow.jobs.length < flow.job_count ? ' Choose a job or a step to see more around it.' : '';
   const partial = flow.partial ? ' The flow is too large to examine in full.' : '';
@@ -138,6 +138,7 @@ export class FlowView extends View {
     const actions = inQueue(chosen)
       ? [this.#actions.runNowButton(), this.#actions.signalButton(), open]
       : [this.#actions.rerunButton(), chosen.history_kept ? open : ''];
+    const value = valueParts('Value', flow.value ?? '', flow.value_size, 'fitz queue steps --raw');
     return {
       title: `Job ${chosen.id}`,
       badge: jobBadge(chosen),
@@ -148,8 +149,9 @@ export class FlowView extends View {
         ...relations(shown),
         ...(step ? [['Step', step.name] as const] : []),
         ...(step?.has_failure ? [['Failure', flow.failure ?? ''] as const] : []),
+        ...value.facts,
       ],
-      contents: step?.has_value ? valueContent('Value', flow.value ?? '', flow.value_size) : {},
+      contents: step?.has_value ? value.contents : {},
     };
   }
 }

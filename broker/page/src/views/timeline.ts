@@ -73,7 +73,7 @@ function failureEvent(failure: Failure): Event {
   return {
     at: failure.failed_at,
     look: 'bad',
-    title: `Attempt ${failure.attempt} failed`,
+    title: `Failure in attempt ${failure.attempt}`,
     details: [element('p', {}, printable(failure.reason)), element('p', { class: 'note' }, about)],
   };
 }
