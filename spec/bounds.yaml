@@ -1087,6 +1087,10 @@ bounds:
     {default: 16777216, unit: "bytes that those flows add to the index, and as many of values and children", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005; the job waits for room. From half of it on, only the first of those flows continues",
      because: "A flow that sends children without end must not fill the memory."}
+  queue_value_excess_bytes_max:
+    {default: 1073741824, unit: "bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
+     beyond: "10006; a step's upload is repeated. From half of it on, only the first finishing flow begins steps (Q-146)",
+     because: "A step begins before the size of its value is known, and its flow frees room only by finishing."}
   queue_overhead:
     {default: 4096, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",

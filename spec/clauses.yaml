@@ -565,7 +565,7 @@ clauses:
   Q-212: {proof: [{test: broker/queue TestCheckAndSalvageOfHistories}]}
   Q-213: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestLargeValuesAreFilesOfTheirRows}, {test: broker/queue TestInvalidFileOfAValueIsRejected}, {test: broker/queue TestLargeValuesDoNotCountForTheQueuesBytes}]}
   Q-214: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestCompletionWithAnUnknownFileIsARetry}, {test: broker/queue TestDroppedResultIsNeverAnEmptyOne}, {test: broker/queue TestLateCompletionKeepsALargeResult}, {test: broker/queue TestWaitHasALargeResultWithoutARecord}]}
-  Q-215: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestValueMayExceedTheQuotaByHalf}, {test: broker/queue TestLargeValuesNeedFormat14}]}
+  Q-215: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestValuesMayExceedTheQuota}, {test: broker/queue TestBacklogOfLargeValuesDrainsWithoutRepeatingAStep}, {test: broker/queue TestLargeValuesNeedFormat14}]}
   Q-216: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestOlderClientNeverSeesAnEmptyValue}, {test: broker/queue TestOperatorSeesTheStartOfALargeValue}]}
   Q-217: {proof: [{test: broker/queue TestSalvageOfLargeValues}]}
   Q-218: {proof: [{scenario: queue/VALUES-SDK}]}

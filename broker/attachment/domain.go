@@ -250,7 +250,7 @@ func (d *Domain) start(s peer.Session, name filestore.Name, req *wire.Attachment
 	defer d.mu.Unlock()
 	most, names := d.Limits.AttachmentsPerFamilyMax, d.Store.FileStore().Usage(name.Family).CountedNames()
 	if req.Value {
-		names -= store.ValueExcess(most)
+		names -= most / 2
 	}
 	if names >= most {
 		return failure{wire.CodeAttachmentFull, fmt.Sprintf("the family has reached attachments_per_family_max (%d files and pipes)", most)}

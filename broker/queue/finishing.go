@@ -71,7 +71,7 @@ func (f *family) mayFinish(j *backlog.Job, v *roomVerdict, n *backlog.Need, ahea
 	if !admitted {
 		rank += int(ahead)
 	}
-	if !admitted && rank >= bounds.QueueFinishingFlowsMax {
+	if !admitted && rank >= bounds.QueueFinishingFlowsMax || rank > 0 && v.firstOnly {
 		return false
 	}
 	x, held := &f.finishing, f.heldByFlows()

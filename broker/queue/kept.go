@@ -93,7 +93,7 @@ func (f *family) keptSteps(s peer.Session, call peer.Call, r pattern.Route, req 
 		}
 		reply, err := pageOfKeptSteps(kept, outline)
 		if err == nil {
-			f.replySteps(s, call, reply)
+			f.replySteps(s, call, reply, req.OmitValues)
 		}
 		return err
 	})

@@ -3,6 +3,7 @@ package queue_test
 import (
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -267,15 +268,23 @@ func TestWaitHasALargeResultWithoutARecord(t *testing.T) {
 	equal(t, late.ResultDropped && !late.HasResultFile, true)
 }
 
+// limitedFiles returns the options of two worlds, in which a quota or the limit of files has a size.
+func limitedFiles(size, valueExcess int64) map[string]storetest.Options {
+	return map[string]storetest.Options{
+		"quota": {Memory: true, Quotas: store.Quotas{1: size}, Limits: func(l *bounds.Limits) {
+			l.QueueValueExcessBytesMax, l.QueueFinishingBytesMax = valueExcess, 20_000
+		}},
+		"files": {Memory: true, Limits: func(l *bounds.Limits) {
+			l.QueueValueExcessBytesMax, l.QueueFinishingBytesMax, l.AttachmentFamilyBytesMax = valueExcess, 20_000, size
+		}},
+	}
+}
+
 //
-func TestValueMayExceedTheQuotaByHalf(t *testing.T) {
+func TestValuesMayExceedTheQuota(t *testing.T) {
 	const limit, values = 1 << 20, 8
-	for name, options := range map[string]storetest.Options{
-		"quota": {Quotas: store.Quotas{1: limit}},
-		"bytes": {Limits: func(l *bounds.Limits) { l.AttachmentFamilyBytesMax = limit }},
-	} {
+	for name, options := range limitedFiles(limit, limit/4) {
 		t.Run(name, func(t *testing.T) {
-			options.Memory = true
 			s := world{storetest.New(t, options), t}.historian()
 			payload, bodies, large := make([]byte, limit/values-1000), 0, 0
 			for _, code := s.TryUpload(payload); code == 0; _, code = s.TryUpload(payload) {
@@ -284,8 +293,59 @@ func TestValueMayExceedTheQuotaByHalf(t *testing.T) {
 			for _, code := s.tryValue(payload); code == 0; _, code = s.tryValue(payload) {
 				large++
 			}
-			equal(t, [2]int{bodies, large}, [2]int{values, values / 2})
+			equal(t, [2]int{bodies, large}, [2]int{values, values/2 + values/4})
 		})
+	}
+}
+
+// the steps that run at once take several times the limit, and the whole backlog much more than the values' excess.
+func TestBacklogOfLargeValuesDrainsWithoutRepeatingAStep(t *testing.T) {
+	const flows, steps, workers, valueBytes = 60, 4, 16, 20_000
+	for name, options := range limitedFiles(5*valueBytes, 50*valueBytes) {
+		t.Run(name, func(t *testing.T) {
+			w := world{storetest.New(t, options), t}
+			s, stored, completed := w.historian(), map[uint64]int{}, 0
+			s.send(make([]entry, flows)...)
+			for round := 0; completed < flows; round++ {
+				if round > 10*flows*steps {
+					t.Fatalf("only %d flows have completed", completed)
+				}
+				var taken wire.QueueTakeReply
+				equal(t, s.Call(wire.TypeQueueTake, taking(workers, 0), &taken), 0)
+				var running []delivery
+				for _, d := range taken.Deliveries {
+					begin := wire.QueueStepsRequest{Route: jobs, MessageID: d.MessageID, Name: fmt.Sprint(stored[d.MessageID]), HasName: true}
+					if stored[d.MessageID] == steps {
+						s.settle(outcome(d, complete, ""))
+						completed++
+					} else if s.Call(wire.TypeQueueSteps, &begin, nil) == 0 {
+						running = append(running, d)
+					} else {
+						s.settle(after(time.Second, outcome(d, wire.QueueOutcomeSnooze, "")))
+					}
+				}
+				for _, d := range running {
+					s.setLarge(d.MessageID, fmt.Sprint(stored[d.MessageID]))
+					stored[d.MessageID]++
+					s.settle(after(6*time.Second, outcome(d, wire.QueueOutcomeSnooze, "")))
+				}
+				w.Advance(3 * time.Second)
+			}
+		})
+	}
+}
+
+func TestStepsCanBeListedWithoutValues(t *testing.T) {
+	_, s := keeping(t, nil)
+	d := s.runDrafts()
+	s.set(d.MessageID, "small", "v")
+	for range 2 {
+		r := finishedSteps(d.MessageID)
+		r.OmitValues, r.HasOmitValues = true, true
+		steps := s.listSteps(r)
+		equal(t, len(steps), 4)
+		equal(t, slices.ContainsFunc(steps, func(x wire.QueueStep) bool { return x.HasValue || x.HasValueFile }), false)
+		s.stale(outcome(d, complete, ""))
 	}
 }
 

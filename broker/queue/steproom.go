@@ -52,6 +52,7 @@ type gauge struct {
 	size, excess int64
 	free         int64 // negative beyond the limit
 	held         int64 // by started flows
+	files        int64 // the large values among that
 	added        int64 // by the request
 	crowded      bool  // the rest is kept for other queues
 }
@@ -66,7 +67,7 @@ func (g *gauge) stopsNewFlows(ahead int64) bool {
 // overdraft returns how much started flows would hold beyond the limit. What a start has loaded beyond it is not theirs.
 func (g *gauge) overdraft(ahead int64) int64 { return min(-g.free, g.held) + g.added*(ahead+1) }
 
-// heldByFlows returns what the family's started flows hold in memory and on disk.
+// heldByFlows returns what the family's started flows hold in memory and on disk, apart from their large values.
 func (f *family) heldByFlows() [media]int64 {
 	children := &f.Jobs.Totals().Children
 	return [media]int64{f.Flows.Bytes() + children.Index, f.Flows.Bytes() + f.Flows.StoredBytes() + children.Bytes}
@@ -93,13 +94,19 @@ func (f *family) gauges(all []gauge, n *backlog.Need, inQuota int64) []gauge {
 		limited("queue_depth_max", inMemory, f.Limits.QueueDepthMax, depth, children.Jobs, n.Jobs)
 	}
 	limited("queue_bytes_max", onDisk, f.Limits.QueueBytesMax, bytes, f.Flows.ValueBytesOf(n.Path)+children.Bytes, n.Bytes)
+	files := f.Flows.FileBytes()
 	if quota := f.Store.Quota(); quota > 0 {
-		limited(quotaGauge, onDisk, quota, quota-inQuota, held[onDisk], n.Bytes)
+		limited(quotaGauge, onDisk, quota, quota-inQuota, held[onDisk]+files, n.Bytes)
+		all[len(all)-1].files = files
+	}
+	if files > 0 {
+		limited(filesGauge, onDisk, f.Limits.AttachmentFamilyBytesMax, f.Store.FileBytes(), files, 0)
+		all[len(all)-1].files = files
 	}
 	return all
 }
 
-const quotaGauge = "storage_quota"
+const quotaGauge, filesGauge = "storage_quota", "attachment_family_bytes_max"
 
 func (f *family) indexGauges(all []gauge, n *backlog.Need, held int64) []gauge {
 	add := func(name string, size, excess, free, weight int64) {
@@ -146,6 +153,7 @@ type roomVerdict struct {
 	beyond    [media]bool       // where it exceeds the excess, so that only a finishing flow gets it
 	within    [media]bool       // where the limits that it uses are all within their excess
 	pilotOnly bool              // new flows must wait, but the excess has room for a pilot
+	firstOnly bool              // large values have used half of their own excess, and the rest is for one finishing flow
 }
 
 func (v *roomVerdict) needsFinishingSlot() bool { return v.beyond != [media]bool{} }
@@ -160,7 +168,7 @@ func (f *family) judgeRoom(s stage, n *backlog.Need, ahead int64) (v roomVerdict
 		}
 	}
 	v.within = [media]bool{n.Index > 0, n.Stores}
-	for _, g := range f.gauges(make([]gauge, 0, 5), n, inQuota) {
+	for _, g := range f.gauges(make([]gauge, 0, 6), n, inQuota) {
 		overdraft := g.overdraft(ahead)
 		switch {
 		case overdraft <= g.excess:
@@ -170,8 +178,9 @@ func (f *family) judgeRoom(s stage, n *backlog.Need, ahead int64) (v roomVerdict
 			continue
 		case s == firstStep && g.stopsNewFlows(ahead), s == earlySignal:
 			return roomVerdict{rejection: f.noRoom(g.name, n.Path)}
-		case s != finishedWork || overdraft > 2*g.excess+f.finishingBytes(g.medium):
+		case s != finishedWork || overdraft-g.files > 2*g.excess+f.finishingBytes(g.medium): // their upload has limited the files
 			v.beyond[g.medium], v.rejection = true, f.noRoom(g.name, n.Path)
+			v.firstOnly = v.firstOnly || g.files > 0 && overdraft-2*g.excess > f.Limits.QueueValueExcessBytesMax/2
 		}
 		v.within[g.medium] = false
 	}
@@ -186,7 +195,7 @@ func (f *family) noRoom(limit, path string) *domain.Rejection {
 	switch q := f.Jobs.Queue(path); {
 	case limit == quotaGauge:
 		return reject(wire.CodeQueueFull, f.Store.TextQuota())
-	case q == nil || limit == state.FamilyIndexLimit || limit == state.TotalIndexLimit:
+	case q == nil || limit == filesGauge || limit == state.FamilyIndexLimit || limit == state.TotalIndexLimit:
 		return full(limit, "family", f.Jobs.Totals().Jobs[backlog.Dead])
 	default:
 		return full(limit, "queue", q.Count(backlog.Dead))

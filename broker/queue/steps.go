@@ -63,10 +63,10 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
 		}
-		reply := pageOfSteps(steps, now)
+		reply, omitValues := pageOfSteps(steps, now), req.OmitValues
 		steps = steps[:len(reply.Steps)]
 		f.whenDurable(s, call, slices.ContainsFunc(steps, (*flow.Step).Writing), func(call peer.Call) {
-			f.answerSteps(s, call, steps, reply)
+			f.answerSteps(s, call, steps, reply, omitValues)
 		})
 	})
 }
@@ -115,7 +115,7 @@ func pageOfSteps(steps []*flow.Step, now clock.Instant) *wire.QueueStepsReply {
 }
 
 // answerSteps reads the values and failures of a page and replies, without the lock.
-func (f *family) answerSteps(s peer.Session, call peer.Call, steps []*flow.Step, reply *wire.QueueStepsReply) {
+func (f *family) answerSteps(s peer.Session, call peer.Call, steps []*flow.Step, reply *wire.QueueStepsReply, omitValues bool) {
 	room := stepsRoom
 	for i, step := range steps {
 		item, valueBytes := &reply.Steps[i], 0
@@ -134,13 +134,15 @@ func (f *family) answerSteps(s peer.Session, call peer.Call, steps []*flow.Step,
 			break
 		}
 	}
-	f.replySteps(s, call, reply)
+	f.replySteps(s, call, reply, omitValues)
 }
 
 // replySteps replies with a page, unless the session cannot fetch one of its values.
-func (f *family) replySteps(s peer.Session, call peer.Call, reply *wire.QueueStepsReply) {
+func (f *family) replySteps(s peer.Session, call peer.Call, reply *wire.QueueStepsReply, omitValues bool) {
 	for i := range reply.Steps {
-		if !f.offerOrReject(s, call, store.File(reply.Steps[i].ValueFile)) {
+		if step := &reply.Steps[i]; omitValues {
+			step.HasValue, step.HasValueFile = false, false
+		} else if !f.offerOrReject(s, call, store.File(step.ValueFile)) {
 			return
 		}
 	}

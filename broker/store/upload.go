@@ -38,13 +38,16 @@ func (t Tenant) FileRoom(bytes int64) (wire.Code, string) { return t.fileRoom(by
 // finishing, so it may exceed the family's own limits.
 func (t Tenant) ValueRoom(bytes int64) (wire.Code, string) { return t.fileRoom(bytes, true) }
 
-// ValueExcess returns how far large values may exceed such a limit.
-func ValueExcess(limit int64) int64 { return limit / 2 }
+// valueExcess returns how far large values may exceed such a limit.
+func (t Tenant) valueExcess(limit int64) int64 {
+	const most = plenty / 4 // so that no sum overflows
+	return min(limit/2, most) + min(t.limits.QueueValueExcessBytesMax, most)
+}
 
 func (t Tenant) fileRoom(bytes int64, isValue bool) (wire.Code, string) {
 	var inFiles, inQuota int64
 	if isValue {
-		inFiles, inQuota = ValueExcess(t.limits.AttachmentFamilyBytesMax), ValueExcess(min(t.Quota(), plenty))
+		inFiles, inQuota = t.valueExcess(t.limits.AttachmentFamilyBytesMax), t.valueExcess(t.Quota())
 	}
 	if reason := t.Store.Refusal(Reading); reason != "" {
 		return wire.CodeAttachmentBusy, reason

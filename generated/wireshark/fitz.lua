@@ -2106,6 +2106,8 @@ layouts["queue.steps.request"] = {
     doc = "Start after the step with this name."},
   {name = "finished", kind = "bool", presence = "tail_flag",
     doc = "Also find a completed or cancelled job, if its queue has keep_history."},
+  {name = "omit_values", kind = "bool", presence = "tail_flag",
+    doc = "List the steps without their values, which may be large."},
 }
 layouts["queue.steps.reply"] = {
   {name = "next", kind = "string", presence = "flag",
@@ -3277,7 +3279,7 @@ layouts["attachment.create.request"] = {
   {name = "pipe", kind = "bool",
     doc = "Hand each block to one reader instead of storing it."},
   {name = "value", kind = "bool", presence = "tail_flag",
-    doc = "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the family's limits by half."},
+    doc = "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the family's limits."},
 }
 layouts["attachment.create.reply"] = {
   {name = "id", kind = "uuid",

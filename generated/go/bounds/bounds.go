@@ -671,6 +671,10 @@ const (
 	// operator may change it. Beyond it: 4005; the job waits for room. From half of it on, only the first of those flows
 	// continues.
 	QueueFinishingBytesMax = 16777216
+	// QueueValueExcessBytesMax: bytes by which large values may exceed one and a half times the quota or
+	// attachment_family_bytes_max, per family. An operator may change it. Beyond it: 10006; a step's upload is repeated.
+	// From half of it on, only the first finishing flow begins steps.
+	QueueValueExcessBytesMax = 1073741824
 	// QueueOverhead: bytes, per accounting.
 	QueueOverhead = 4096
 	// QueueCacheBodiesMax: bodies that were read ahead, or have just come to a short queue, per broker. Beyond it: they are
@@ -1381,6 +1385,7 @@ var All = []Bound{
 	{Name: "queue_flow_excess_bytes_max", Default: QueueFlowExcessBytesMax, Unit: "bytes beyond queue_index_bytes_max, 0 for a quarter of it", Scope: "started flows of a family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005, except for queue_finishing_flows_max flows; the job waits for room (Q-146)", Because: "Only a flow that can store its next step can finish and free its room."},
 	{Name: "queue_finishing_flows_max", Default: QueueFinishingFlowsMax, Unit: "flows that continue beyond the excess", Scope: "family", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4005; the job waits until one of them has ended", Because: "A few flows that run to their end free room, where all together would only use more."},
 	{Name: "queue_finishing_bytes_max", Default: QueueFinishingBytesMax, Least: 1, Unit: "bytes that those flows add to the index, and as many of values and children", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005; the job waits for room. From half of it on, only the first of those flows continues", Because: "A flow that sends children without end must not fill the memory."},
+	{Name: "queue_value_excess_bytes_max", Default: QueueValueExcessBytesMax, Least: 1, Unit: "bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006; a step's upload is repeated. From half of it on, only the first finishing flow begins steps (Q-146)", Because: "A step begins before the size of its value is known, and its flow frees room only by finishing."},
 	{Name: "queue_overhead", Default: QueueOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The index cost of an empty queue, plus four times its route length."},
 	{Name: "queue_cache_bodies_max", Default: QueueCacheBodiesMax, Unit: "bodies that were read ahead, or have just come to a short queue", Scope: "broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "they are read again", Because: "Sixteen backlogs can be read at a time."},
 	{Name: "queue_cache_body_max", Default: QueueCacheBodyMax, Unit: "bytes", Scope: "body that counts for queue_cache_bodies_max", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the body is not prefetched", Because: "A larger body fills a whole block of a table file."},

@@ -151,6 +151,7 @@ type Limits struct {
 	QueueIndexTotalBytesMax            int64 // bytes incl. overhead, 0 for no limit
 	QueueFlowExcessBytesMax            int64 // bytes beyond queue_index_bytes_max, 0 for a quarter of it
 	QueueFinishingBytesMax             int64 // bytes that those flows add to the index, and as many of values and children
+	QueueValueExcessBytesMax           int64 // bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max
 	WritersWaitingPerSessionMax        int64 // parked writes of one domain
 	WritersWaitingBytesMax             int64 // bytes of the parked writes of one domain, each counted with 256 more
 	AttachmentBytesMax                 int64 // bytes
@@ -375,6 +376,7 @@ func Default() Limits {
 		QueueIndexTotalBytesMax:            QueueIndexTotalBytesMax,
 		QueueFlowExcessBytesMax:            QueueFlowExcessBytesMax,
 		QueueFinishingBytesMax:             QueueFinishingBytesMax,
+		QueueValueExcessBytesMax:           QueueValueExcessBytesMax,
 		WritersWaitingPerSessionMax:        WritersWaitingPerSessionMax,
 		WritersWaitingBytesMax:             WritersWaitingBytesMax,
 		AttachmentBytesMax:                 AttachmentBytesMax,
@@ -774,6 +776,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueFlowExcessBytesMax
 	case "queue_finishing_bytes_max":
 		return &l.QueueFinishingBytesMax
+	case "queue_value_excess_bytes_max":
+		return &l.QueueValueExcessBytesMax
 	case "writers_waiting_per_session_max":
 		return &l.WritersWaitingPerSessionMax
 	case "writers_waiting_bytes_max":

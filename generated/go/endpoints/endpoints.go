@@ -828,6 +828,7 @@ var All = []httpshape.Endpoint{
 		{Name: "name", Kind: "string", Path: "Name?", Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "after", Kind: "string", Path: "After?", Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "finished", Kind: "bool", Path: "Finished?"},
+		{Name: "omit_values", Kind: "bool", Path: "OmitValues?"},
 		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "next", Kind: "string", Path: "Next?"},

@@ -2678,6 +2678,9 @@ type QueueStepsOptions struct {
 	// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
 	// with conn.unsupported if the broker lacks the capability job_history.
 	Finished bool
+	// List the steps without their values, which may be large. The default is false. Setting it fails with
+	// conn.unsupported if the broker lacks the capability job_history.
+	OmitValues bool
 }
 
 // Steps yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
@@ -2701,6 +2704,9 @@ func (c *QueueClient) Steps(ctx context.Context, route string, messageID uint64,
 	}
 	if o.Finished {
 		request.Finished, request.HasFinished = o.Finished, true
+	}
+	if o.OmitValues {
+		request.OmitValues, request.HasOmitValues = o.OmitValues, true
 	}
 	listing := paged(&e, func(cursor string, resumed bool) (listingPage[wire.QueueStep, string], error) {
 		request := request // each loop over the result starts from the first page

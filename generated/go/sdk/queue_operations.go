@@ -833,6 +833,9 @@ var QueueStepsOperation = Operation{
 		if m.(*wire.QueueStepsRequest).HasFinished {
 			needs |= wire.CapJobHistory
 		}
+		if m.(*wire.QueueStepsRequest).HasOmitValues {
+			needs |= wire.CapJobHistory
+		}
 		return needs
 	},
 	ReadOnly: true,

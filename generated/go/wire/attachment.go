@@ -17,7 +17,7 @@ type AttachmentCreateRequest struct {
 	// Hand each block to one reader instead of storing it.
 	Pipe bool
 	// The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the
-	// family's limits by half; on the wire only with HasValue.
+	// family's limits; on the wire only with HasValue.
 	Value    bool
 	HasValue bool
 }

@@ -30,7 +30,7 @@ var layoutAttachmentCreateRequest = codec.Layout{
 			Name:     "value",
 			Field:    &fieldAttachmentCreateRequest_Value,
 			Type:     codec.TypeBool,
-			Doc:      "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the family's limits by half.",
+			Doc:      "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the family's limits.",
 			Presence: codec.TailFlagged,
 		},
 	},

@@ -10898,12 +10898,15 @@ type QueueStepsRequest struct {
 	// Also find a completed or cancelled job, if its queue has keep_history; on the wire only with HasFinished.
 	Finished    bool
 	HasFinished bool
+	// List the steps without their values, which may be large; on the wire only with HasOmitValues.
+	OmitValues    bool
+	HasOmitValues bool
 }
 
 // Sizes of a QueueStepsRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStepsRequestMinSize = 14
-	QueueStepsRequestMaxSize = 4376
+	QueueStepsRequestMaxSize = 4378
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10934,24 +10937,32 @@ func (m *QueueStepsRequest) write(w *codec.Writer) {
 	if m.HasAfter {
 		w.String(&fieldQueueStepsRequest_After, m.After, bounds.QueueStepNameBytesMax)
 	}
-	if m.HasFinished {
+	if m.HasFinished || m.HasOmitValues {
 		w.Bool(m.HasFinished)
 	}
 	if m.HasFinished {
 		w.Bool(m.Finished)
 	}
+	if m.HasOmitValues {
+		w.Bool(m.HasOmitValues)
+	}
+	if m.HasOmitValues {
+		w.Bool(m.OmitValues)
+	}
 }
 
 // QueueStepsRequestView is a QueueStepsRequest whose text, bytes and lists alias the value that it was read from.
 type QueueStepsRequestView struct {
-	Route       []byte
-	MessageID   uint64
-	Name        []byte
-	HasName     bool
-	After       []byte
-	HasAfter    bool
-	Finished    bool
-	HasFinished bool
+	Route         []byte
+	MessageID     uint64
+	Name          []byte
+	HasName       bool
+	After         []byte
+	HasAfter      bool
+	Finished      bool
+	HasFinished   bool
+	OmitValues    bool
+	HasOmitValues bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10966,14 +10977,16 @@ func (v *QueueStepsRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueStepsRequestView) Owned() QueueStepsRequest {
 	return QueueStepsRequest{
-		Route:       string(v.Route),
-		MessageID:   v.MessageID,
-		Name:        string(v.Name),
-		HasName:     v.HasName,
-		After:       string(v.After),
-		HasAfter:    v.HasAfter,
-		Finished:    v.Finished,
-		HasFinished: v.HasFinished,
+		Route:         string(v.Route),
+		MessageID:     v.MessageID,
+		Name:          string(v.Name),
+		HasName:       v.HasName,
+		After:         string(v.After),
+		HasAfter:      v.HasAfter,
+		Finished:      v.Finished,
+		HasFinished:   v.HasFinished,
+		OmitValues:    v.OmitValues,
+		HasOmitValues: v.HasOmitValues,
 	}
 }
 
@@ -10991,6 +11004,12 @@ func (v *QueueStepsRequestView) read(r *codec.Reader) {
 	}
 	if v.HasFinished {
 		v.Finished = r.Bool(&fieldQueueStepsRequest_Finished)
+	}
+	if r.More() {
+		v.HasOmitValues = r.Bool(&fieldQueueStepsRequest_OmitValues)
+	}
+	if v.HasOmitValues {
+		v.OmitValues = r.Bool(&fieldQueueStepsRequest_OmitValues)
 	}
 }
 

@@ -1092,12 +1092,13 @@ const rulesQueueStepsRequest = "Q-130, Q-134, Q-165, Q-208, Q-210"
 
 // Fields of QueueStepsRequest as errors name them.
 var (
-	valueQueueStepsRequest           = codec.Field{Name: "queue.steps", Clause: rulesQueueStepsRequest}
-	fieldQueueStepsRequest_Route     = codec.Field{Name: "queue.steps.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueStepsRequest}
-	fieldQueueStepsRequest_MessageID = codec.Field{Name: "queue.steps.message_id", Clause: rulesQueueStepsRequest}
-	fieldQueueStepsRequest_Name      = codec.Field{Name: "queue.steps.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsRequest}
-	fieldQueueStepsRequest_After     = codec.Field{Name: "queue.steps.after", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsRequest}
-	fieldQueueStepsRequest_Finished  = codec.Field{Name: "queue.steps.finished", Clause: rulesQueueStepsRequest}
+	valueQueueStepsRequest            = codec.Field{Name: "queue.steps", Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_Route      = codec.Field{Name: "queue.steps.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_MessageID  = codec.Field{Name: "queue.steps.message_id", Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_Name       = codec.Field{Name: "queue.steps.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_After      = codec.Field{Name: "queue.steps.after", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_Finished   = codec.Field{Name: "queue.steps.finished", Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_OmitValues = codec.Field{Name: "queue.steps.omit_values", Clause: rulesQueueStepsRequest}
 )
 
 const rulesQueueStepsReply = "Q-130, Q-134, Q-165, Q-208, Q-210"

@@ -4191,6 +4191,13 @@ var layoutQueueStepsRequest = codec.Layout{
 			Doc:      "Also find a completed or cancelled job, if its queue has keep_history.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "omit_values",
+			Field:    &fieldQueueStepsRequest_OmitValues,
+			Type:     codec.TypeBool,
+			Doc:      "List the steps without their values, which may be large.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 

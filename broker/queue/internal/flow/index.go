@@ -31,6 +31,7 @@ type Index struct {
 
 	steps, outcomes, bytes int64
 	storedBytes            int64 // of all values and results
+	fileBytes              int64
 	waits                  waitCounts
 }
 

@@ -109,7 +109,8 @@ func (x *Index) putOutcome(n *Node, row *rows.Outcome) {
 	if !n.hasOutcome {
 		x.outcomes++
 	}
-	x.storedBytes += int64(row.Content().Size() - n.ResultBytes())
+	x.chargeValue(n.ResultBytes(), -1)
+	x.chargeValue(row.Content().Size(), 1)
 	n.hasOutcome, n.resultBytes = true, uint32(row.Content().Size())
 }
 
@@ -117,7 +118,7 @@ func (x *Index) putOutcome(n *Node, row *rows.Outcome) {
 func (x *Index) ForgetOutcome(id uint64) {
 	if n := x.nodes[id]; n != nil && n.hasOutcome {
 		x.outcomes--
-		x.storedBytes -= int64(n.resultBytes)
+		x.chargeValue(n.ResultBytes(), -1)
 		n.hasOutcome, n.resultBytes = false, 0
 		x.update(n)
 	}

@@ -63,11 +63,19 @@ func (x *Index) charge(s *Step, sign int64) {
 	if s.packed {
 		bytes = sign * PackedCharge(s.Name)
 	}
-	x.storedBytes += sign * int64(s.ValueBytes)
+	x.chargeValue(int(s.ValueBytes), sign)
 	x.steps += sign
 	x.bytes += bytes
 	s.Owner.queue.indexBytes += bytes
 	s.Owner.queue.valueBytes += sign * int64(s.RowBytes())
+}
+
+// chargeValue does that for a value or a result of some size.
+func (x *Index) chargeValue(size int, sign int64) {
+	x.storedBytes += sign * int64(rows.RowBytes(size))
+	if rows.IsLarge(size) {
+		x.fileBytes += sign * int64(size)
+	}
 }
 
 // chargeOwner does that for a job before its first step, or after its last.
@@ -81,8 +89,9 @@ func (x *Index) chargeOwner(n *Node, sign int64) {
 // Bytes returns what all steps count for queue_index_bytes_max.
 func (x *Index) Bytes() int64 { return x.bytes }
 
-// StoredBytes returns the length of all values and results, with the large ones.
+// StoredBytes returns what all values and results take in their rows, and FileBytes the length of the large ones.
 func (x *Index) StoredBytes() int64 { return x.storedBytes }
+func (x *Index) FileBytes() int64   { return x.fileBytes }
 
 // IndexBytesOf returns a queue's part of Bytes, and ValueBytesOf what its steps count for queue_bytes_max.
 func (x *Index) IndexBytesOf(path string) int64 { return x.usageOf(path).indexBytes }

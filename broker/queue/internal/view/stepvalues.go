@@ -8,7 +8,6 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/flowmap"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/state"
-	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
@@ -43,10 +42,7 @@ func (x flowSource) addValues(ctx context.Context, job flowmap.Ref, steps []admi
 // that cannot be read is empty, so that the job can still be shown. The store logs that.
 func startOf(f *state.Family, v rows.Value, maxBytes int) []byte {
 	if v.File.Present() && maxBytes > 0 {
-		block, code, _ := f.Store.ReadBlock(context.Background(), v.File.ID, 0, make([]byte, filestore.BlockBytes))
-		if code == 0 {
-			v.Inline = block.Data()
-		}
+		v.Inline, _, _ = f.Store.ReadStart(context.Background(), v.File)
 	}
 	return v.Inline[:min(len(v.Inline), maxBytes, bounds.QueueResultBytesMax)]
 }

@@ -15,7 +15,7 @@ pub struct AttachmentCreateRequest {
     /// Hand each block to one reader instead of storing it.
     pub pipe: bool,
     /// The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed
-    /// the family's limits by half.
+    /// the family's limits.
     pub value: Option<bool>,
     pub _extensible: (),
 }

@@ -812,6 +812,9 @@ pub const QUEUE_FINISHING_FLOWS_MAX: u64 = 16;
 /// Bytes that those flows add to the index, and as many of values and children, per family.
 pub const QUEUE_FINISHING_BYTES_MAX: u64 = 16777216;
 
+/// Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per family.
+pub const QUEUE_VALUE_EXCESS_BYTES_MAX: u64 = 1073741824;
+
 /// Bytes, per accounting.
 pub const QUEUE_OVERHEAD: u64 = 4096;
 

@@ -304,6 +304,7 @@ async fn method_queue_steps(client: &crate::Client, v: &NamedValue) -> Result<Na
     let out = crate::QueueStepsOptions::default();
     let out = match v.get("name") { Some(x) => out.name(x.parse::<String>()?), None => out };
     let out = match v.get("finished") { Some(x) => out.finished(x.parse::<bool>()?), None => out };
+    let out = match v.get("omit_values") { Some(x) => out.omit_values(x.parse::<bool>()?), None => out };
     let (mut items, mut all) = (client.queue().steps(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out), Vec::new());
     while let Some(one) = items.next().await.transpose()? {
         all.push(show_queue_step(one));

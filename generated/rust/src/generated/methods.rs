@@ -3834,6 +3834,7 @@ impl crate::QueueClient {
 pub struct QueueStepsOptions {
     pub(crate) name: String,
     pub(crate) finished: bool,
+    pub(crate) omit_values: bool,
 }
 
 impl QueueStepsOptions {
@@ -3850,6 +3851,14 @@ impl QueueStepsOptions {
     #[must_use]
     pub fn finished(mut self, finished: bool) -> Self {
         self.finished = finished;
+        self
+    }
+
+    /// List the steps without their values, which may be large. The default is false. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability job_history.
+    #[must_use]
+    pub fn omit_values(mut self, omit_values: bool) -> Self {
+        self.omit_values = omit_values;
         self
     }
 }
@@ -3876,6 +3885,7 @@ impl crate::QueueClient {
                 message_id: message_id,
                 name: crate::core::method::unless_zero(options.name),
                 finished: crate::core::method::unless_zero(options.finished),
+                omit_values: crate::core::method::unless_zero(options.omit_values),
                 ..Default::default()
             })
         });

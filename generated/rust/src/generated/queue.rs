@@ -4578,6 +4578,8 @@ pub struct QueueStepsRequest {
     pub after: Option<String>,
     /// Also find a completed or cancelled job, if its queue has keep_history.
     pub finished: Option<bool>,
+    /// List the steps without their values, which may be large.
+    pub omit_values: Option<bool>,
     pub _extensible: (),
 }
 
@@ -4593,10 +4595,16 @@ impl Record for QueueStepsRequest {
         if let Some(v) = &self.after {
             w.field("after", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
-        if self.finished.is_some() {
+        if self.finished.is_some() || self.omit_values.is_some() {
             w.flag(self.finished.is_some());
         }
         if let Some(v) = &self.finished {
+            w.flag(*v);
+        }
+        if self.omit_values.is_some() {
+            w.flag(self.omit_values.is_some());
+        }
+        if let Some(v) = &self.omit_values {
             w.flag(*v);
         }
     }
@@ -4607,7 +4615,8 @@ impl Record for QueueStepsRequest {
         let name = if r.flag()? { Some(r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?) } else { None };
         let after = if r.flag()? { Some(r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?) } else { None };
         let finished = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { route, message_id, name, after, finished, _extensible: () })
+        let omit_values = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, name, after, finished, omit_values, _extensible: () })
     }
 }
 
@@ -6659,6 +6668,7 @@ impl Request for QueueStepsRequest {
     fn needs(&self) -> u64 {
         super::session::capability::FLOWS
             | (if self.finished.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
+            | (if self.omit_values.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
 

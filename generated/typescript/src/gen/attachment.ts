@@ -16,7 +16,7 @@ export interface AttachmentCreateRequest {
   readonly pipe: boolean;
   /**
    * The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the
-   * family's limits by half.
+   * family's limits.
    */
   readonly value?: boolean | undefined;
 }

@@ -813,6 +813,9 @@ export const queueFinishingFlowsMax = 16;
 /** Bytes that those flows add to the index, and as many of values and children, per family. */
 export const queueFinishingBytesMax = 16777216;
 
+/** Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per family. */
+export const queueValueExcessBytesMax = 1073741824;
+
 /** Bytes, per accounting. */
 export const queueOverhead = 4096;
 

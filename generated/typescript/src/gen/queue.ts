@@ -4228,6 +4228,8 @@ export interface QueueStepsRequest {
   readonly after?: string | undefined;
   /** Also find a completed or cancelled job, if its queue has keep_history. */
   readonly finished?: boolean | undefined;
+  /** List the steps without their values, which may be large. */
+  readonly omitValues?: boolean | undefined;
 }
 
 function writeQueueStepsRequest(w: Writer, v: QueueStepsRequest): void {
@@ -4239,9 +4241,14 @@ function writeQueueStepsRequest(w: Writer, v: QueueStepsRequest): void {
   if (w.flag(v.after)) {
     w.field('after', 'queue_step_name_bytes_max').text(v.after, queueStepNameBytesMax);
   }
-  if (v.finished !== undefined) {
+  if (v.finished !== undefined || v.omitValues !== undefined) {
     if (w.flag(v.finished)) {
       w.bool(v.finished);
+    }
+  }
+  if (v.omitValues !== undefined) {
+    if (w.flag(v.omitValues)) {
+      w.bool(v.omitValues);
     }
   }
 }
@@ -4252,7 +4259,8 @@ function readQueueStepsRequest(r: Reader): QueueStepsRequest {
   const $name = r.bool() ? r.text(queueStepNameBytesMax) : undefined;
   const $after = r.bool() ? r.text(queueStepNameBytesMax) : undefined;
   const $finished = r.more && r.bool() ? r.bool() : undefined;
-  return { route: $route, messageId: $messageId, name: $name, after: $after, finished: $finished };
+  const $omitValues = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, name: $name, after: $after, finished: $finished, omitValues: $omitValues };
 }
 
 /**
@@ -5464,7 +5472,7 @@ export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
   readOnly: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.flows | (request.finished !== undefined ? Capability.jobHistory : 0n),
+  needs: (request) => Capability.flows | (request.finished !== undefined || request.omitValues !== undefined ? Capability.jobHistory : 0n),
   request: /* @__PURE__ */ codec(writeQueueStepsRequest, readQueueStepsRequest),
   reply: /* @__PURE__ */ codec(writeQueueStepsReply, readQueueStepsReply),
 };

@@ -1699,6 +1699,11 @@ export interface QueueStepsOptions extends CallOptions {
    * conn.unsupported if the broker lacks the capability job_history.
    */
   readonly finished?: boolean | undefined;
+  /**
+   * List the steps without their values, which may be large. The default is false. Setting it fails with
+   * conn.unsupported if the broker lacks the capability job_history.
+   */
+  readonly omitValues?: boolean | undefined;
 }
 
 /** The options of queue.step_jobs. */
@@ -2280,12 +2285,13 @@ export class QueueMethods {
    * messageId: The ID of the job.
    */
   steps(route: string, messageId: bigint | string, options: QueueStepsOptions = {}): AsyncIterableIterator<Required<QueueStep<Uint8Array>>> {
-    checkOptions(options, ['name', 'finished', 'signal'], this.#engine);
+    checkOptions(options, ['name', 'finished', 'omitValues', 'signal'], this.#engine);
     const $request = (): QueueStepsRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
       name: options.name === undefined ? undefined : unlessZero(options.name),
       finished: options.finished === undefined ? undefined : unlessZero(options.finished),
+      omitValues: options.omitValues === undefined ? undefined : unlessZero(options.omitValues),
     });
     return paged(this.#engine, queueSteps, route, $request, options.signal, {
       items: ($r, $signal) => withValues(this.#engine, route, $r.steps, 'value', $signal, (one) => decodeQueueStep(this.#engine, one)),

@@ -17,7 +17,7 @@ internal sealed record AttachmentCreateRequest
 
     /// <summary>
     /// The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed
-    /// the family's limits by half.
+    /// the family's limits.
     /// </summary>
     public bool? Value { get; init; }
 }

@@ -830,6 +830,12 @@ internal static class Bounds
     /// <summary>Bytes that those flows add to the index, and as many of values and children, per family.</summary>
     public const int QueueFinishingBytesMax = 16777216;
 
+    /// <summary>
+    /// Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per
+    /// family.
+    /// </summary>
+    public const int QueueValueExcessBytesMax = 1073741824;
+
     /// <summary>Bytes, per accounting.</summary>
     public const int QueueOverhead = 4096;
 

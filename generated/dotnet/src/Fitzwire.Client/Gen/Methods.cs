@@ -2552,6 +2552,12 @@ public sealed record QueueStepsOptions
     /// with conn.unsupported if the broker lacks the capability job_history.
     /// </summary>
     public bool Finished { get; init; }
+
+    /// <summary>
+    /// List the steps without their values, which may be large. The default is false. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability job_history.
+    /// </summary>
+    public bool OmitValues { get; init; }
 }
 
 public partial class QueueClient
@@ -2578,6 +2584,7 @@ public partial class QueueClient
                 MessageId = messageId,
                 Name = Conversions.UnlessEmpty(options.Name),
                 Finished = Conversions.UnlessZero(options.Finished),
+                OmitValues = Conversions.UnlessZero(options.OmitValues),
             };
         });
         var _listed = Pages.Walk(

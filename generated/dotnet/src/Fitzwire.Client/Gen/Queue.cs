@@ -5526,6 +5526,9 @@ internal sealed record QueueStepsRequest
 
     /// <summary>Also find a completed or cancelled job, if its queue has keep_history.</summary>
     public bool? Finished { get; init; }
+
+    /// <summary>List the steps without their values, which may be large.</summary>
+    public bool? OmitValues { get; init; }
 }
 
 internal static partial class Codecs
@@ -5544,10 +5547,15 @@ internal static partial class Codecs
         {
             w.Field("after", "queue_step_name_bytes_max").Text(_after, Bounds.QueueStepNameBytesMax);
         }
-        if (v.Finished is not null) w.Flag(v.Finished is not null);
+        if (v.Finished is not null || v.OmitValues is not null) w.Flag(v.Finished is not null);
         if (v.Finished is { } _finished)
         {
             w.Flag(_finished);
+        }
+        if (v.OmitValues is not null) w.Flag(v.OmitValues is not null);
+        if (v.OmitValues is { } _omitValues)
+        {
+            w.Flag(_omitValues);
         }
     }
 
@@ -5558,7 +5566,8 @@ internal static partial class Codecs
         string? _name = r.Flag() ? r.Text(Bounds.QueueStepNameBytesMax) : null;
         string? _after = r.Flag() ? r.Text(Bounds.QueueStepNameBytesMax) : null;
         bool? _finished = r.More && r.Flag() ? r.Flag() : null;
-        return new() { Route = _route, MessageId = _messageId, Name = _name, After = _after, Finished = _finished };
+        bool? _omitValues = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, After = _after, Finished = _finished, OmitValues = _omitValues };
     }
 }
 
@@ -7024,7 +7033,7 @@ internal static partial class Operations
         ReadOnly = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows | (request.Finished is null ? 0 : Capability.JobHistory),
+        Needs = request => Capability.Flows | (request.Finished is null ? 0 : Capability.JobHistory) | (request.OmitValues is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueStepsRequest, Codecs.ReadQueueStepsRequest),
         Reply = new(Codecs.WriteQueueStepsReply, Codecs.ReadQueueStepsReply),
     };

@@ -817,6 +817,9 @@ QUEUE_FINISHING_FLOWS_MAX: Final = 16
 QUEUE_FINISHING_BYTES_MAX: Final = 16777216
 """Bytes that those flows add to the index, and as many of values and children, per family."""
 
+QUEUE_VALUE_EXCESS_BYTES_MAX: Final = 1073741824
+"""Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per family."""
+
 QUEUE_OVERHEAD: Final = 4096
 """Bytes, per accounting."""
 

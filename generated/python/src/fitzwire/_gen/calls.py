@@ -875,6 +875,8 @@ async def call_Queue_steps(client: Client, v: dict[str, Any]) -> Any:
         given["name"] = v["name"]
     if "finished" in v:
         given["finished"] = v["finished"] == "true"
+    if "omit_values" in v:
+        given["omit_values"] = v["omit_values"] == "true"
     return [show_queue_step(one) async for one in client.queue.steps(**given)]
 
 

@@ -4458,6 +4458,8 @@ class QueueStepsRequest:
     """Start after the step with this name; at most queue_step_name_bytes_max bytes."""
     finished: bool | None = None
     """Also find a completed or cancelled job, if its queue has keep_history."""
+    omit_values: bool | None = None
+    """List the steps without their values, which may be large."""
 
 
 def write_queue_steps_request(w: Writer, v: QueueStepsRequest) -> None:
@@ -4472,6 +4474,11 @@ def write_queue_steps_request(w: Writer, v: QueueStepsRequest) -> None:
     if v.finished is not None:
         w.flag(True)
         w.flag(v.finished)
+    elif v.omit_values is not None:
+        w.flag(False)
+    if v.omit_values is not None:
+        w.flag(True)
+        w.flag(v.omit_values)
 
 
 def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
@@ -4480,7 +4487,15 @@ def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
     _name = r.text(QUEUE_STEP_NAME_BYTES_MAX) if r.flag() else None
     _after = r.text(QUEUE_STEP_NAME_BYTES_MAX) if r.flag() else None
     _finished = r.flag() if r.more and r.flag() else None
-    return QueueStepsRequest(route=_route, message_id=_message_id, name=_name, after=_after, finished=_finished)
+    _omit_values = r.flag() if r.more and r.flag() else None
+    return QueueStepsRequest(
+        route=_route,
+        message_id=_message_id,
+        name=_name,
+        after=_after,
+        finished=_finished,
+        omit_values=_omit_values,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -5684,7 +5699,7 @@ QUEUE_STEPS: Final[Operation[QueueStepsRequest, QueueStepsReply]] = Operation(
     read_only=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS | (0 if request.finished is None else Capability.JOB_HISTORY),
+    needs=lambda request: Capability.FLOWS | (0 if request.finished is None else Capability.JOB_HISTORY) | (0 if request.omit_values is None else Capability.JOB_HISTORY),
     request=Codec(write=write_queue_steps_request, read=read_queue_steps_request),
     reply=Codec(write=write_queue_steps_reply, read=read_queue_steps_reply),
 )

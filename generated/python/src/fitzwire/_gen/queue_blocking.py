@@ -523,7 +523,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value))
 
-    def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False) -> Items[QueueStep]:
+    def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False) -> Items[QueueStep]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
@@ -536,8 +536,10 @@ class BlockingQueueMethods(Domain):
         The default is empty.
         finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
         Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+        omit_values: List the steps without their values, which may be large. The default is false. Setting it fails
+        with conn.unsupported if the broker lacks the capability job_history.
         """
-        return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name, finished=finished))
+        return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name, finished=finished, omit_values=omit_values))
 
     def step_jobs(self, route: str, message_id: int | str, name: str, *, finished: bool | None = False) -> Items[QueueStepJob]:
         """Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no

@@ -1953,7 +1953,7 @@ class QueueMethods:
             )
         return _queue_step_value_decode(await _fetched(self._engine, QUEUE_SET_STEP.subject(_request), await _ask_uploading(self._engine, QUEUE_SET_STEP, _request, "value", WireQueueValueFile, lambda _request: _ask_resending(self._engine, QUEUE_SET_STEP, _request)), "value"))
 
-    async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False) -> AsyncGenerator[QueueStep, None]:
+    async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False) -> AsyncGenerator[QueueStep, None]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
@@ -1966,6 +1966,8 @@ class QueueMethods:
         The default is empty.
         finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
         Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+        omit_values: List the steps without their values, which may be large. The default is false. Setting it fails
+        with conn.unsupported if the broker lacks the capability job_history.
         """
         with _naming(QUEUE_STEPS, route):
             _request = WireQueueStepsRequest(
@@ -1973,6 +1975,7 @@ class QueueMethods:
                 message_id=_encode_id("message_id", message_id),
                 name=name or None,
                 finished=finished or None,
+                omit_values=omit_values or None,
             )
         async for _page in Pages(
             self._engine,
