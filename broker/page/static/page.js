@@ -1596,7 +1596,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0xf07e7528d002ead0n;
+var specFingerprint = 0x3891f29438ca59b1n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -139,7 +139,10 @@ test('a timeline has each step with its value, each failed attempt and each chil
   await unlock(page);
   await follow(page, 'Show the timeline');
   const timeline = text(page, '.timeline');
-  await eventually(timeline, /Sent.*<i>reserve\s+<img src=x.*Failure in attempt 1\s+<i>no carrier\s+caused by <b>refused/s);
+  await eventually(
+    timeline,
+    /Sent.*<i>reserve\s+<img src=x.*Failure in attempt 1\s+<i>no carrier\s+caused by <b>refused/s,
+  );
   await eventually(timeline, /reserve.*pay\s+1 of 2 done\s+completed job 2 in.*ready job 3 in/s);
   await follow(page, '<i>reserve');
   await eventually(text(page, '#flow .viewer pre'), markup);

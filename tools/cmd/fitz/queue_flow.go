@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"iter"
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -100,15 +101,34 @@ func (j *jobArgs) addFlow(ctx context.Context, a *app, queue *fitz.QueueClient, 
 	return nil
 }
 
+// stepsWithoutValues lists a job's steps. An older broker sends their values all the same, which are small.
+func stepsWithoutValues(
+	ctx context.Context, queue *fitz.QueueClient, route string, id uint64, finished bool,
+) iter.Seq2[fitz.QueueStep, error] {
+	return func(yield func(fitz.QueueStep, error) bool) {
+		for _, omit := range []bool{true, false} {
+			older := false
+			for step, err := range queue.Steps(ctx, route, id, &fitz.QueueStepsOptions{Finished: finished, OmitValues: omit}) {
+				step.Value, older = nil, omit && fitz.CodeOf(err) == fitz.CodeConnUnsupported
+				if !older && !yield(step, err) {
+					return
+				}
+			}
+			if !older {
+				return
+			}
+		}
+	}
+}
+
 // addSteps adds the steps without their values, which may total megabytes.
 func (j *jobArgs) addSteps(ctx context.Context, queue *fitz.QueueClient, f *facts, finished bool) error {
 	var objects []any
 	var awaited fitz.QueueStep
-	for step, err := range queue.Steps(ctx, j.Route, j.ID, &fitz.QueueStepsOptions{Finished: finished}) {
+	for step, err := range stepsWithoutValues(ctx, queue, j.Route, j.ID, finished) {
 		if err != nil {
 			return err
 		}
-		step.Value = nil
 		objects = append(objects, stepObject(step))
 		f.object["steps"] = objects
 		f.line("step", strings.TrimSuffix(fmt.Sprintf("%s: %s, %s", step.Name, step.State, stepDetails(step)), ", "))

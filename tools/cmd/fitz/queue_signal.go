@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"net/url"
 	"strconv"
 
@@ -58,6 +59,9 @@ func (c *signalCmd) Run(a *app) error {
 		most = bounds.QueueResultBytesMax
 	}
 	value, err := a.body("value", c.Value, c.Encoding, most)
+	if errors.Is(err, errTooLarge) { // without the advice for bodies
+		return usage("value: at most %d %w", most, errTooLarge)
+	}
 	if err != nil {
 		return err
 	}

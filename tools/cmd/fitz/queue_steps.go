@@ -52,11 +52,35 @@ func (c *stepsCmd) Run(a *app) error {
 	})
 }
 
+// addRestWithoutValues adds the steps from one whose value is corrupt, and returns that error with the step's name.
+func (c *stepsCmd) addRestWithoutValues(ctx context.Context, queue *fitz.QueueClient, t *table, from int, corrupt error) error {
+	i := 0
+	err := upTo(0, stepsWithoutValues(ctx, queue, c.Route, c.ID, true), func(step fitz.QueueStep) error {
+		i++
+		if i == from+1 {
+			corrupt = fmt.Errorf("values are left out from step %q on, whose own cannot be read: %w", step.Name, corrupt)
+		}
+		if i <= from {
+			return nil
+		}
+		return c.addRow(t, step)
+	})
+	return cmp.Or(err, corrupt)
+}
+
 func (c *stepsCmd) list(ctx context.Context, a *app, queue *fitz.QueueClient, o fitz.QueueStepsOptions) error {
 	steps := queue.Steps(ctx, c.Route, c.ID, &o)
 	if o.Name == "" {
 		t := stepTable(a)
-		return t.end(upTo(0, steps, func(step fitz.QueueStep) error { return c.addRow(t, step) }))
+		shown := 0
+		err := upTo(0, steps, func(step fitz.QueueStep) error {
+			shown++
+			return c.addRow(t, step)
+		})
+		if fitz.CodeOf(err) == fitz.CodeAttachmentCorrupt {
+			err = c.addRestWithoutValues(ctx, queue, t, shown, err)
+		}
+		return t.end(err)
 	}
 	for step, err := range steps {
 		if err != nil {

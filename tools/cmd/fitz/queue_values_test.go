@@ -41,3 +41,19 @@ func TestWorkStoresOutputUpToResultMax(t *testing.T) {
 	worker.signal(os.Interrupt)
 	worker.end(exitOK)
 }
+
+func TestCorruptValueHidesNeitherItsJobNorTheOtherSteps(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := newSiteOnDisk(t, dir)
+	s.ok(onQueue("send order"), "")
+	s.ok(onQueue("signal 1 before small"), "")
+	s.ok(onQueue("signal 1 draft -"), doomed)
+	s.ok(onQueue("signal 1 later small"), "")
+	corruptBodies(t, dir)
+	s.prints(onQueue("get 1"), "ready")
+	s.steps(step{
+		line: onQueue("steps 1"), code: exitFailure, message: `from step "draft" on`,
+		out: "NAME    STATE  DETAILS  VALUE\nbefore  done   -        small\ndraft   done   -        -\nlater   done   -        -\n",
+	})
+}
