@@ -52,8 +52,8 @@ func (c *stepsCmd) Run(a *app) error {
 	})
 }
 
-// addRestWithoutValues adds the steps from one whose value is corrupt, and returns that error with the step's name.
-func (c *stepsCmd) addRestWithoutValues(ctx context.Context, queue *fitz.QueueClient, t *table, from int, corrupt error) error {
+// endWithoutValues ends the table with the steps from one whose value is corrupt, and returns that error with the step's name.
+func (c *stepsCmd) endWithoutValues(ctx context.Context, queue *fitz.QueueClient, t *table, from int, corrupt error) error {
 	i := 0
 	err := upTo(0, stepsWithoutValues(ctx, queue, c.Route, c.ID, true), func(step fitz.QueueStep) error {
 		i++
@@ -65,7 +65,7 @@ func (c *stepsCmd) addRestWithoutValues(ctx context.Context, queue *fitz.QueueCl
 		}
 		return c.addRow(t, step)
 	})
-	return cmp.Or(err, corrupt)
+	return cmp.Or(t.end(err), corrupt)
 }
 
 func (c *stepsCmd) list(ctx context.Context, a *app, queue *fitz.QueueClient, o fitz.QueueStepsOptions) error {
@@ -78,7 +78,7 @@ func (c *stepsCmd) list(ctx context.Context, a *app, queue *fitz.QueueClient, o 
 			return c.addRow(t, step)
 		})
 		if fitz.CodeOf(err) == fitz.CodeAttachmentCorrupt {
-			err = c.addRestWithoutValues(ctx, queue, t, shown, err)
+			return c.endWithoutValues(ctx, queue, t, shown, err)
 		}
 		return t.end(err)
 	}
