@@ -132,7 +132,7 @@ func (r *reader) schedules(section *yaml.Node) {
 		if job == nil || s.To.Payload == nil {
 			continue
 		}
-		s.Job = appendJSON(nil, job)
+		s.Job = appendJSON(nil, job, s.To.Payload)
 		if size := len(s.Route.Text) + len(s.Cron) + len(s.Queue) + len(s.Job); size > bounds.ScheduleEntryBytesMax {
 			r.add(job, "LIMIT", fmt.Sprintf("the schedule has %d bytes, and the broker's limit is %d", size, bounds.ScheduleEntryBytesMax),
 				"shorten the job")

@@ -2,6 +2,7 @@ package contract
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"strconv"
@@ -104,8 +105,9 @@ func hasLoneSurrogate(quoted []byte) bool {
 	return false
 }
 
-// appendJSON writes a value as compact JSON, provided that its numbers are valid. It omits null members, as writers do.
-func appendJSON(out []byte, n *yaml.Node) []byte {
+// appendJSON writes a value as compact JSON, provided that its numbers are valid. It omits null
+// fields, as writers do, and keeps the nulls of free JSON.
+func appendJSON(out []byte, n *yaml.Node, t *Type) []byte {
 	separate := func() {
 		if last := out[len(out)-1]; last != '{' && last != '[' {
 			out = append(out, ',')
@@ -114,10 +116,13 @@ func appendJSON(out []byte, n *yaml.Node) []byte {
 	switch {
 	case n.Kind == yaml.MappingNode:
 		out = append(out, '{')
+		if tag := get(n, t.Tag); t.Kind == Union && tag != nil {
+			t = cmp.Or(t.Variant(tag.Value), t)
+		}
 		for key, value := range pairs(n) {
-			if value.Tag != tagNull {
+			if value.Tag != tagNull || t.Kind == JSON || t.Kind == Map {
 				separate()
-				out = appendJSON(append(appendJSONString(out, key.Value), ':'), value)
+				out = appendJSON(append(appendJSONString(out, key.Value), ':'), value, t.inside(key.Value))
 			}
 		}
 		return append(out, '}')
@@ -125,13 +130,26 @@ func appendJSON(out []byte, n *yaml.Node) []byte {
 		out = append(out, '[')
 		for _, item := range n.Content {
 			separate()
-			out = appendJSON(out, item)
+			out = appendJSON(out, item, t.inside(""))
 		}
 		return append(out, ']')
 	case isString(n):
 		return appendJSONString(out, n.Value)
+	case n.Tag == tagNull: // YAML also has ~
+		return append(out, "null"...)
 	}
 	return append(out, strings.ToLower(n.Value)...) // YAML also has True
+}
+
+// inside returns the type of an item or of a named member. It has the empty kind if there is none.
+func (t *Type) inside(name string) *Type {
+	if t.Kind == JSON {
+		return t
+	}
+	if f := t.Field(name); f != nil {
+		return f.Type
+	}
+	return cmp.Or(t.Elem, &Type{})
 }
 
 func appendJSONString(out []byte, text string) []byte {

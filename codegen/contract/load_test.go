@@ -221,7 +221,8 @@ func TestEditorSchemaAgreesWithLoad(t *testing.T) {
 		}
 		return schema.Validate(document)
 	}
-	for _, text := range []string{readTestdata(t, "shop.yaml"), readTestdata(t, "probe.yaml"), everySetting(), head + "x-a: [1]\nkeys:\n"} {
+	for _, text := range []string{readTestdata(t, "shop.yaml"), readTestdata(t, "probe.yaml"), everySetting(), withFreeJSON,
+		head + "x-a: [1]\nkeys:\n"} {
 		parseValid(t, text)
 		if err := validate(text); err != nil {
 			t.Errorf("%.300s: %#v", text, err)

@@ -46,6 +46,20 @@ func (c *Contract) Service(name string) *Service {
 	return nil
 }
 
+// HasJSON reports whether a field holds free JSON, directly or in lists and maps.
+func (c *Contract) HasJSON() bool {
+	for _, t := range c.Types {
+		for _, f := range t.Fields {
+			for inner := f.Type; inner != nil; inner = inner.Elem {
+				if inner.Kind == JSON {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
 // Kind is the shape of a type.
 type Kind string
 
@@ -58,6 +72,7 @@ const (
 	Int64  Kind = "int64"
 	Time   Kind = "date-time"
 	Bytes  Kind = "base64"
+	JSON   Kind = "free JSON" // any value; it may be null, except as a field
 	List   Kind = "list"
 	Map    Kind = "map" // with string keys
 	Object Kind = "object"

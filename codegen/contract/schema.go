@@ -138,6 +138,7 @@ func typeSchema() object {
 		"const":                object{"type": "string", "description": "The tag of a union's variant."},
 		"oneOf":                object{"type": "array", "items": self, "minItems": 1, "description": "The variants of a union, each a $ref."},
 		"$ref":                 object{"type": "string", "pattern": "^" + refPrefix},
+		"x-json":               object{"const": true, "description": "Makes the schema take any JSON value."},
 		"x-open":               object{"type": "boolean", "description": "Whether readers accept a variant that they do not know."},
 		"x-retired":            names("Former fields or tags, which must never return."),
 		"description":          object{"type": "string", "description": keyHelp["description"]},

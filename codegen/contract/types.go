@@ -25,6 +25,7 @@ var keywords = map[Kind][]string{
 	String: {"type"}, Bool: {"type"}, Number: {"type"},
 	Int32: {"type", "format"}, Int64: {"type", "format"}, Time: {"type", "format"},
 	Bytes:     {"type", "contentEncoding"},
+	JSON:      {"x-json"},
 	List:      {"type", "items"},
 	Map:       {"type", "additionalProperties"},
 	Object:    {"type", "properties", "required", "x-retired"},
@@ -113,6 +114,11 @@ func (r *reader) classify(schema *yaml.Node) Kind {
 		return formRef
 	case has("oneOf"):
 		return Union
+	case has("x-json"):
+		if flag := get(schema, "x-json"); !r.boolean(flag, "x-json") && flag.Tag == tagBool {
+			r.add(flag, "TYPE_INVALID", "x-json can only be true", "replace it with a type")
+		}
+		return JSON
 	}
 	typeNode := get(schema, "type")
 	if typeNode != nil && typeNode.Kind == yaml.SequenceNode {
@@ -131,7 +137,7 @@ func (r *reader) classify(schema *yaml.Node) Kind {
 	case has("const"):
 		return formConst
 	case !ok:
-		r.add(schema, "TYPE_INVALID", "the schema has no type", "add type, $ref, enum or oneOf")
+		r.add(schema, "TYPE_INVALID", "the schema has no type", "add type, $ref, enum or oneOf, or x-json: true for any JSON")
 		return ""
 	}
 	return r.classifyType(schema, typeNode)
@@ -177,6 +183,9 @@ func (r *reader) classifyType(schema, typeNode *yaml.Node) Kind {
 		return Object
 	default:
 		fix := r.suggest(name, slices.Values(jsonTypes), "use "+oneOf(jsonTypes)+`, or $ref: "`+refPrefix+`NAME"`)
+		if name == "json" || name == "any" {
+			fix = "for any JSON, write {x-json: true}"
+		}
 		r.add(typeNode, "TYPE_INVALID", fmt.Sprintf("%.60q is not a JSON type", name), fix)
 		return ""
 	}
@@ -197,7 +206,7 @@ func (r *reader) use(schema *yaml.Node, kind Kind) *Type {
 	case Object, Enum, Union:
 		fix := `move it to types, and write {$ref: "` + refPrefix + `NAME"} here`
 		if kind == Object && get(schema, "properties") == nil {
-			fix = "for a map, give additionalProperties a schema; otherwise " + fix
+			fix = "for a map, give additionalProperties a schema; for any JSON, write {x-json: true}; otherwise " + fix
 		}
 		r.add(schema, "TYPE_NAMING", fmt.Sprintf("this %s needs a name, because it becomes a type in code", kind), fix)
 		t.Kind = ""

@@ -88,6 +88,20 @@ func (v validator) value(n *yaml.Node, t *Type, path string) {
 		if is(n.Kind == yaml.MappingNode, "an object", "write it as {key: value}") {
 			v.mapping(n, t, path)
 		}
+	case JSON:
+		v.free(n, t, path)
+	}
+}
+
+// free checks free JSON, in which only a number can be invalid.
+func (v validator) free(n *yaml.Node, t *Type, path string) {
+	switch {
+	case n.Kind == yaml.MappingNode:
+		v.mapping(n, &Type{Kind: Map, Elem: t}, path)
+	case n.Kind == yaml.SequenceNode:
+		v.value(n, &Type{Kind: List, Elem: t}, path)
+	case n.Tag == tagInt || n.Tag == tagFloat:
+		v.number(n, Number, path)
 	}
 }
 

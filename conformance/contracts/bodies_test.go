@@ -29,6 +29,7 @@ const (
 // vectors is testdata/bodies.yaml.
 type vectors struct {
 	Valid      []struct{ Name, Body, Writes string }
+	Exact      []struct{ Name, Body, Writes string }
 	Unwritable map[string]string
 	Invalid    map[string]string
 }
@@ -36,10 +37,11 @@ type vectors struct {
 func testBodies(t *testing.T, w *workspace) {
 	var v vectors
 	check(t, yaml.Unmarshal([]byte(read(t, "testdata/bodies.yaml")), &v))
-	if len(v.Valid) == 0 || len(v.Unwritable) == 0 || len(v.Invalid) == 0 {
+	if len(v.Valid) == 0 || len(v.Exact) == 0 || len(v.Unwritable) == 0 || len(v.Invalid) == 0 {
 		t.Fatal("a section of the vectors is empty")
 	}
 	v.Valid = append(v.Valid, struct{ Name, Body, Writes string }{Name: "100 levels", Body: nested(49)})
+	v.Exact = append(v.Exact, struct{ Name, Body, Writes string }{Name: "100 levels with free JSON", Body: nestedJSON(99)})
 	b := startBroker(t)
 	p := w.startProbe(t, b, everyShelf)
 	probeReads := func(t *testing.T, body string) answer {
@@ -47,14 +49,25 @@ func testBodies(t *testing.T, w *workspace) {
 		check(t, err)
 		return p.ask(t, "read", "a", "in")
 	}
+	probeRewrites := func(t *testing.T, name, body string) []byte {
+		if got := probeReads(t, body); got.String() != "ok" {
+			t.Fatalf("reading %s: %v", body, got)
+		}
+		p.expect(t, "ok", "write", name)
+		written, _, err := b.client.KV().Get(t.Context(), shelf, name)
+		check(t, err)
+		return written
+	}
+	for _, exact := range v.Exact {
+		t.Run(exact.Name, func(t *testing.T) {
+			if written, want := probeRewrites(t, exact.Name, exact.Body), cmp.Or(exact.Writes, exact.Body); string(written) != want {
+				t.Errorf("wrote %s, want %s", written, want)
+			}
+		})
+	}
 	for _, valid := range v.Valid {
 		t.Run(valid.Name, func(t *testing.T) {
-			if got := probeReads(t, valid.Body); got.String() != "ok" {
-				t.Fatalf("reading %s: %v", valid.Body, got)
-			}
-			p.expect(t, "ok", "write", valid.Name)
-			written, _, err := b.client.KV().Get(t.Context(), shelf, valid.Name)
-			check(t, err)
+			written := probeRewrites(t, valid.Name, valid.Body)
 			if want := cmp.Or(valid.Writes, valid.Body); !reflect.DeepEqual(values(t, written), values(t, []byte(want))) {
 				t.Errorf("wrote %s, want %s", written, want)
 			}
@@ -68,12 +81,14 @@ func testBodies(t *testing.T, w *workspace) {
 		}
 	}
 	// A reader may take a body that is too deep for another language, but must not write it.
-	got := probeReads(t, nested(50))
-	if got.String() == "ok" {
-		got = p.ask(t, "write", "deep")
-	}
-	if !got.fails(fitz.CodePayloadInvalid) {
-		t.Errorf("102 levels: %v, want payload.invalid", got)
+	for name, body := range map[string]string{"102 levels": nested(50), "101 levels with free JSON": nestedJSON(100)} {
+		got := probeReads(t, body)
+		if got.String() == "ok" {
+			got = p.ask(t, "write", "deep")
+		}
+		if !got.fails(fitz.CodePayloadInvalid) {
+			t.Errorf("%s: %v, want payload.invalid", name, got)
+		}
 	}
 	lenient := leniencies(t, w.language)
 	for name, body := range v.Invalid {
@@ -95,6 +110,11 @@ func testBodies(t *testing.T, w *workspace) {
 // brackets, which do not count.
 func nested(ancestors int) string {
 	return strings.Repeat(`{"from":"a","tags":[],"children":[`, ancestors) + `{"from":"\"[{\\","tags":["[{"]}` + strings.Repeat("]}", ancestors)
+}
+
+// nestedJSON returns a body whose free JSON has the given levels of lists.
+func nestedJSON(levels int) string {
+	return `{"from":"a","tags":[],"free":` + strings.Repeat("[", levels) + `"[{"` + strings.Repeat("]", levels) + "}"
 }
 
 // leniencies returns why a language accepts invalid bodies, by their names.

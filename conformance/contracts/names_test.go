@@ -38,7 +38,8 @@ var oddFields = []string{"content-type", "a.b", "@context", "$schema", "_links",
 // everyKind is fields that mention each built-in type, which a name before them might hide.
 const everyKind = `zzText: {type: string}, zzFlag: {type: boolean}, zzReal: {type: number}, zzSmall: {type: integer, format: int32}, ` +
 	`zzBig: {type: integer, format: int64}, zzTime: {type: string, format: date-time}, zzData: {type: string, contentEncoding: base64}, ` +
-	`zzList: {type: array, items: {type: string}}, zzMap: {type: object, additionalProperties: {type: string}}`
+	`zzList: {type: array, items: {type: string}}, zzMap: {type: object, additionalProperties: {type: string}}, ` +
+	`zzFree: {x-json: true}`
 
 // draft is a contract with names that check may reject. Each line belongs to at most one name.
 type draft struct {

@@ -179,6 +179,8 @@ func definition(t *contract.Type) object {
 		return object{"type": "string", "format": "date-time"}
 	case contract.Bytes:
 		return object{"type": "string", "format": "byte", "contentEncoding": "base64"}
+	case contract.JSON: // a schema without a type takes any value
+		return object{"x-json": true}
 	case contract.List:
 		return object{"type": "array", "items": schema(t.Elem)}
 	case contract.Map:

@@ -24,6 +24,7 @@ types:
     properties:
       children: {type: array, items: {$ref: "#/types/Node"}}
       $ref: {type: string}
+      free: {x-json: true, description: Anything}
       size: {$ref: "#/types/Size", description: How large}
   Size: {type: string, enum: [s, m]}
 queues:
@@ -80,6 +81,7 @@ func TestDocumentDescribesTheContract(t *testing.T) {
 		`"x-fitz-route":"queue://y/b?/c#%3F"`,
 		`"schedules.manages.a":{"action":"send","channel":{"$ref":"#/channels/a"},"tags"`,
 		`"schedules.manages.fed":{"action":"send","channel":{"$ref":"#/channels/fed"},"messages":[]`,
+		`"free":{"description":"Anything","x-json":true}`,
 		`"cron":"0 7 * * *"`,
 		`"job":"{\"$ref\":\"missing.json\"}"`,
 		`"patternProperties":{"^\\$ref$":{"type":"string"}}`,

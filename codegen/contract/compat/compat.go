@@ -50,7 +50,7 @@ type Effect string
 const (
 	Rejects  Effect = "rejects"
 	Changes  Effect = "changes"        // it reads the payload, and loses a part of it
-	Misreads Effect = "misreads"       // it takes Base64 for the text itself, or text for Base64
+	Misreads Effect = "misreads"       // it gives the value another meaning, as when it takes Base64 for the text itself
 	Misses   Effect = "never receives" // it does not use the route
 )
 

@@ -133,6 +133,37 @@ notices: {n: {route: "notice://a/b", body: T}}`
 	}
 }
 
+func TestVerdictsOfChangesWithFreeJSON(t *testing.T) {
+	const source = `contract: a
+format: 1
+types:
+  O: {type: object, properties: {a: {type: string}}}
+  T: {type: object, properties: {f: %s}}
+queues: {q: {route: "queue://a/b/c", job: T}}`
+	const free, object, data = `{x-json: true}`, `{$ref: "#/types/O"}`, `{type: string, contentEncoding: base64}`
+	const freeMap = `{type: object, additionalProperties: {x-json: true}}`
+	for _, c := range []struct{ old, now, want string }{
+		{free, free, ""},
+		{`{type: string}`, free, `readers first {"f":true}`},
+		{object, free, `readers first {"f":true}`},
+		{freeMap, free, `readers first {"f":true}`},
+		{`{type: object, additionalProperties: {type: boolean}}`, freeMap, `readers first {"f":{"key":"?"}}`},
+		{free, object, `break {"f":true}`},
+		{free, `{type: boolean}`, `break {"f":"?"}`},
+		{data, free, `break {"f":"AQ=="}`},
+	} {
+		var got []string
+		for _, f := range compare(t, parse(t, fmt.Sprintf(source, c.old)), parse(t, fmt.Sprintf(source, c.now))).Findings {
+			if f.Part != compat.StepPart {
+				got = append(got, fmt.Sprintf("%s %s", f.Verdict, f.Witness))
+			}
+		}
+		if strings.Join(got, "; ") != c.want {
+			t.Errorf("%s to %s: got %q, want %q", c.old, c.now, got, c.want)
+		}
+	}
+}
+
 func TestOrderNamesServicesThatWaitForEachOther(t *testing.T) {
 	before := func(first, then string) compat.Finding {
 		return compat.Finding{First: []string{first}, Then: []string{then}}

@@ -20,6 +20,8 @@ type examination struct {
 func (x examination) run() {
 	w, r := x.writer, x.reader
 	switch {
+	case w.Kind == contract.JSON || r.Kind == contract.JSON:
+		x.compareJSON()
 	case w.Kind == contract.Union:
 		for _, variant := range w.Variants {
 			x.contains(nil, variant, r, false)
@@ -236,10 +238,14 @@ func (x examination) checkRetiredFields() {
 	reads, retired := byName(membersOf(x.reader)), setOf(x.reader.Retired)
 	for _, name := range x.writer.Retired {
 		if f := reads[name.Text]; f != nil {
-			x.report(retirement, problem{
+			p := problem{
 				pos: f.Pos, text: "the retired field has returned, and older data may hold anything in it", fix: "choose another name",
 				effect: Rejects, at: x.field(f.Name), literal: foreign(f.Type),
-			})
+			}
+			if f.Type.Kind == contract.JSON { // which rejects nothing
+				p.effect = Misreads
+			}
+			x.report(retirement, p)
 		} else if !retired[name.Text] {
 			x.reportForgotten(name.Text)
 		}
@@ -305,6 +311,16 @@ func (x examination) compareValues() {
 			x.report(unreadable, p)
 			return
 		}
+	}
+}
+
+// compareJSON examines a pair with free JSON, which reads every value. It takes bytes for their Base64.
+func (x examination) compareJSON() {
+	switch {
+	case x.reader.Kind != contract.JSON:
+		x.report(unreadable, problem{text: x.retyped(), effect: Rejects, literal: foreign(x.reader), atField: x.becomesNamed()})
+	case x.writer.Kind == contract.Bytes:
+		x.report(unreadable, problem{text: x.retyped(), effect: Misreads, sample: x.writer})
 	}
 }
 

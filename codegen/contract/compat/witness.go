@@ -16,7 +16,7 @@ var sampleTime = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 var samples = map[contract.Kind]string{
 	contract.String: `"text?"`, contract.Bool: "true", contract.Number: "0.5", contract.Int32: "1",
 	contract.Int64: "9007199254740993", contract.Time: quote(sampleTime.Format(time.RFC3339)), contract.Bytes: `"AQ=="`,
-	contract.List: "[]", contract.Map: "{}",
+	contract.List: "[]", contract.Map: "{}", contract.JSON: "true",
 }
 
 // witness returns a small payload that has the problem of a trail.

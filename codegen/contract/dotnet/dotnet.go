@@ -19,6 +19,8 @@ var (
 	codecPrelude string
 	//go:embed prelude/enum.cs.txt
 	enumPrelude string
+	//go:embed prelude/json.cs.txt
+	jsonPrelude string
 	//go:embed prelude/union.cs.txt
 	unionPrelude string
 	//go:embed prelude/route.cs.txt
@@ -53,7 +55,10 @@ func Generate(c *contract.Contract) (contract.File, error) {
 	}
 	f.handles(c)
 	f.usings["System.Linq"] = true // for the codec's extension methods
-	f.WriteString(f.resolve(codecPrelude))
+	f.WriteString(f.resolve(lines.Select(codecPrelude, c.HasJSON())))
+	if c.HasJSON() {
+		f.WriteString(f.resolve(jsonPrelude))
+	}
 	if f.hasEnum || f.hasUnion {
 		f.usings["System.Reflection"] = true // for GetCustomAttribute
 	}

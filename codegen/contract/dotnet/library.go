@@ -8,6 +8,9 @@ import (
 	"unicode"
 )
 
+// jsonTypes are the types that only a contract with free JSON names.
+const jsonTypes = "JsonElement JsonProperty JsonValueKind"
+
 // libraries lists the types that generated code names, by namespace.
 var libraries = []struct{ namespace, types string }{
 	{"System", "Activator Attribute AttributeTargets AttributeUsage DateTime DateTimeOffset Enum TimeSpan Type"},
@@ -17,6 +20,7 @@ var libraries = []struct{ namespace, types string }{
 	{"System.Reflection", "BindingFlags"},
 	{"System.Runtime.Serialization", "EnumMember EnumMemberAttribute"},
 	{"System.Text.Json", "JsonException JsonSerializer JsonSerializerOptions JsonTokenType Utf8JsonReader Utf8JsonWriter"},
+	{"System.Text.Json", jsonTypes},
 	{"System.Text.Json.Serialization", "JsonConverter JsonIgnoreCondition JsonPropertyName"},
 	{"System.Text.Json.Serialization.Metadata", "DefaultJsonTypeInfoResolver JsonPropertyInfo JsonTypeInfo"},
 	{"System.Text.RegularExpressions", "Regex"},

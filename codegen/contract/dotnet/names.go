@@ -3,6 +3,7 @@ package dotnet
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/fitzwire/fitz/codegen/contract"
 	"github.com/fitzwire/fitz/codegen/findings"
@@ -32,7 +33,7 @@ func escape(name string, taken ...string) string {
 
 func namespaceName(c *contract.Contract) string {
 	name := escape(c.Name, usedNamespaces...)
-	if namespaceOf(name) != "" {
+	if namespaceOf(name) != "" && (c.HasJSON() || !slices.Contains(strings.Fields(jsonTypes), name)) {
 		return name + "_"
 	}
 	return name

@@ -32,6 +32,8 @@ func (f *file) typeOf(t *contract.Type) string {
 		return f.resolve("$DateTimeOffset")
 	case contract.Bytes:
 		return "byte[]"
+	case contract.JSON:
+		return f.resolve("$JsonElement")
 	case contract.List:
 		return f.resolve("$IReadOnlyList<") + f.typeOf(t.Elem) + ">"
 	case contract.Map:

@@ -16,6 +16,7 @@ import (
 	"github.com/dave/jennifer/jen"
 
 	"github.com/fitzwire/fitz/codegen/contract"
+	"github.com/fitzwire/fitz/codegen/contract/internal/lines"
 )
 
 const sdkPath = "github.com/fitzwire/fitz/generated/go/fitz"
@@ -27,6 +28,8 @@ const codecImports = "bytes encoding/base64 encoding/json errors fmt math reflec
 var (
 	//go:embed codec.go.txt
 	codecSource string
+	//go:embed json.go.txt
+	jsonSource string
 	//go:embed segment.go.txt
 	segmentSource string
 )
@@ -53,7 +56,10 @@ func Generate(c *contract.Contract) (contract.File, error) {
 		source.WriteString("\n" + segmentSource)
 	}
 	if len(c.Types) > 0 {
-		source.WriteString("\n" + codecSource)
+		source.WriteString("\n" + lines.Select(codecSource, c.HasJSON()))
+	}
+	if c.HasJSON() {
+		source.WriteString("\n" + jsonSource)
 	}
 	return contract.File{Name: name + ".go", Content: source.Bytes()}, nil
 }

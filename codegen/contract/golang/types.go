@@ -59,7 +59,7 @@ func structField(f *contract.Field) jen.Code {
 	field, tag := jen.Id(fieldName(f)), f.Name
 	if !f.Required {
 		tag += ",omitzero"
-		if f.Type.Elem == nil && f.Type.Kind != contract.Bytes {
+		if f.Type.Elem == nil && f.Type.Kind != contract.Bytes && f.Type.Kind != contract.JSON {
 			field.Op("*")
 		}
 	}
@@ -82,6 +82,8 @@ func goType(t *contract.Type) jen.Code {
 		return jen.Id("time").Dot("Time")
 	case contract.Bytes:
 		return jen.Index().Byte()
+	case contract.JSON:
+		return jen.Id("json").Dot("RawMessage")
 	case contract.List:
 		return jen.Index().Add(goType(t.Elem))
 	case contract.Map:

@@ -219,6 +219,23 @@ class _Map(_Codec[dict[str, _T]]):
         return _STRING.read(_expect(key, "a string as key", str))
 
 
+_Json: typing.TypeAlias = typing.Any
+"""Free JSON: None, a bool, an int, a float, a str, or a list or dict of these."""
+
+
+class _Free(_Codec[_Json]):
+    def read(self, data: object, /) -> _Json:
+        if data is None or isinstance(data, bool):
+            return data
+        if isinstance(data, int | float):
+            _NUMBER.read(data)
+            return data
+        if isinstance(data, str):
+            return _STRING.read(data)
+        items = _expect(data, "a JSON value", dict, list, tuple)
+        return (_Map(self) if isinstance(data, dict) else _List(self)).write(items)
+
+
 class _Object(_Codec[_T]):
     def __init__(self, kind: type[_T], tag: dict[str, str] | None = None) -> None:
         self.kind = kind
@@ -316,3 +333,5 @@ _NUMBER = _Number()
 _TIME = _Time(datetime)
 
 _BYTES = _Formatted(bytes)
+
+_JSON = _Free()

@@ -23,6 +23,8 @@ func scalar(kind contract.Kind) (annotation, codec string) {
 		return "datetime", "_TIME"
 	case contract.Bytes:
 		return "bytes", "_BYTES"
+	case contract.JSON:
+		return "_Json", "_JSON"
 	}
 	return "str", "_STRING"
 }

@@ -14,6 +14,8 @@ import (
 var (
 	//go:embed prelude/codec.rs.txt
 	codecPrelude string
+	//go:embed prelude/json.rs.txt
+	jsonPrelude string
 	//go:embed prelude/times.rs.txt
 	timesPrelude string
 )
@@ -35,7 +37,10 @@ func Generate(c *contract.Contract) (contract.File, error) {
 	}
 	if len(c.Entries) > 0 {
 		f.handles(c)
-		f.WriteString(codecPrelude)
+		f.WriteString(lines.Select(codecPrelude, c.HasJSON()))
+	}
+	if c.HasJSON() {
+		f.WriteString(jsonPrelude)
 	}
 	if f.usesChrono {
 		f.WriteString(timesPrelude)
@@ -62,6 +67,7 @@ func (f *file) header(c *contract.Contract) []byte {
 		h.P("//\n// This module needs these dependencies:\n//")
 		h.lineIf(f.usesSDK, "//     cargo add fitzwire --features typed")
 		h.P("//     cargo add serde --features derive")
+		h.lineIf(c.HasJSON(), "//     cargo add serde_json --features preserve_order")
 		h.lineIf(f.usesChrono, "//     cargo add chrono --features serde")
 	}
 	h.P("")

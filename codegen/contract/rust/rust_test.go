@@ -32,6 +32,7 @@ func TestDescriptionsAreNoMarkdown(t *testing.T) {
 func TestHeaderNamesOnlyTheDependenciesInUse(t *testing.T) {
 	for kind, want := range map[contract.Kind]string{
 		contract.String: "serde", contract.Bytes: "fitzwire serde", contract.Time: "serde chrono",
+		contract.JSON: "serde serde_json",
 	} {
 		field := &contract.Field{Name: "a", Type: &contract.Type{Kind: kind}}
 		object := &contract.Type{Kind: contract.Object, Name: "A", Fields: []*contract.Field{field}}

@@ -39,6 +39,8 @@ func (f *file) typeOf(t *contract.Type) rustType {
 	case contract.Bytes:
 		f.usesSDK = true
 		return generic("typed::Bytes")
+	case contract.JSON:
+		return generic("serde_json::Value")
 	case contract.List:
 		return generic("Vec", f.typeOf(t.Elem))
 	case contract.Map:
@@ -99,8 +101,15 @@ func (f *file) structure(start string, fields []*contract.Field, documented bool
 		if name != field.Name {
 			options = append(options, "rename = "+quote(field.Name))
 		}
-		if !field.Required {
+		switch isJSON := field.Type.Kind == contract.JSON; {
+		case isJSON && field.Required:
+			options = append(options, `with = "json"`)
+		case isJSON:
+			options = append(options, `skip_serializing_if = "json::is_absent"`)
+		case !field.Required:
 			options = append(options, `skip_serializing_if = "Option::is_none"`)
+		}
+		if !field.Required {
 			typ = generic("Option", typ)
 		}
 		if holdsTimes(field.Type) {

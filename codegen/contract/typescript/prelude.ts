@@ -58,7 +58,7 @@ function $stringify(data: unknown, depth = 1): string {
     return Math.abs(data) > Number.MAX_SAFE_INTEGER ? data.toExponential() : String(data);
   }
   if (typeof data === 'bigint') return String(data);
-  if (typeof data !== 'object' || $is('Date', data)) return JSON.stringify(data);
+  if (typeof data !== 'object' || data === null || $is('Date', data)) return JSON.stringify(data);
   if ($is('Uint8Array', data)) return new TextDecoder().decode(typed.json().encode(data) as Uint8Array);
   if (depth > 100) throw new $Mismatch('the value is nested more than 100 levels deep');
   if (Array.isArray(data)) return `[${data.map((item) => $stringify(item, depth + 1)).join()}]`;
@@ -178,6 +178,27 @@ const $bytes = new $Codec<Uint8Array>(
     return value;
   },
 );
+
+/** Free JSON. An integer that a number would round is a bigint. */
+export type $Json = null | boolean | number | bigint | string | $Json[] | { [name: string]: $Json | undefined };
+
+/** Checks free JSON, and returns a copy. Like JSON.stringify, it omits a member that is undefined. */
+function $free(data: unknown): $Json {
+  if (data === null || typeof data === 'boolean') return data;
+  if (typeof data === 'string') return $string.read(data);
+  if (typeof data === 'bigint' && Number.isFinite(Number(data))) return data;
+  if (typeof data === 'number' || typeof data === 'bigint') return $number.read(data);
+  if (data instanceof $Literal) {
+    const number = $number.read(data);
+    return /^-?\d+$/.test(data.text) && !Number.isSafeInteger(number) ? BigInt(data.text) : number;
+  }
+  if (Array.isArray(data)) return Array.from(data, (item, index) => $at(index, $free, item));
+  if (!$is('Object', data)) throw new $Mismatch('expected a JSON value');
+  const members = Object.entries(data as object).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(members.map(([name, value]) => [$string.read(name), $at(name, $free, value)]));
+}
+
+const $json = new $Codec($free);
 
 function $enum<T extends string>(values: readonly T[]): $Codec<T> {
   const known = new Set<unknown>(values);

@@ -23,6 +23,8 @@ func scalar(kind contract.Kind) (annotation, codec string) {
 		return "Date", "$time"
 	case contract.Bytes:
 		return "Uint8Array", "$bytes"
+	case contract.JSON:
+		return "$Json", "$json"
 	}
 	return "string", "$string"
 }

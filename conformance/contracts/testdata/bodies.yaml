@@ -93,6 +93,34 @@ valid:
     body: '{"from":"\\ud800\ufffd","tags":["\\\uD83D\uDE00"]}'
   - name: variant without its union
     body: '{"from":"a","tags":[],"cards":[{"last4":"1","kind":"card"}]}'
+  - name: null as free JSON is absent
+    body: '{"from":"a","tags":[],"free":null}'
+    writes: '{"from":"a","tags":[]}'
+  - name: text in free JSON
+    body: '{"from":"a","tags":[],"free":{"\ud83d\ude00":"é<&>\u0000\\ud800","__proto__":{"toJSON":1}},"items":["é<\"",false]}'
+  - name: reals in free JSON
+    body: '{"from":"a","tags":[],"free":{"grid":[1.0,-0,-0.0,1e21,5e-324,1.7976931348623157e308,0.30000000000000004]}}'
+  - name: repeated names in free JSON
+    body: '{"from":"a","tags":[],"free":{"a":1,"a":2}}'
+
+# Every language reads these, and writes the same text back, or that of `writes`.
+exact:
+  - name: order of members
+    body: '{"from":"a","tags":[],"free":{"z":1,"a":{"y":[],"b":{}},"m":[{"c":true,"B":"x"}]}}'
+  - name: integers of 64 bits
+    body: '{"from":"a","tags":[],"free":[9007199254740991,9007199254740993,-9223372036854775808,18446744073709551615,0.1]}'
+  - name: nulls inside
+    body: '{"from":"a","tags":[],"free":{"a":null,"b":[null]},"extras":{"a":null,"b":{"z":1,"y":2}},"items":[null,[null]]}'
+  - name: scalars
+    body: '{"from":"a","tags":[],"free":false,"items":[0,"",9007199254740993,"1.5",-2.5]}'
+  - name: in a variant
+    body: '{"from":"a","tags":[],"remark":{"kind":"note","body":{"z":18446744073709551615,"kind":null,"a":0.5}}}'
+  - name: white space
+    body: '{"from":"a","tags":[],"free": { "z" : [ 1 , " " ] , "a" : 2 } }'
+    writes: '{"from":"a","tags":[],"free":{"z":[1," "],"a":2}}'
+  - name: beside a repeated field
+    body: '{"from":"b","from":"a","tags":[],"free":{"z":18446744073709551615,"a":1}}'
+    writes: '{"from":"a","tags":[],"free":{"z":18446744073709551615,"a":1}}'
 
 # Every language reads these, and fails to write them back.
 unwritable:
@@ -147,5 +175,12 @@ invalid:
   base64 with a line break: '{"from":"a","tags":[],"data":"AAAA\n+/8="}'
   other tag without the union: '{"from":"a","tags":[],"cards":[{"kind":"cash","last4":"1"}]}'
   no tag without the union: '{"from":"a","tags":[],"cards":[{"last4":"1"}]}'
+  missing free JSON: '{"from":"a","tags":[],"remark":{"kind":"note"}}'
+  null as required free JSON: '{"from":"a","tags":[],"remark":{"kind":"note","body":null}}'
+  overflow as free JSON: '{"from":"a","tags":[],"free":1e999}'
+  overflow inside free JSON: '{"from":"a","tags":[],"free":{"a":[-1e999]}}'
+  lone surrogate in free JSON: '{"from":"a","tags":[],"free":["\ud800"]}'
+  lone surrogate in a name of free JSON: '{"from":"a","tags":[],"free":{"\udc00":1}}'
+  list as a map of free JSON: '{"from":"a","tags":[],"extras":[]}'
   text after the value: '{"from":"a","tags":[]} 1'
   not UTF-8: !!binary eyJmcm9tIjoi/yIsInRhZ3MiOltdfQ== # {"from":"\xff","tags":[]}

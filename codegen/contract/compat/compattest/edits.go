@@ -41,7 +41,8 @@ func (e editor) schema() object {
 	}
 	return pick(e.Rand, object{"type": "string"}, object{"type": "boolean"}, object{"type": "number"},
 		object{"type": "integer", "format": "int32"}, object{"type": "integer", "format": "int64"},
-		object{"type": "string", "format": "date-time"}, object{"type": "string", "contentEncoding": "base64"})
+		object{"type": "string", "format": "date-time"}, object{"type": "string", "contentEncoding": "base64"},
+		object{"x-json": true})
 }
 
 // toggle adds a name to a list of a schema, or removes it.
@@ -152,6 +153,8 @@ func randomValue(r *rand.Rand, t *contract.Type, depth int) any {
 		return "2031-02-03T04:05:06Z"
 	case contract.Bytes:
 		return pick(r, "abcd", "AA==")
+	case contract.JSON:
+		return pick[any](r, true, "red", 0.5, []any{nil, 1<<60 + 1}, object{"a": nil, "kind": "red"})
 	case contract.Enum:
 		return pick(r, t.Values...).Text
 	case contract.Union:

@@ -20,3 +20,12 @@ func TestWrap(t *testing.T) {
 		}
 	}
 }
+
+func TestSelectKeepsThePartsForItsKindOfContract(t *testing.T) {
+	const prelude = "a\n\t//if json\nb\n\t//else\nc\n\t//end\nd\n//if json\r\ne\n//end\n"
+	for hasJSON, want := range map[bool]string{true: "a\nb\nd\ne\n", false: "a\nc\nd\n"} {
+		if got := Select(prelude, hasJSON); got != want {
+			t.Errorf("%t: got %q, want %q", hasJSON, got, want)
+		}
+	}
+}

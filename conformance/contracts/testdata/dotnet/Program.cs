@@ -4,6 +4,7 @@ using System;
 using System.Collections.Generic;
 using System.Globalization;
 using System.Linq;
+using System.Text.Json;
 using System.Threading.Tasks;
 using Fitzwire;
 using Fitzwire.Typed;
@@ -31,6 +32,10 @@ All[] invalid =
     least with { Tags = [null!] },
     least with { Grid = [null!] },
     least with { Pay = new Card { Last4 = null! } },
+    least with { Free = default(JsonElement) },
+    least with { Free = JsonDocument.Parse("[1e999]").RootElement },
+    least with { Items = [JsonDocument.Parse("\"\\ud800\"").RootElement] },
+    least with { Remark = new Note { Body = JsonDocument.Parse("null").RootElement } },
 ];
 
 CheckVariantAlone();

@@ -4,6 +4,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"fmt"
 	"log"
 	"math"
@@ -119,6 +120,13 @@ func invalidValues() []probe.All {
 		{Pay: &probe.Pay{Value: impostor{}}},
 		{Move: &probe.Move{Value: probe.UnknownMove{Tag: "up"}}},
 		{Children: cycle},
+		{Free: json.RawMessage(`{"a":`)},
+		{Free: json.RawMessage(`1,"id":"x"`)},
+		{Free: json.RawMessage{}},
+		{Free: json.RawMessage(`"\ud800"`)},
+		{Items: []json.RawMessage{json.RawMessage(`[1e999]`)}},
+		{Remark: &probe.Remark{Value: probe.Note{}}},
+		{Remark: &probe.Remark{Value: probe.Note{Body: json.RawMessage(" null")}}},
 	}
 }
 

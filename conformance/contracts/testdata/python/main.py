@@ -37,6 +37,12 @@ def invalid_values() -> list[probe.All]:
         {"counts": {1: 1}},
         {"counts": {"a": None}},
         {"children": [{"from": "a", "tags": []}]},
+        {"free": [math.nan]},
+        {"free": 10**400},
+        {"free": {1: 1}},
+        {"free": {"a": EPOCH}},
+        {"free": b"a"},
+        {"remark": probe.Note(body=None)},
     ]
     least: dict[str, Any] = {"from_": "a", "tags": []}
     cycle = probe.All(**least)

@@ -33,6 +33,13 @@ function invalidValues(): All[] {
     { move: { type: undefined, unknownType: 'down' } },
     { counts: new Map([['a', 1n]]) },
     { counts: { a: undefined } },
+    { free: [Number.NaN] },
+    { free: [undefined] },
+    { free: 10n ** 400n },
+    { free: { a: new Date() } },
+    { free: new Map() },
+    { free: { '\ud800': 1 } },
+    { remark: { kind: 'note', body: null } },
   ];
   const cycle: All = { from: 'a', tags: [] };
   cycle.children = [cycle];

@@ -11,7 +11,7 @@ use fitzwire::{
     SendOptions, ServeOptions, SetOptions, SubscribeOptions, WriteOptions,
 };
 
-use generated::probe::{All, Move, ProbeContract};
+use generated::probe::{All, Move, Note, ProbeContract, Remark};
 use generated::shop::{Mail, OrderEvent, Placed, Receipt, Region, ShopContract, Stock};
 
 mod generated;
@@ -222,6 +222,10 @@ fn invalid() -> Vec<All> {
         },
         All {
             at: DateTime::from_timestamp(59, 1_000_000_000), // a leap second
+            ..All::default()
+        },
+        All {
+            remark: Some(Remark::Note(Note::default())),
             ..All::default()
         },
     ]
