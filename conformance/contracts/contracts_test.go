@@ -23,6 +23,7 @@ func TestContracts(t *testing.T) {
 			}
 			if l.Name == "python" { // these need Python and Go
 				t.Run("guide", func(t *testing.T) { testGuide(t, w.root) })
+				t.Run("fastapi", func(t *testing.T) { testFastAPI(t, w) })
 				t.Run("verdicts", func(t *testing.T) { testVerdicts(t, w) })
 			}
 		})

@@ -23,6 +23,9 @@ func pythonProgram(w *workspace, name string) string {
 // buildPython imports each generated module, which runs its declarations, and tests the codecs.
 func buildPython(t *testing.T, w *workspace) []string {
 	addScriptContracts(t, w)
+	if !w.released {
+		w.generate(t, "web", "testdata/web.yaml")
+	}
 	var imports strings.Builder
 	for _, file := range w.files {
 		imports.WriteString("import gen." + strings.TrimSuffix(path.Base(file), ".py") + "\n")
@@ -32,6 +35,11 @@ func buildPython(t *testing.T, w *workspace) []string {
 	w.run(t, "env", sdk, python, "-W", "error", "-c", imports.String())
 	w.run(t, "env", sdk, python, "edges.py")
 	return []string{python, filepath.Join(w.dir, "main.py")}
+}
+
+// testFastAPI uses generated classes as the bodies and replies of an application.
+func testFastAPI(t *testing.T, w *workspace) {
+	w.run(t, "env", "PYTHONPATH="+filepath.Join(w.sdk, "src"), pythonProgram(w, "python"), "web.py")
 }
 
 // lintPython runs Ruff with its defaults and with the SDK's settings, which have longer lines and other rules.

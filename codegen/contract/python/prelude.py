@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import abc
+import builtins
 import json
 import math
 import typing
@@ -236,6 +237,57 @@ class _Free(_Codec[_Json]):
         return (_Map(self) if isinstance(data, dict) else _List(self)).write(items)
 
 
+class _Body:
+    """Lets pydantic, and so FastAPI, also read a dataclass in the contract's form.
+
+    It edits pydantic's core schema, so this file does not depend on pydantic. What
+    pydantic reads anyway comes first, and what it writes does not change.
+    """
+
+    def __init__(
+        self,
+        kind: typing.Any,
+        names: Callable[[], dict[str, str]],
+        prepare: Callable[[typing.Any], object] | None,
+    ) -> None:
+        self.names = names
+        """Returns the name in JSON of each attribute."""
+        self.prepare = prepare
+        """Checks or converts the input before its fields are read."""
+        kind.__get_pydantic_core_schema__ = self.schema
+
+    def schema(self, source: object, handler: typing.Any) -> object:
+        schema = handler(source)
+        try:
+            parent = handler.resolve_ref_schema(schema)
+        except builtins.LookupError:  # a recursive type is not yet complete
+            return schema
+        while parent["schema"]["type"] != "dataclass-args":
+            parent = parent["schema"]
+        arguments = parent["schema"]
+        if "fitz" not in arguments.setdefault("metadata", {}):
+            arguments["metadata"]["fitz"] = True
+            self.add_aliases(arguments["fields"])
+            if self.prepare:
+                parent["schema"] = {
+                    "type": "function-before",
+                    "function": {"type": "no-info", "function": self.prepare},
+                    "schema": arguments,
+                }
+        return schema
+
+    def add_aliases(self, fields: list[typing.Any]) -> None:
+        names = self.names()
+        for field in fields:
+            attribute = field["name"]
+            if names.get(attribute, attribute) != attribute:
+                # An application's alias is a name, a path or a list of paths.
+                alias: typing.Any = field.get("validation_alias") or attribute
+                path: typing.Any = [alias] if alias.__class__ is str else alias
+                paths = path if path[0].__class__ is list else [path]
+                field["validation_alias"] = [*paths, [names[attribute]]]
+
+
 class _Object(_Codec[_T]):
     def __init__(self, kind: type[_T], tag: dict[str, str] | None = None) -> None:
         self.kind = kind
@@ -245,6 +297,17 @@ class _Object(_Codec[_T]):
         """Each field's name in JSON, attribute, codec, and whether it is required."""
         owner: typing.Any = kind
         owner.__fitz_codec__ = self  # for typed calls that get the class, whose attributes are not the names in JSON
+        _Body(kind, self.names, self.check_tag if tag else None)
+
+    def names(self) -> dict[str, str]:
+        return {attribute: name for name, attribute, *_ in self.fields}
+
+    def check_tag(self, data: typing.Any) -> object:
+        """Rejects another variant's tag. Without a tag, pydantic goes by the fields."""
+        for name, constant in self.tag.items():
+            if data.__class__ is dict and data.get(name, constant) != constant:
+                raise ValueError(f"expected {name} to be {constant!r}")
+        return data
 
     def read(self, data: object, /) -> _T:
         members = _expect(data, "an object", dict)
@@ -283,6 +346,16 @@ class _Union(_Codec[_T]):
         self.tag = tag
         self.variants = {variant.tag[tag]: variant for variant in variants}
         self.unknown = unknown
+        if unknown:
+            _Body(unknown, dict, self.as_unknown)
+
+    def as_unknown(self, data: typing.Any) -> object:
+        """Returns the fields of the unknown variant, unless the tag is a known one."""
+        if data.__class__ is not dict or self.tag not in data:
+            return data
+        if data[self.tag] in list(self.variants):
+            raise ValueError(f"{self.tag} names a known variant")
+        return {"tag": data[self.tag]}
 
     def read(self, data: object, /) -> _T:
         members = _expect(data, "an object", dict)

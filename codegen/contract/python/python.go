@@ -95,6 +95,7 @@ func (m *module) imports(support string) []string {
 	hasHandles := len(m.Entries) > 0
 	standard := group([]candidate{
 		{"import abc", true},
+		{"import builtins", uses("builtins.")},
 		{"import dataclasses", uses("class _Object")},
 		{"import json", true},
 		{"import math", uses("math.")},

@@ -1,0 +1,112 @@
+"""Tests the classes of web.yaml as FastAPI's bodies and replies."""
+
+import asyncio
+import dataclasses
+import unittest
+from datetime import UTC, datetime
+from typing import Any
+
+import httpx
+import pydantic
+from fastapi import FastAPI
+from gen import web
+
+app = FastAPI()
+received: list[object] = []
+
+
+@app.post("/orders")
+async def echo_order(order: web.Order) -> web.Order:
+    received.append(order)
+    return order
+
+
+@app.post("/events")
+async def echo_event(event: web.Event) -> web.Event:
+    received.append(event)
+    return event
+
+
+def post(path: str, body: object) -> httpx.Response:
+    async def request() -> httpx.Response:
+        async with httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://app") as client:
+            return await client.post(path, json=body)
+
+    received.clear()
+    return asyncio.run(request())
+
+
+ORDER = web.Order(
+    from_="a",
+    order_id=2**53 + 1,
+    placed_at=datetime(2030, 1, 2, tzinfo=UTC),
+    line_items={"unitPrice": web.Line(unit_price=1.5)},
+    sub_orders=[web.Order(from_="b", order_id=2)],
+    last_event=web.Paid(by_whom="c"),
+    meta_data={"orderId": [None], "order_id": 1},
+)
+ABSENT = dict.fromkeys(["placed_at", "raw_data", "line_items", "sub_orders", "last_event", "meta_data"])
+WITH_ATTRIBUTES: dict[str, Any] = {
+    "from_": "a",
+    "order_id": 2**53 + 1,
+    "placed_at": "2030-01-02T00:00:00Z",
+    "raw_data": None,
+    "line_items": {"unitPrice": {"unit_price": 1.5}},
+    "sub_orders": [{"from_": "b", "order_id": 2, **ABSENT}],
+    "last_event": {"by_whom": "c"},
+    "meta_data": {"orderId": [None], "order_id": 1},
+}
+
+
+class Bodies(unittest.TestCase):
+    def test_a_body_has_either_names_and_a_reply_has_the_attributes(self) -> None:
+        with_members = httpx.Response(200, content=web.ORDER_CODEC.encode(ORDER)).json()
+        self.assertIn("placed-at", with_members)
+        for body in with_members, WITH_ATTRIBUTES:
+            self.assertEqual(post("/orders", body).json(), WITH_ATTRIBUTES)
+            self.assertEqual(received, [ORDER])
+
+    def test_the_attribute_wins_over_the_member(self) -> None:
+        post("/orders", {"from": "member", "from_": "attribute", "orderId": 1})
+        self.assertEqual(received, [web.Order(from_="attribute", order_id=1)])
+
+    def test_an_error_names_the_field(self) -> None:
+        reply = post("/orders", {"orderId": "x"})
+        self.assertEqual(reply.status_code, 422)
+        self.assertEqual([error["loc"] for error in reply.json()["detail"]], [["body", "from_"], ["body", "orderId"]])
+
+    def test_the_tag_chooses_the_variant(self) -> None:
+        for body, event in [
+            ({"event-type": "paid", "byWhom": "a"}, web.Paid(by_whom="a")),
+            ({"event-type": "refunded", "byWhom": "a"}, web.Refunded(by_whom="a")),
+            ({"event-type": "lost", "byWhom": "a"}, web.UnknownEvent("lost")),
+            ({"by_whom": "a"}, web.Paid(by_whom="a")),
+            ({"tag": "lost"}, web.UnknownEvent("lost")),
+        ]:
+            self.assertEqual(post("/events", body).json(), dataclasses.asdict(event))
+            self.assertEqual(received, [event])
+
+    def test_a_malformed_variant_is_rejected(self) -> None:
+        for body in {"event-type": "refunded", "byWhom": 1}, {"event-type": ["paid"]}, "paid":
+            self.assertEqual(post("/events", body).status_code, 422)
+
+    def test_bytes_are_the_text_itself(self) -> None:
+        post("/orders", {"from": "a", "orderId": 1, "rawData": "AP8="})
+        self.assertEqual(received, [web.Order(from_="a", order_id=1, raw_data=b"AP8=")])
+
+    def test_the_openapi_document_has_the_attributes(self) -> None:
+        schemas = app.openapi()["components"]["schemas"]
+        for name in "Order-Input", "Order-Output":
+            self.assertEqual(list(schemas[name]["properties"]), list(WITH_ATTRIBUTES))
+        self.assertEqual(list(schemas["Paid"]["properties"]), ["by_whom"])
+
+    def test_a_models_own_aliases_still_apply(self) -> None:
+        class Basket(pydantic.BaseModel, alias_generator=str.upper, extra="forbid"):
+            line: web.Line
+
+        for name in "UNIT_PRICE", "unitPrice":
+            basket = Basket.model_validate({"LINE": {name: 2}})
+            self.assertEqual(basket.model_dump(by_alias=True), {"LINE": {"UNIT_PRICE": 2}})
+
+
+unittest.main()

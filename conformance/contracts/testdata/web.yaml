@@ -1,0 +1,20 @@
+# What web.py sends to FastAPI.
+contract: web
+format: 1
+types:
+  Line: {type: object, required: [unitPrice], properties: {unitPrice: {type: number}}}
+  Paid: {type: object, required: [event-type], properties: {event-type: {const: paid}, byWhom: {type: string}}}
+  Refunded: {type: object, required: [event-type], properties: {event-type: {const: refunded}, byWhom: {type: string}}}
+  Event: {oneOf: [{$ref: "#/types/Paid"}, {$ref: "#/types/Refunded"}], x-open: true}
+  Order:
+    type: object
+    required: [from, orderId]
+    properties:
+      from: {type: string}
+      orderId: {type: integer, format: int64}
+      placed-at: {type: string, format: date-time}
+      rawData: {type: string, contentEncoding: base64}
+      lineItems: {type: object, additionalProperties: {$ref: "#/types/Line"}}
+      subOrders: {type: array, items: {$ref: "#/types/Order"}}
+      lastEvent: {$ref: "#/types/Event"}
+      metaData: {x-json: true}
