@@ -45,10 +45,27 @@ func Complete(spec *model.Spec, files []File) ([]File, error) {
 		if i > 0 && files[i-1].Path == f.Path {
 			return nil, fmt.Errorf("%s is made by %s and by %s", f.Path, files[i-1].Source, f.Source)
 		}
-		sum := sha256.Sum256(f.Content)
-		manifest.Files = append(manifest.Files, Entry{f.Path, f.Origin, f.Source, hex.EncodeToString(sum[:])})
+		manifest.Files = append(manifest.Files, Entry{f.Path, f.Origin, f.Source, f.hash()})
 	}
 	return manifest.after(files)
+}
+
+// Rehash updates the manifest of the result of Complete, after the content of its files has changed.
+func Rehash(files []File) ([]File, error) {
+	last := len(files) - 1
+	var manifest Manifest
+	if err := json.Unmarshal(files[last].Content, &manifest); err != nil {
+		return nil, err
+	}
+	for i, f := range files[:last] {
+		manifest.Files[i].SHA256 = f.hash()
+	}
+	return manifest.after(files[:last])
+}
+
+func (f File) hash() string {
+	sum := sha256.Sum256(f.Content)
+	return hex.EncodeToString(sum[:])
 }
 
 // after appends the manifest to its files.

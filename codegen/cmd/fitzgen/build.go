@@ -52,6 +52,9 @@ func (a *app) generateRepository() error {
 	if err != nil {
 		return err
 	}
+	if files, err = a.repository.RenamePackages(files); err != nil {
+		return err
+	}
 	err = builder.Step(a.log, "writing "+builder.TreeDir, func() error { return a.repository.Write(files, codegen.GenDirs) })
 	if err != nil {
 		return err

@@ -54,6 +54,9 @@ func Open(c *Config, log io.Writer) (*Repository, error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.fitz.Untagged {
+		fmt.Fprintf(log, "the source has no tag v%s; using that version's commit %.12s\n", c.Fitz, r.fitz.Commit)
+	}
 	if err := r.checkVersion(); err != nil {
 		return nil, err
 	}
@@ -63,6 +66,9 @@ func Open(c *Config, log io.Writer) (*Repository, error) {
 	r.merged, err = r.merge(r.own, c.Domains)
 	return r, err
 }
+
+// ownCommit returns the commit from which this generator was built. It may be a tag, or "unknown".
+func ownCommit() string { return version.Of("fitzgen", Version, 0).Commit }
 
 // checkVersion rejects a source whose hand-written code does not belong to what this generator writes.
 func (r *Repository) checkVersion() error {
@@ -75,7 +81,7 @@ func (r *Repository) checkVersion() error {
 			r.config.source(), index.Version, Version)
 	}
 	// All commits between two releases have the same version.
-	own := version.Of("fitzgen", Version, 0).Commit
+	own := ownCommit()
 	if isHash := strings.Trim(own, "0123456789abcdef") == ""; isHash && r.fitz.Commit != "" && !strings.HasPrefix(r.fitz.Commit, own) {
 		fmt.Fprintf(r.log, "warning: the source is commit %.12s, and fitzgen was built from %.12s\n", r.fitz.Commit, own)
 	}

@@ -30,12 +30,14 @@ type Config struct {
 	Fitz    string   `yaml:"fitz,omitempty"`
 	Source  string   `yaml:"source,omitempty"`
 	Domains []string `yaml:"domains"`
+	// Packages has the names of the renamed SDK packages, by language.
+	Packages map[string]string `yaml:"packages,omitempty"`
 
 	document yaml.Node // with its comments
 }
 
 var (
-	configKeys  = []string{"fitz", "source", "domains"}
+	configKeys  = []string{"fitz", "source", "domains", "packages"}
 	versionForm = regexp.MustCompile(`^\d+\.\d+\.\d+(-[\w.]+)?$`)
 	domainFile  = regexp.MustCompile(`^spec/domains/[\w-]+\.yaml$`)
 )
@@ -64,7 +66,7 @@ func ReadConfig() (*Config, error) {
 }
 
 func (c *Config) source() upstream.Source {
-	return upstream.Source{Location: cmp.Or(c.Source, defaultSource), Version: c.Fitz}
+	return upstream.Source{Location: cmp.Or(c.Source, defaultSource), Version: c.Fitz, Fallback: ownCommit()}
 }
 
 func parseConfig(name string, content []byte) (*Config, error) {
@@ -130,6 +132,8 @@ func (c *Config) set(key string, value *yaml.Node) error {
 			}
 			c.Domains = append(c.Domains, file)
 		}
+	case "packages":
+		return c.setPackages(value)
 	default:
 		return fmt.Errorf("unknown key %q%s", key,
 			cmp.Or(input.Suggestion(key, configKeys), "; the keys are "+strings.Join(configKeys, ", ")))

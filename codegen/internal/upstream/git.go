@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,15 +17,52 @@ var (
 	commitID   = regexp.MustCompile(`^[0-9a-f]{40}$`)
 	releaseTag = regexp.MustCompile(`^v\d+\.\d+\.\d+$`)
 	refName    = regexp.MustCompile(`^\w[\w./+-]*$`)
+	missingRef = regexp.MustCompile(`find remote ref|not our ref`) // in git's error
 	// hookVariable matches what git sets for a hook. It would direct every command to the user's repository.
 	hookVariable = regexp.MustCompile(`^GIT_(DIR|WORK_TREE|INDEX_FILE|COMMON_DIR|OBJECT_DIRECTORY)=`)
 )
 
-// readGit reads one commit of a repository. A release's tag and a commit never change, so they are fetched only once.
-func (t *Tree) readGit(url, ref string, cache func() (string, error)) error {
-	const remedy = "after #, name a branch, a tag or all 40 digits of a commit"
-	if !refName.MatchString(ref) {
-		return fmt.Errorf("%q is not a ref; %s", ref, remedy)
+const refRemedy = "after #, name a branch, a tag or all 40 digits of a commit"
+
+var errNoRef = errors.New("the repository lacks the ref")
+
+// mirror is a bare repository that keeps what has been fetched from a URL.
+type mirror struct{ dir, url string }
+
+func (m mirror) git(args ...string) ([]byte, error) {
+	return Git(append([]string{"--git-dir=" + m.dir}, args...)...)
+}
+
+func (m mirror) localRef(ref string) string {
+	return fmt.Sprintf("refs/sources/%.12x", sha256.Sum256([]byte(m.url+"#"+ref)))
+}
+
+func (m mirror) has(revision string) bool {
+	_, err := m.git("rev-parse", "--verify", revision)
+	return err == nil
+}
+
+// fetch returns the local name of a ref. A release's tag and a commit never change, so they are fetched only once.
+func (m mirror) fetch(ref string) (local string, err error) {
+	local = m.localRef(ref)
+	if (commitID.MatchString(ref) || releaseTag.MatchString(ref)) && m.has(local) {
+		return local, nil
+	}
+	_, err = m.git("fetch", "--quiet", "--no-tags", "--depth=1", "--", m.url, "+"+ref+":"+local)
+	if err != nil && missingRef.MatchString(err.Error()) {
+		err = errNoRef
+	}
+	return local, err
+}
+
+// readGit reads one commit of a repository: that of the location's ref, or else the version's.
+func (t *Tree) readGit(s Source, cache func() (string, error)) error {
+	url, ref, hasRef := strings.Cut(s.expanded(), "#")
+	if archiveName.MatchString(url) {
+		return errors.New("an archive must be a local file; download it and name its path")
+	}
+	if hasRef && !refName.MatchString(ref) {
+		return fmt.Errorf("%q is not a ref; %s", ref, refRemedy)
 	}
 	dir, err := cache()
 	if err != nil {
@@ -33,17 +71,18 @@ func (t *Tree) readGit(url, ref string, cache func() (string, error)) error {
 	if _, err := Git("init", "--quiet", "--bare", dir); err != nil {
 		return err
 	}
-	repository, local := "--git-dir="+dir, fmt.Sprintf("refs/sources/%.12x", sha256.Sum256([]byte(url+"#"+ref)))
-	_, missing := Git(repository, "rev-parse", "--verify", local)
-	if missing != nil || !commitID.MatchString(ref) && !releaseTag.MatchString(ref) {
-		_, err := Git(repository, "fetch", "--quiet", "--no-tags", "--depth=1", "--", url, "+"+ref+":"+local)
-		if err != nil && strings.Contains(err.Error(), "find remote ref") {
-			return fmt.Errorf("it has no %s; %s", ref, remedy)
-		} else if err != nil {
-			return err
-		}
+	m, local := mirror{dir, url}, ""
+	if hasRef {
+		local, err = m.fetch(ref)
+	} else {
+		local, t.Untagged, err = m.fetchVersion(s.Version, s.Fallback)
 	}
-	command, log := gitCommand(repository, "archive", "--format=tar", local)
+	if errors.Is(err, errNoRef) {
+		return fmt.Errorf("it has no %s; %s", ref, refRemedy)
+	} else if err != nil {
+		return err
+	}
+	command, log := gitCommand("--git-dir="+dir, "archive", "--format=tar", local)
 	archive, err := command.StdoutPipe()
 	if err != nil {
 		return err

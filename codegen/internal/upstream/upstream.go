@@ -33,6 +33,8 @@ const (
 type Tree struct {
 	Files  fstest.MapFS
 	Commit string // empty if the source does not record it
+	// Untagged is set if a git repository lacks the version's tag, and the version's commit was read instead.
+	Untagged bool
 
 	bytes int64
 }
@@ -41,6 +43,9 @@ type Tree struct {
 type Source struct {
 	Location string // a git URL with an optional #REF, or the path of an archive or a checkout
 	Version  string // replaces Placeholder, and names the tag of a git URL without a ref
+	// Fallback is the version's commit, for a repository that neither tags nor records it. It may be abbreviated, and
+	// is ignored if it is not a hash.
+	Fallback string
 }
 
 var (
@@ -79,14 +84,7 @@ func (s Source) Read(cache func() (string, error)) (*Tree, error) {
 func (s Source) readInto(t *Tree, cache func() (string, error)) error {
 	location := s.expanded()
 	if remote.MatchString(location) {
-		url, ref, hasRef := strings.Cut(location, "#")
-		if archiveName.MatchString(url) {
-			return errors.New("an archive must be a local file; download it and name its path")
-		}
-		if !hasRef {
-			ref = "v" + s.Version
-		}
-		return t.readGit(url, ref, cache)
+		return t.readGit(s, cache)
 	}
 	name, _, err := input.Path(location, os.Getenv) // its warning is about data directories
 	if err != nil {

@@ -34,7 +34,7 @@ func newRepository(t *testing.T) (url, commit string) {
 }
 
 func read(location string) (*Tree, error) {
-	return Source{location, "1.2.3"}.Read(func() (string, error) { return "cache", nil })
+	return Source{Location: location, Version: "1.2.3"}.Read(func() (string, error) { return "cache", nil })
 }
 
 func wantError(t *testing.T, location, cause string) {
