@@ -29,6 +29,10 @@ var Package = source.Package{
 // anyClient matches the manifest's export of all generated clients.
 var anyClient = regexp.MustCompile(`(?s),\n    "\./\*": \{.*?\n    \}`)
 
+// prepareOnInstall makes npm also build the package when it installs the package's folder. The template lacks that
+// script, because every "npm ci" in its folder would run it.
+var prepareOnInstall = strings.NewReplacer(`"prepack": "node scripts/prepare.js"`, `"prepare": "node scripts/prepare.js"`)
+
 // Copies copies the hand-written source. The package's manifest names each generated client in place of the template's
 // wildcard, so that editors offer the subpaths, and no export is without a file.
 func Copies(p *descriptor.Protocol, templates fs.FS) ([]output.File, error) {
@@ -38,7 +42,7 @@ func Copies(p *descriptor.Protocol, templates fs.FS) ([]output.File, error) {
 	}
 	name := Package.Language + "/" + Package.Manifest
 	manifest := &files[slices.IndexFunc(files, func(f output.File) bool { return f.Path == name })]
-	text := string(manifest.Content)
+	text := prepareOnInstall.Replace(string(manifest.Content))
 	wildcard, exports := anyClient.FindString(text), ""
 	var errs []error
 	for _, d := range p.Domains {

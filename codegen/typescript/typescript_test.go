@@ -150,6 +150,30 @@ func TestPackageExportsGeneratedClients(t *testing.T) {
 	}
 }
 
+// npm runs only the script prepare when it installs a folder. TestOwnSDKsInstallFromTheirFolders runs npm itself.
+func TestPackageIsBuiltWhenItsFolderIsInstalled(t *testing.T) {
+	p, err := descriptor.New(project(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := Copies(p, os.DirFS("../../sdk-templates"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	content := map[string][]byte{}
+	for _, f := range files {
+		content[f.Path] = f.Content
+	}
+	var manifest struct{ Scripts map[string]string }
+	if err := json.Unmarshal(content["typescript/package.json"], &manifest); err != nil {
+		t.Fatal(err)
+	}
+	script := strings.TrimPrefix(manifest.Scripts["prepare"], "node ")
+	if content["typescript/"+script] == nil || manifest.Scripts["prepack"] != "" {
+		t.Errorf("want one build, by a script of the package: %v", manifest.Scripts)
+	}
+}
+
 // What TypeScript or the plain source cannot work with is a finding with its place.
 func TestFindings(t *testing.T) {
 	for want, change := range map[string]func(*model.Spec){
