@@ -116,6 +116,7 @@ errors:
   COMMIT_UNAUTHORIZED: {code: 8009, domain: commit, retry: never, outcome: rejected, class: Unauthorized, doc: "no write permission on the lease"}
   REQUEST_CANCELLED: {code: 9001, domain: session, carried_by: "reply of a waiting request", retry: never, outcome: rejected, class: RequestCancelled, http_status: 503, doc: "cancelled by CANCEL"}
   STORAGE_CORRUPT: {code: 9002, domain: session, carried_by: "reply of a request that reads stored data", retry: never, outcome: rejected, class: StorageCorrupt, http_status: 500, doc: "the stored data that the request needs is damaged"}
+  REPLY_TOO_LARGE: {code: 9003, domain: session, carried_by: "reply of a user's own domain", retry: never, outcome: unknown, class: ServerError, http_status: 500, doc: "the handler's reply or push exceeds a size limit; the request may have been applied"}
   SUB_SLOW_CONSUMER: {code: 9101, domain: session, carried_by: "SUB_ENDED", retry: immediate, class: SubscriptionLost, doc: "the subscriber did not read its notifications fast enough"}
   SUB_BROKER_ERROR: {code: 9102, domain: session, carried_by: "SUB_ENDED", retry: backoff, class: SubscriptionLost, doc: "a domain failed or was stopped (E-12) and dropped the registration"}
   GOAWAY_SHUTDOWN: {code: 9201, domain: session, carried_by: "GOAWAY", retry: reconnect, class: ConnectionDraining, doc: "the broker is shutting down"}

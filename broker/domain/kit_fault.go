@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"runtime/debug"
 	"time"
+
+	"github.com/fitzwire/fitz/generated/go/codec"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // This file keeps a bug in a handler within one step. Otherwise one request would end the broker for
@@ -12,6 +15,9 @@ import (
 
 // textFault omits the cause, which may contain data that the client must not read.
 const textFault = "the domain's handler has failed; the broker's log has the cause"
+
+// textTooLarge is followed by the codec's error, which names a field, a size and a limit, and contains no data.
+const textTooLarge = "the handler's reply or push is too large: "
 
 // faultPause is the least time between two log lines about one family's faults.
 const faultPause = time.Second
@@ -35,6 +41,9 @@ func (k *Kit) encode(m Message) (value []byte) {
 		var err error
 		if value, err = m.AppendValue(make([]byte, 0, 32)); err != nil {
 			k.noteFault("a message cannot be sent: " + err.Error())
+			if e := codec.AsError(err); e != nil && e.Kind == codec.OverBound {
+				k.step.tooLarge = textTooLarge + e.Error()
+			}
 		}
 	})
 	return value
@@ -65,6 +74,9 @@ func (k *Kit) faultResult() Result { return Fail(k.base.traits.Lost, textFault) 
 
 // failure is the error for the requests of a step that is undone.
 func (k *Kit) failure() Result {
+	if k.step.tooLarge != "" {
+		return Fail(cmp.Or(k.base.traits.Lost, wire.CodeReplyTooLarge), k.step.tooLarge)
+	}
 	if k.step.faulty {
 		return k.faultResult()
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -59,6 +60,36 @@ func TestBugInACommandFailsOnlyItsRequests(t *testing.T) {
 			if !strings.Contains(r.log.String(), c.logged) {
 				t.Errorf("the log lacks %q: %s", c.logged, r.log.String())
 			}
+		})
+	}
+}
+
+func TestOutputThatIsTooLargeSaysSo(t *testing.T) {
+	push := &wire.ScheduleNotify{ConcreteRoute: "kv://r/a/x", Payload: make([]byte, bounds.RecordValueMax)}
+	page := &wire.ScheduleListReply{Entries: make([]wire.ScheduleEntry, bounds.ScheduleListPageMax+1)}
+	for name, c := range map[string]struct {
+		lost    wire.Code
+		result  Result
+		code    string
+		exceeds string
+	}{
+		"reply":             {0, Reply(page), "too large", "(schedule_list_page_max)"},
+		"push":              {0, Reply(say("ok")).Notify(at("x"), push), "too large", "(record_value_max)"},
+		"the domain's code": {codeLost, Reply(page), "lost", "(schedule_list_page_max)"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			r.core.traits.Lost = c.lost
+			subscriber, caller := r.subscriber(), r.connect()
+			got := caller.do(func(s *rigState) Result {
+				s.words.Put(at("x"), "new")
+				return c.result
+			}).settled().take()
+			if len(got) != 1 || !strings.HasPrefix(got[0], c.code+": "+textTooLarge) || !strings.HasSuffix(got[0], c.exceeds) {
+				t.Errorf("got %q", got)
+			}
+			subscriber.expect()
+			caller.get("x").expect("<>")
 		})
 	}
 }

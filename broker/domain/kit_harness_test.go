@@ -219,7 +219,10 @@ func (c *client) Reply(call peer.Call, value []byte) bool {
 }
 
 func (c *client) Refuse(call peer.Call, code wire.Code, text string) bool {
-	names := map[wire.Code]string{codeBusy: "busy", codeLost: "lost", codeOwn: "own", wire.CodeRequestCancelled: "cancelled"}
+	names := map[wire.Code]string{
+		codeBusy: "busy", codeLost: "lost", codeOwn: "own",
+		wire.CodeRequestCancelled: "cancelled", wire.CodeReplyTooLarge: "too large",
+	}
 	return c.Reply(call, []byte(names[code]+": "+text))
 }
 

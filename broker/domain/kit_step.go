@@ -18,6 +18,8 @@ type step struct {
 	outputs []output
 	faulty  bool // the handler has panicked, or made output that cannot be sent
 
+	tooLarge string // the error message, if the fault is output beyond a size limit
+
 	batch    store.Batch
 	bytes    int64          // that count for domain_batch_bytes_max
 	undo     []earlierValue // for each change in batch

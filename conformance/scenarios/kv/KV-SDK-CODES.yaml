@@ -2,7 +2,7 @@
 id: KV-SDK-CODES
 title: every code of KV has its class, its retry class and its outcome, also those that this broker never sends
 proves: [E-02]
-codes: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_MODE, KV_KEY_NOT_FOUND, KV_ISOLATION_CONFLICT, KV_WRITE_IN_READONLY, KV_KEY_EXISTS, KV_INVALID_ROUTE, KV_REALM_MISMATCH, KV_BACKEND_ERROR, KV_TRANSACTION_ABORTED, KV_UNAUTHORIZED, KV_INVALID_SUBSCRIPTION_PATTERN, KV_SUBSCRIPTION_LIMIT, KV_BUSY, KV_VERSION_CONFLICT, STORAGE_CORRUPT]
+codes: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_MODE, KV_KEY_NOT_FOUND, KV_ISOLATION_CONFLICT, KV_WRITE_IN_READONLY, KV_KEY_EXISTS, KV_INVALID_ROUTE, KV_REALM_MISMATCH, KV_BACKEND_ERROR, KV_TRANSACTION_ABORTED, KV_UNAUTHORIZED, KV_INVALID_SUBSCRIPTION_PATTERN, KV_SUBSCRIPTION_LIMIT, KV_BUSY, KV_VERSION_CONFLICT, STORAGE_CORRUPT, REPLY_TOO_LARGE]
 subject: client
 time: virtual
 needs: [kv]
@@ -27,6 +27,7 @@ steps:
         - {code: KV_BUSY, class: BrokerUnavailable, retry: backoff, outcome: rejected}
         - {code: KV_VERSION_CONFLICT, class: KvVersionConflict, retry: never, outcome: rejected}
         - {code: STORAGE_CORRUPT, class: StorageCorrupt, retry: never, outcome: rejected}
+        - {code: REPLY_TOO_LARGE, class: ServerError, retry: never, outcome: unknown}
       var: row
       steps:
         - answer: {link: c1, dir: up, message: kv.subscribe, form: refusal, value: {code: $row.code, message: some text}}
