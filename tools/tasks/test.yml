@@ -200,9 +200,9 @@ tasks:
         exit $status
 
   test:install:
-    desc: Install the programs and each SDK from a git URL of the last commit as the manual says, and run the quick starts
+    desc: Install the programs and each SDK from a git URL of the last commit as the manual says, and run the quick starts; install the SDKs with a user's domain from their folders
     cmds:
-      - go test {{.LONG_FLAGS}} -count 1 -run '^TestInstallFromGit$' -v ./internal/dev/doctest -install
+      - go test {{.LONG_FLAGS}} -count 1 -run '^(TestInstallFromGit|TestOwnSDKsInstallFromTheirFolders)$' -v ./internal/dev/doctest -install
 
   test:tutorial:
     desc: Follow both tutorials on domains outside the checkout, with all their commands in order

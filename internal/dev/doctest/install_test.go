@@ -83,6 +83,14 @@ func TestInstallFromGit(t *testing.T) {
 			}
 		}
 	})
+	forEachLanguage(t, func(t *testing.T, language string) {
+		commands, _ := section(t, quickstartGuide, projects[language].heading)
+		projects[language].quickStart(t, env, commands, url)
+	})
+}
+
+// forEachLanguage runs a subtest for each language, and skips one whose toolchain is missing.
+func forEachLanguage(t *testing.T, test func(t *testing.T, language string)) {
 	chosen, missing, err := languages.Choose(t.Context(), []string{"all"})
 	if err != nil {
 		t.Fatal(err)
@@ -91,10 +99,7 @@ func TestInstallFromGit(t *testing.T) {
 		t.Run("missing", func(t *testing.T) { t.Skip(reason) })
 	}
 	for _, l := range chosen {
-		t.Run(l.Name, func(t *testing.T) {
-			commands, _ := section(t, quickstartGuide, projects[l.Name].heading)
-			projects[l.Name].quickStart(t, env, commands, url)
-		})
+		t.Run(l.Name, func(t *testing.T) { test(t, l.Name) })
 	}
 }
 

@@ -61,6 +61,15 @@ func (r *reader) goTest(args string) {
 	}
 }
 
+// checkReuseOfTheBuild checks that a go test command would not compile the broker again, in a shell that has none of
+// the build's settings.
+func (r *reader) checkReuseOfTheBuild(command string) {
+	plan := r.shell(`unset CGO_ENABLED; export GOFLAGS="$(echo "$GOFLAGS" | sed s/-trimpath//g)"; ` + command + " -n -vet=off")
+	if !strings.Contains(plan, "broker/domain=") || strings.Contains(plan, " -p github.com/fitzwire/fitz/broker/domain ") {
+		r.Errorf("%s does not take broker/domain from the build's cache", command)
+	}
+}
+
 // checkOperations runs testdata/operated as a package of Fitz's module, whose local clusters it uses.
 func (r *reader) checkOperations() {
 	if runtime.GOOS != "linux" {

@@ -132,9 +132,12 @@ func (r *reader) run(b Block, chosen func(command string) bool) {
 		case line == "bin/fitzd":
 			r.startBroker()
 			continue
+		case strings.Contains(line, "go test "):
+			r.checkReuseOfTheBuild(line)
+			if !*wholeTutorial {
+				line += " -vet=off"
+			}
 		case *wholeTutorial:
-		case strings.HasPrefix(line, "go test "):
-			line += " -vet=off"
 		case strings.HasPrefix(line, "bin/fitz-conformance run "):
 			line += quickRun
 		}
