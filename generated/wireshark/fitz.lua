@@ -117,6 +117,7 @@ names.error_code = {
   [8009] = "commit.unauthorized",
   [9001] = "request.cancelled",
   [9002] = "storage.corrupt",
+  [9003] = "reply.too_large",
   [9101] = "sub.slow_consumer",
   [9102] = "sub.broker_error",
   [9201] = "goaway.shutdown",

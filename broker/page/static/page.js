@@ -578,8 +578,10 @@ var refusals = /* @__PURE__ */ numbered({
   9001: [
     /* @__PURE__ */ meaning("request.cancelled", RequestCancelledError),
     // 9001
-    /* @__PURE__ */ meaning("storage.corrupt", StorageCorruptError)
+    /* @__PURE__ */ meaning("storage.corrupt", StorageCorruptError),
     // 9002
+    /* @__PURE__ */ meaning("reply.too_large", ServerError, "never", "unknown")
+    // 9003
   ],
   9101: [
     /* @__PURE__ */ meaning("sub.slow_consumer", SubscriptionLostError, "immediate", ""),
@@ -1596,7 +1598,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x3891f29438ca59b1n;
+var specFingerprint = 0x6709e0d6a6b15e8fn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

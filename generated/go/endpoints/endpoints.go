@@ -1460,6 +1460,7 @@ var Statuses = []httpshape.Status{
 	{Code: 8009, Status: 403},
 	{Code: 9001, Status: 503},
 	{Code: 9002, Status: 500},
+	{Code: 9003, Status: 500},
 	{Code: 9101, Status: 503},
 	{Code: 9102, Status: 503},
 	{Code: 9201, Status: 503},

@@ -106,6 +106,7 @@ const (
 	CodeCommitUnauthorized                 Code = "commit.unauthorized"                   // no write permission on the lease
 	CodeRequestCancelled                   Code = "request.cancelled"                     // cancelled by CANCEL
 	CodeStorageCorrupt                     Code = "storage.corrupt"                       // the stored data that the request needs is damaged
+	CodeReplyTooLarge                      Code = "reply.too_large"                       // the handler's reply or push exceeds a size limit; the request may have been applied
 	CodeSubSlowConsumer                    Code = "sub.slow_consumer"                     // the subscriber did not read its notifications fast enough
 	CodeSubBrokerError                     Code = "sub.broker_error"                      // a domain failed or was stopped (E-12) and dropped the registration
 	CodeGoawayShutdown                     Code = "goaway.shutdown"                       // the broker is shutting down
@@ -550,6 +551,7 @@ var (
 	ErrCommitUnauthorized                 error = sentinel(CodeCommitUnauthorized)
 	ErrRequestCancelled                   error = sentinel(CodeRequestCancelled)
 	ErrStorageCorrupt                     error = sentinel(CodeStorageCorrupt)
+	ErrReplyTooLarge                      error = sentinel(CodeReplyTooLarge)
 	ErrSubSlowConsumer                    error = sentinel(CodeSubSlowConsumer)
 	ErrSubBrokerError                     error = sentinel(CodeSubBrokerError)
 	ErrGoawayShutdown                     error = sentinel(CodeGoawayShutdown)

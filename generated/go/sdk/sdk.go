@@ -109,6 +109,7 @@ const (
 	CodeCommitUnauthorized                 = "commit.unauthorized"                   // no write permission on the lease
 	CodeRequestCancelled                   = "request.cancelled"                     // cancelled by CANCEL
 	CodeStorageCorrupt                     = "storage.corrupt"                       // the stored data that the request needs is damaged
+	CodeReplyTooLarge                      = "reply.too_large"                       // the handler's reply or push exceeds a size limit; the request may have been applied
 	CodeSubSlowConsumer                    = "sub.slow_consumer"                     // the subscriber did not read its notifications fast enough
 	CodeSubBrokerError                     = "sub.broker_error"                      // a domain failed or was stopped (E-12) and dropped the registration
 	CodeGoawayShutdown                     = "goaway.shutdown"                       // the broker is shutting down
@@ -599,6 +600,7 @@ var CodeClasses = map[string]string{
 	CodeCommitUnauthorized:                 ClassUnauthorized,
 	CodeRequestCancelled:                   ClassRequestCancelled,
 	CodeStorageCorrupt:                     ClassStorageCorrupt,
+	CodeReplyTooLarge:                      ClassServerError,
 	CodeSubSlowConsumer:                    ClassSubscriptionLost,
 	CodeSubBrokerError:                     ClassSubscriptionLost,
 	CodeGoawayShutdown:                     ClassConnectionDraining,

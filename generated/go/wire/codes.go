@@ -115,6 +115,7 @@ const (
 	CodeCommitUnauthorized                 Code = 8009  // no write permission on the lease
 	CodeRequestCancelled                   Code = 9001  // cancelled by CANCEL
 	CodeStorageCorrupt                     Code = 9002  // the stored data that the request needs is damaged
+	CodeReplyTooLarge                      Code = 9003  // the handler's reply or push exceeds a size limit; the request may have been applied
 	CodeSubSlowConsumer                    Code = 9101  // the subscriber did not read its notifications fast enough
 	CodeSubBrokerError                     Code = 9102  // a domain failed or was stopped (E-12) and dropped the registration
 	CodeGoawayShutdown                     Code = 9201  // the broker is shutting down
@@ -273,6 +274,7 @@ var Codes = []CodeInfo{
 	{Code: CodeCommitUnauthorized, Name: "COMMIT_UNAUTHORIZED", Text: "commit.unauthorized", Domain: "commit", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "no write permission on the lease"},
 	{Code: CodeRequestCancelled, Name: "REQUEST_CANCELLED", Text: "request.cancelled", Domain: "session", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RequestCancelled", Doc: "cancelled by CANCEL"},
 	{Code: CodeStorageCorrupt, Name: "STORAGE_CORRUPT", Text: "storage.corrupt", Domain: "session", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StorageCorrupt", Doc: "the stored data that the request needs is damaged"},
+	{Code: CodeReplyTooLarge, Name: "REPLY_TOO_LARGE", Text: "reply.too_large", Domain: "session", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "ServerError", Doc: "the handler's reply or push exceeds a size limit; the request may have been applied"},
 	{Code: CodeSubSlowConsumer, Name: "SUB_SLOW_CONSUMER", Text: "sub.slow_consumer", Domain: "session", Retry: RetryImmediate, Class: "SubscriptionLost", Doc: "the subscriber did not read its notifications fast enough"},
 	{Code: CodeSubBrokerError, Name: "SUB_BROKER_ERROR", Text: "sub.broker_error", Domain: "session", Retry: RetryBackoff, Class: "SubscriptionLost", Doc: "a domain failed or was stopped (E-12) and dropped the registration"},
 	{Code: CodeGoawayShutdown, Name: "GOAWAY_SHUTDOWN", Text: "goaway.shutdown", Domain: "session", Retry: RetryReconnect, Class: "ConnectionDraining", Doc: "the broker is shutting down"},

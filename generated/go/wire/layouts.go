@@ -581,6 +581,7 @@ var codeNames = []codec.Name{
 	{Number: uint64(CodeCommitUnauthorized), Name: "COMMIT_UNAUTHORIZED"},
 	{Number: uint64(CodeRequestCancelled), Name: "REQUEST_CANCELLED"},
 	{Number: uint64(CodeStorageCorrupt), Name: "STORAGE_CORRUPT"},
+	{Number: uint64(CodeReplyTooLarge), Name: "REPLY_TOO_LARGE"},
 	{Number: uint64(CodeSubSlowConsumer), Name: "SUB_SLOW_CONSUMER"},
 	{Number: uint64(CodeSubBrokerError), Name: "SUB_BROKER_ERROR"},
 	{Number: uint64(CodeGoawayShutdown), Name: "GOAWAY_SHUTDOWN"},

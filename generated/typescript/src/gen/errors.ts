@@ -106,6 +106,7 @@ export type RefusalCode =
   | 'commit.unauthorized'
   | 'request.cancelled'
   | 'storage.corrupt'
+  | 'reply.too_large'
   | 'sub.slow_consumer'
   | 'sub.broker_error'
   | 'goaway.shutdown'
@@ -547,6 +548,7 @@ export const refusals: Readonly<Record<number, Meaning>> = numbered({
   9001: [
     meaning('request.cancelled', RequestCancelledError), // 9001
     meaning('storage.corrupt', StorageCorruptError), // 9002
+    meaning('reply.too_large', ServerError, 'never', 'unknown'), // 9003
   ],
   9101: [
     meaning('sub.slow_consumer', SubscriptionLostError, 'immediate', ''), // 9101

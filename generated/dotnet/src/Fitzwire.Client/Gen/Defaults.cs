@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x3891f29438ca59b1;
+    public const ulong SpecFingerprint = 0x6709e0d6a6b15e8f;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -320,6 +320,9 @@ public static class ErrorCodes
     /// <summary>The stored data that the request needs is damaged.</summary>
     public const string StorageCorrupt = "storage.corrupt";
 
+    /// <summary>The handler's reply or push exceeds a size limit; the request may have been applied.</summary>
+    public const string ReplyTooLarge = "reply.too_large";
+
     /// <summary>The subscriber did not read its notifications fast enough.</summary>
     public const string SubSlowConsumer = "sub.slow_consumer";
 
@@ -1052,6 +1055,7 @@ internal static class Errors
         new(8009, "commit.unauthorized", Retry.Never, Outcome.Rejected, info => new UnauthorizedException(info)),
         new(9001, "request.cancelled", Retry.Never, Outcome.Rejected, info => new RequestCancelledException(info)),
         new(9002, "storage.corrupt", Retry.Never, Outcome.Rejected, info => new StorageCorruptException(info)),
+        new(9003, "reply.too_large", Retry.Never, Outcome.Unknown, info => new ServerException(info)),
         new(9101, "sub.slow_consumer", Retry.Immediate, Outcome.None, info => new SubscriptionLostException(info)),
         new(9102, "sub.broker_error", Retry.Backoff, Outcome.None, info => new SubscriptionLostException(info)),
         new(9201, "goaway.shutdown", Retry.Reconnect, Outcome.None, info => new ConnectionDrainingException(info)),

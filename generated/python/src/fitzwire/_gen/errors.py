@@ -320,6 +320,7 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     8009: Meaning("commit.unauthorized", Unauthorized, "never", "rejected"),
     9001: Meaning("request.cancelled", RequestCancelled, "never", "rejected"),
     9002: Meaning("storage.corrupt", StorageCorrupt, "never", "rejected"),
+    9003: Meaning("reply.too_large", ServerError, "never", "unknown"),
     9101: Meaning("sub.slow_consumer", SubscriptionLost, "immediate", ""),
     9102: Meaning("sub.broker_error", SubscriptionLost, "backoff", ""),
     9201: Meaning("goaway.shutdown", ConnectionDraining, "reconnect", ""),

@@ -296,6 +296,7 @@ RefusalCode: TypeAlias = Literal[
     "commit.unauthorized",
     "request.cancelled",
     "storage.corrupt",
+    "reply.too_large",
     "sub.slow_consumer",
     "sub.broker_error",
     "goaway.shutdown",
