@@ -211,7 +211,7 @@ func TestCommands(t *testing.T) {
 		commands = append(commands, found...)
 	}
 	for _, c := range commands {
-		if slices.Contains(tutorialPages, c.File) && c.Words[0] == "go" {
+		if slices.Contains(tutorialPages, c.File) && slices.Contains(c.Words, "go") {
 			continue // TestDomainTutorial runs it, once the package exists
 		}
 		if problem := p.check(t, c.Words); problem != "" {
