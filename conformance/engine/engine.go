@@ -146,7 +146,11 @@ func (e *Engine) Run(ctx context.Context) (*Run, error) {
 	e.runVectors(ctx, run)
 	e.runCells(ctx, run, cells, begin)
 	run.Duration = time.Since(begin)
+	if len(languages) == 0 { // a client's known failure, with or without a language, is then unseen and not stale
+		languages = []string{"", "any"}
+	}
 	run.settleKnown(e.Known, Matrix(e.Scenarios, languages, Selection{}))
+	run.Levels = e.levels(run)
 	run.Left = leaks()
 	return run, context.Cause(ctx)
 }

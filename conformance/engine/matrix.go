@@ -16,6 +16,7 @@ type Selection struct {
 	Auth       []string
 	Subject    scenario.Subject
 	Cases      []string // names: OBS-003/tcp/on/anonymous/go
+	Level      int      // only the client scenarios that this level requires
 	// Sparse runs a client scenario with each transport and each authentication mode, but not with every pair of them.
 	Sparse bool
 	// Sample, unless empty, is a key that picks one cell of each client scenario for each language.
@@ -24,10 +25,14 @@ type Selection struct {
 
 // Whole reports whether the selection leaves nothing out.
 func (s Selection) Whole() bool {
-	return len(s.Scenarios)+len(s.Transports)+len(s.Labels)+len(s.Auth)+len(s.Cases) == 0 && s.Subject == "" && !s.Sparse && s.Sample == ""
+	return len(s.Scenarios)+len(s.Transports)+len(s.Labels)+len(s.Auth)+len(s.Cases) == 0 && s.Subject == "" && s.Level == 0 &&
+		!s.Sparse && s.Sample == ""
 }
 
 func (s Selection) chooses(c Cell) bool {
+	if s.Level > 0 && (c.Scenario.Subject != scenario.Client || c.Scenario.Level() > s.Level) {
+		return false
+	}
 	named := len(s.Scenarios) == 0
 	for _, pattern := range s.Scenarios {
 		matched, err := path.Match(pattern, c.Scenario.ID)

@@ -69,6 +69,7 @@ type Run struct {
 	Broker   Info          `json:"broker"`
 	Cases    []Case        `json:"cases"`
 	Vectors  []Vectors     `json:"vectors,omitempty"` // for each client
+	Levels   []Level       `json:"levels,omitempty"`  // for each client that had a case of the first level
 	Known    []KnownState  `json:"known_failures,omitempty"`
 	Left     []string      `json:"left,omitempty"` // what the run left behind: processes, goroutines, files; a fault of the run
 }

@@ -11,7 +11,6 @@ import (
 	"io/fs"
 	"net"
 	"net/url"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -55,7 +54,7 @@ func FindRoot(dir string) (string, error) {
 	}
 	for at := dir; ; at = filepath.Dir(at) {
 		for _, root := range []string{at, filepath.Join(at, ".fitz", "src")} {
-			if _, err := os.Stat(filepath.Join(root, "spec", "fitz.yaml")); err == nil {
+			if holdsSpec(root) {
 				return root, nil
 			}
 		}
@@ -158,13 +157,13 @@ func (t *Tree) Driver(
 	return s, err
 }
 
-// OwnBroker builds fitzd and fitzd-test.
+// OwnBroker returns fitzd and fitzd-test, as Tree.Broker provides them.
 func (t *Tree) OwnBroker(ctx context.Context, into string, tags ...string) (engine.BrokerSource, error) {
-	realTime, err := t.Build(ctx, into, BrokerPackage, tags...)
+	realTime, err := t.Broker(ctx, into, BrokerPackage, tags...)
 	if err != nil {
 		return engine.BrokerSource{}, err
 	}
-	virtual, err := t.Build(ctx, into, TestBrokerPackage, append([]string{"testclock"}, tags...)...)
+	virtual, err := t.Broker(ctx, into, TestBrokerPackage, append([]string{"testclock"}, tags...)...)
 	return engine.BrokerSource{Real: []string{realTime}, Virtual: []string{virtual}}, err
 }
 

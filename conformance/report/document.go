@@ -44,6 +44,7 @@ type Document struct {
 	Broker     engine.Info         `json:"broker"`
 	Cases      []Case              `json:"cases"`
 	Vectors    []engine.Vectors    `json:"vectors,omitempty"`
+	Levels     []engine.Level      `json:"levels,omitempty"`
 	Known      []engine.KnownState `json:"known_failures,omitempty"`
 	Left       []string            `json:"left,omitempty"`
 	Clauses    map[string]string   `json:"clauses,omitempty"` // text of every clause that a case names
@@ -124,7 +125,7 @@ func New(run *engine.Run, clauses map[string]string) *Document {
 	d := &Document{
 		Format: Format, OK: len(complaints) == 0, Complaints: complaints, Counts: map[string]int{}, Started: run.Started, Duration: run.Duration,
 		Seed: run.Seed, Slots: run.Slots, Filtered: run.Filtered, Subjects: run.Subjects, Missing: run.Missing, Broker: run.Broker, Cases: make([]Case, len(run.Cases)),
-		Vectors: run.Vectors, Known: run.Known, Left: run.Left, Clauses: map[string]string{},
+		Vectors: run.Vectors, Levels: run.Levels, Known: run.Known, Left: run.Left, Clauses: map[string]string{},
 	}
 	for i := range run.Cases {
 		c := &d.Cases[i]

@@ -76,7 +76,9 @@ func (d *Document) WriteJUnit(w io.Writer) error {
 		s.Time = seconds(took)
 		all.add(s)
 	}
-	all.add(d.junitRun())
+	run := d.junitRun()
+	run.Properties = append(run.Properties, d.levelProperties()...)
+	all.add(run)
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err
 	}

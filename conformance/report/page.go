@@ -59,7 +59,7 @@ func (d *Document) writePage(w io.Writer, most int) error {
 	v := pageView{
 		OK: d.OK, Started: d.Started.UTC().Format("2006-01-02 15:04:05 UTC"), Duration: round(d.Duration), Seed: d.Seed, Slots: d.Slots, Filtered: d.Filtered,
 		Subject: line(d.subjects()), Missing: visibleAll(d.Missing), Broker: line(subject(d.Broker)), All: len(d.Cases), Note: note, Vectors: d.vectorsView(),
-		Table: d.tableView(), Sections: sections(cases), Clauses: template.JS(clauses), // JSON of encoding/json, which escapes < > &
+		Levels: d.levelViews(), Table: d.tableView(), Sections: sections(cases), Clauses: template.JS(clauses), // JSON of encoding/json, which escapes < > &
 		Style: template.CSS(pageStyle), Script: template.JS(pageScript), Policy: policy(), // parts of this package
 	}
 	for _, text := range d.others() {
@@ -114,6 +114,7 @@ type (
 		Counts                           []countView
 		Vectors                          []vectorsView
 		Known                            []knownView
+		Levels                           []levelView
 		Table                            tableView
 		Folders, Languages, Transports   []string
 		LabelModes, AuthModes, ClauseIDs []string

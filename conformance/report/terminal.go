@@ -128,7 +128,7 @@ const (
 )
 
 // WriteText writes the end of a run for people: everything about each failure, what could not run, what is unsupported and what is known
-// apart from that, and last the matrix, the times and the verdict, so that those are where the eye is.
+// apart from that, and last the matrix, the times, the levels and the verdict, so that those are where the eye is.
 func (d *Document) WriteText(w io.Writer, style Style) error {
 	t := &text{d: d, style: style}
 	t.failures()
@@ -138,6 +138,7 @@ func (d *Document) WriteText(w io.Writer, style Style) error {
 	t.vectors()
 	t.matrix()
 	t.times()
+	t.levels()
 	t.verdict()
 	_, err := io.WriteString(w, t.String())
 	return err

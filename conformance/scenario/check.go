@@ -88,6 +88,9 @@ func (c *checker) head() {
 	if one := len(s.Auth) == 1; one != (s.AuthReason != "") {
 		c.add(c.pos(get(c.root, "auth")), "AUTH", "a scenario that runs in one column of auth only has a reason, and no other has one", "give auth and auth_reason, or neither")
 	}
+	if s.Area != "" && (s.Subject != Client || s.Time != Real) {
+		c.add(c.pos(get(c.root, "first_level")), "LEVEL", "the first level tests clients in real time", "set subject: client and time: real, or remove the key")
+	}
 	if s.Subject == Broker && len(s.Needs) > 0 {
 		c.add(c.pos(get(c.root, "needs")), "NEEDS", "a scenario about a broker has no driver", "remove the key")
 	}

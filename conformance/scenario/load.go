@@ -383,6 +383,7 @@ func (f *file) build() *Scenario {
 		s.Budget = time.Duration(ms) * time.Millisecond
 	}
 	s.SmallBodies, s.OnlyWith = text(m["small_bodies"]), text(m["only_with"])
+	s.Area = text(m["first_level"])
 	s.Elsewhere, _ = m["elsewhere"].(map[string]any)
 	s.Exclusive, _ = m["exclusive"].(bool)
 	if vars, ok := m["vars"].(map[string]any); ok {

@@ -101,6 +101,7 @@ func TestHeadMistakes(t *testing.T) {
 		strings.Replace(good, "proves: [OB-10]\n", "", 1):              "CLAUSES: the scenario shows no clause",
 		strings.Replace(good, "subject: client", "subject: broker", 1): "SUBJECT: a scenario about a broker has no driver",
 		strings.Replace(good, "client", "broker\nneeds: [obs]", 1):     "NEEDS: a scenario about a broker has no driver",
+		strings.Replace(good, "client", "broker\nfirst_level: kv", 1):  "LEVEL: the first level tests clients in real time",
 		"":                         "YAML: EOF",
 		"[]":                       "the file is not a mapping",
 		"a: [":                     "YAML:",

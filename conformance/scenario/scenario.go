@@ -68,6 +68,7 @@ type Scenario struct {
 
 	Subject    Subject
 	Time       Clock
+	Area       string   // the part of the first level that it belongs to; "" if it is not of that level
 	Needs      []string // features that the driver must have
 	Transports []string
 	Labels     []string
@@ -85,6 +86,20 @@ type Scenario struct {
 	Vars    map[string]any
 	Steps   []Step
 	Always  []Step // checked over the whole case when its steps have passed
+}
+
+// The levels that a client can reach. Each includes those below it.
+const (
+	FirstLevel = 1 // scenarios with an Area, which need no virtual clock and no special broker
+	TopLevel   = 2 // every client scenario
+)
+
+// Level returns the lowest level that requires a client scenario.
+func (s *Scenario) Level() int {
+	if s.Area != "" {
+		return FirstLevel
+	}
+	return TopLevel
 }
 
 // Clauses returns every clause that the scenario names, in the order of the file.

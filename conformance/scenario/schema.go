@@ -52,6 +52,7 @@ func document() object {
 				"description": "Languages whose usual driver gets no case of the scenario, each with what runs it instead.",
 			},
 			"small_bodies": object{"type": "string", "minLength": 1, "description": "Why the scenario depends on the size of its bodies, so that --bodies leaves it out."},
+			"first_level":  object{"type": "string", "pattern": "^[a-z]+$", "description": "Makes the scenario a part of the first level for clients, and names its area there."},
 			"only_with":    object{"enum": oracle.ExampleNames(), "description": "A list of examples from the spec. While it is empty, the scenario has no cases."},
 			"budget_ms":    object{"type": "integer", "minimum": 1, "maximum": 300000, "description": "Real time that the scenario may take; every wait ends with it (default 10000, in virtual time 30000)."},
 			"exclusive":    object{"type": "boolean", "description": "Broker and driver processes of its own, also when it could share them."},

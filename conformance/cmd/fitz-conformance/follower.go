@@ -72,7 +72,7 @@ func leaderAndTerm(ctx context.Context, cluster *localcluster.Cluster) (*localcl
 	return leader, status.Term, err
 }
 
-// newCluster builds fitzd and configures three nodes like the suite's single broker.
+// newCluster configures three nodes of fitzd like the suite's single broker.
 func (r *runCommand) newCluster(ctx context.Context, tree *kit.Tree, folder string) (*localcluster.Cluster, error) {
 	programs := folder
 	if r.Programs != "" {
@@ -81,7 +81,7 @@ func (r *runCommand) newCluster(ctx context.Context, tree *kit.Tree, folder stri
 			return nil, err
 		}
 	}
-	fitzd, err := tree.Build(ctx, programs, kit.BrokerPackage)
+	fitzd, err := tree.Broker(ctx, programs, kit.BrokerPackage)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ import (
 type ledgerCommand struct {
 	Language         []string `help:"SDKs to build and test. all means every language whose toolchain is installed." env:"FITZ_LANGUAGES" default:"go" placeholder:"go,typescript"`
 	Driver           string   `help:"Command line of your own client's driver, to test only that client." placeholder:"CMD"`
-	BrokerVirtual    string   `help:"Command line of the broker with a control port (default: fitzd-test, built from the tree)." placeholder:"CMD"`
+	BrokerVirtual    string   `help:"Command line of the broker with a control port (default: fitzd-test, built from the tree or beside this program)." placeholder:"CMD"`
 	Programs         string   `help:"Cache built programs in this directory." placeholder:"DIR" type:"file"`
 	Seed             string   `help:"Random seed (default: chosen and printed)." placeholder:"N"`
 	Rounds           int      `help:"How often to inject each fault." default:"1"`
@@ -51,7 +51,7 @@ func (l *ledgerCommand) run(ctx context.Context, root string, stdout io.Writer) 
 		return err
 	}
 	if len(c.Broker) == 0 {
-		broker, err := tree.Build(ctx, folder, kit.TestBrokerPackage, "testclock")
+		broker, err := tree.Broker(ctx, folder, kit.TestBrokerPackage, "testclock")
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -25,7 +26,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/dev/languages"
 	"github.com/fitzwire/fitz/internal/input"
-	"github.com/fitzwire/fitz/internal/shell"
 	"github.com/fitzwire/fitz/internal/version"
 )
 
@@ -41,7 +41,7 @@ const (
 var errFailed = errors.New("failed")
 
 type commandLine struct {
-	Root string `help:"Source tree with spec/ and conformance/scenarios (default: found by searching up from the working directory)." type:"existingdir"`
+	Root string `help:"Source tree with spec/ and conformance/scenarios (default: found by searching up from the working directory, or else the suite beside this program)." type:"existingdir"`
 
 	Run      runCommand      `cmd:"" help:"Run scenarios and golden vectors."`
 	List     listCommand     `cmd:"" help:"Check the scenario files and list the cases."`
@@ -57,6 +57,7 @@ type selection struct {
 	Labels    []string `help:"Only with correlation IDs, or only without." enum:"on,off" placeholder:"on,off"`
 	Auth      []string `help:"Only these authentication modes." enum:"anonymous,token" placeholder:"anonymous,token"`
 	Subject   string   `help:"Only client scenarios, or only broker scenarios, which need no driver." enum:"client,broker," default:"" placeholder:"client|broker"`
+	Level     int      `help:"Only the client scenarios that this level requires: 1 needs no virtual clock, and 2 is all of them." enum:"0,1,2" default:"0" placeholder:"1|2"`
 	Sparse    bool     `help:"Run each client scenario with every transport and authentication mode, but not with every pair. This halves the time."`
 	Sample    string   `help:"Run each client scenario once per language, with a transport and authentication mode that this key picks, such as a commit's hash." placeholder:"KEY"`
 }
@@ -64,7 +65,7 @@ type selection struct {
 func (s selection) choose() engine.Selection {
 	return engine.Selection{
 		Scenarios: s.Scenario, Transports: s.Transport, Labels: s.Labels, Auth: s.Auth, Subject: scenario.Subject(s.Subject),
-		Sparse: s.Sparse, Sample: s.Sample,
+		Level: s.Level, Sparse: s.Sparse, Sample: s.Sample,
 	}
 }
 
@@ -72,7 +73,7 @@ type runCommand struct {
 	selection
 	Language      []string      `help:"SDKs to build and test. all means every language whose toolchain is installed." env:"FITZ_LANGUAGES" default:"go" placeholder:"go,typescript"`
 	Driver        string        `help:"Command line of your own client's driver, to test only that client." placeholder:"CMD"`
-	Broker        string        `help:"Command line of the broker, or the addresses of a running one: tcp://host:port,ws://host:port (default: fitzd, built from the tree)." placeholder:"CMD|ADDRESS"`
+	Broker        string        `help:"Command line of the broker, or the addresses of a running one: tcp://host:port,ws://host:port (default: fitzd, built from the tree or beside this program)." placeholder:"CMD|ADDRESS"`
 	BrokerVirtual string        `help:"Command line of the broker with a control port, for virtual time (default with the default broker: fitzd-test)." placeholder:"CMD"`
 	TokenBroker   string        `help:"Addresses of a running broker's JWT listeners: tcp://host:port,ws://host:port." placeholder:"ADDRESS"`
 	TokenSecret   string        `help:"HS256 secret with which the broker verifies JWTs (default: from spec/broker.yaml)." placeholder:"TEXT" env:"FITZ_CONFORMANCE_TOKEN_SECRET"`
@@ -86,8 +87,8 @@ type runCommand struct {
 	NoVectors     bool          `help:"Skip the golden vectors." xor:"vectors"`
 	Vectors       bool          `help:"Run the golden vectors even if only some cases are selected." xor:"vectors"`
 	Known         string        `help:"File of known failures (default: conformance/known-failures.yaml for the default driver and broker, none for others)." placeholder:"FILE" type:"file"`
-	HelloTimeout  time.Duration `help:"Timeout for a driver's hello." default:"30s"`
-	AnswerTimeout time.Duration `help:"Timeout for driver commands that must answer immediately." default:"15s"`
+	HelloTimeout  time.Duration `help:"Timeout for a driver's hello." default:"${hello_timeout}"`
+	AnswerTimeout time.Duration `help:"Timeout for driver commands that must answer immediately." default:"${answer_timeout}"`
 	JSON          string        `help:"Write the full report to this file; - means standard output." placeholder:"FILE" type:"file" name:"json"`
 	JUnit         string        `help:"Write the cases as JUnit XML to this file; - means standard output." placeholder:"FILE" type:"file" name:"junit"`
 	HTML          string        `help:"Write one page with every failure and its frames to this file; - means standard output." placeholder:"FILE" type:"file" name:"html"`
@@ -96,6 +97,8 @@ type runCommand struct {
 
 	NoDriver bool `help:"Deprecated: use --subject broker."`
 	budget
+
+	root string // the value of --root, for the command that repeats a case
 }
 
 // budget keeps the flag --budget of earlier versions working.
@@ -120,6 +123,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	parser, err := kong.New(&line, kong.Name("fitz-conformance"), input.Flags(),
 		kong.Description("Tests brokers and clients against the conformance scenarios. "+
 			"Exit codes: 0 all passed, 1 the tool failed, 2 invalid usage, 100 cases failed."),
+		kong.Vars{"hello_timeout": defaultHelloTimeout.String(), "answer_timeout": defaultAnswerTimeout.String()},
 		kong.Writers(stdout, stderr), kong.Exit(func(int) { helped = true }))
 	if err != nil {
 		return complain(stderr, exitTool, err)
@@ -131,6 +135,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		return complain(stderr, exitUsage, err)
 	}
+	line.Run.root = line.Root
 	switch {
 	case chosen.Command() == "version":
 		err = version.Of("fitz-conformance", wire.SpecVersion, wire.SpecFingerprint).Write(stdout, false)
@@ -178,7 +183,7 @@ func (e *usageError) Error() string { return e.err.Error() }
 func open(root string) (*kit.Tree, error) {
 	if root == "" {
 		var err error
-		if root, err = kit.FindRoot("."); err != nil {
+		if root, err = kit.FindSuite("."); err != nil {
 			return nil, &usageError{err}
 		}
 	}
@@ -303,7 +308,12 @@ func (r *runCommand) config(
 	if err := kit.WithTokens(&c.Broker, r.TokenBroker, r.TokenSecret); err != nil {
 		return c, nil, &usageError{err}
 	}
-	if c.Drivers, missing, err = r.drivers(ctx, tree, folder, log); err != nil {
+	if r.Driver != "" || needsClient(&c) {
+		c.Drivers, missing, err = r.drivers(ctx, tree, folder, log)
+	} else {
+		err = checkLanguages(r.Language)
+	}
+	if err != nil {
 		return c, nil, err
 	}
 	switch {
@@ -313,6 +323,21 @@ func (r *runCommand) config(
 		c.Known, err = tree.Known()
 	}
 	return c, missing, err
+}
+
+// needsClient reports whether a configuration chooses a client scenario or the golden vectors.
+func needsClient(c *engine.Config) bool {
+	return len(c.Vectors) > 0 || slices.ContainsFunc(cellsOf(c), func(cell engine.Cell) bool { return cell.Scenario.Subject == scenario.Client })
+}
+
+// checkLanguages rejects an unknown name in --language, without looking for toolchains.
+func checkLanguages(names []string) error {
+	for _, name := range names {
+		if _, err := languages.Named(name); err != nil && name != languages.All {
+			return &usageError{err}
+		}
+	}
+	return nil
 }
 
 // cellsOf returns the cells that a configuration chooses.
@@ -344,6 +369,8 @@ func (r *runCommand) drivers(
 			return nil, nil, &usageError{err}
 		}
 		return []engine.DriverSource{kit.Driver(driver.Program{Args: args}, limits)}, nil, nil
+	case !tree.HasSources():
+		return nil, nil, &usageError{fmt.Errorf("%s has no SDK to build; name your client's driver with --driver", tree.Root)}
 	}
 	chosen, missing, err := languages.Choose(ctx, r.Language)
 	if err != nil && !errors.Is(err, languages.ErrMissing) {
@@ -370,36 +397,6 @@ func seedOf(text string) (uint64, error) {
 		return 0, &usageError{fmt.Errorf("--seed: %q is not a number", text)}
 	}
 	return seed, nil
-}
-
-// replay is the beginning of the command line that runs one case again. The secret of tokens is not in it, because it is one.
-func (r *runCommand) replay() string {
-	line := "fitz-conformance run"
-	if r.Follower { // the addresses are gone after the run
-		again := *r
-		again.Follower, again.Broker, again.TokenBroker = false, "", ""
-		return again.replay() + " --follower"
-	}
-	if r.Over == overQUIC {
-		again := *r
-		again.Over, again.Broker, again.TokenBroker = "", "", ""
-		return again.replay() + " --over " + overQUIC
-	}
-	for _, flag := range []struct{ name, value string }{{"driver", r.Driver}, {"broker", r.Broker}, {"broker-virtual", r.BrokerVirtual}, {"token-broker", r.TokenBroker}, {"bodies", r.Bodies}} {
-		if flag.value != "" {
-			line += " --" + flag.name + " " + shell.Quote(flag.value)
-		}
-	}
-	if r.Subject == string(scenario.Broker) {
-		line += " --subject broker"
-	}
-	if r.Over != "" {
-		line += " --over " + r.Over
-	}
-	if r.BudgetFactor > 1 {
-		line += fmt.Sprint(" --budget-factor ", r.BudgetFactor)
-	}
-	return line
 }
 
 // write writes the reports that were asked for, and names them in the text.

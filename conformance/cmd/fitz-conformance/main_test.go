@@ -19,12 +19,16 @@ import (
 	"github.com/fitzwire/fitz/conformance/kit"
 	"github.com/fitzwire/fitz/conformance/report"
 	"github.com/fitzwire/fitz/conformance/scenario"
+	"github.com/fitzwire/fitz/internal/shell"
 )
 
-// The test binary is also a driver that is none: it says that it is not supported.
+// The test binary is also the runner, and a driver that is none: it says that it is not supported.
 func TestMain(m *testing.M) {
 	if os.Getenv("FITZ_TEST_NO_DRIVER") != "" {
 		os.Exit(127)
+	}
+	if os.Getenv(asRunner) != "" {
+		main()
 	}
 	goleak.VerifyTestMain(m, goleak.Cleanup(removeBroker))
 }
@@ -117,14 +121,16 @@ func TestRun(t *testing.T) {
 
 	// The deprecated --no-driver means --subject broker, and --budget is ignored.
 	code, out, _ = call(t, "--root", root, "run", "--no-driver", "--budget", "1ns", "--broker", program, "--seed", "7")
-	replay := "again: fitz-conformance run --broker '" + program + "' --subject broker --scenario A-2 --transport tcp --labels on --auth anonymous --seed 7"
+	replay := "again: " + shell.Join(os.Args[:1]) + " run --root '" + root + "' --broker '" + program + "' --subject broker --scenario A-2 --transport tcp --labels on --auth anonymous --seed 7"
 	if code != exitFailed || !strings.Contains(out, replay) || !strings.Contains(out, "a/A-2.yaml:10:5, step 1 (check)") {
 		t.Errorf("%d\n%s", code, out)
 	}
 	// The command line that is printed repeats the failure alone.
-	_, line, _ := strings.Cut(replay, "fitz-conformance ")
-	args := append([]string{"--root", root}, strings.Fields(strings.ReplaceAll(line, "'", ""))...)
-	code, again, _ := call(t, args...)
+	args, err := kit.Split(strings.TrimPrefix(replay, "again: "))
+	if err != nil {
+		t.Fatal(err)
+	}
+	code, again, _ := call(t, args[1:]...)
 	if code != exitFailed || !strings.Contains(again, "[1/1] fail") || !strings.Contains(again, "value: expected 2, got 1") {
 		t.Errorf("%d\n%s", code, again)
 	}

@@ -55,13 +55,13 @@ func (r *runCommand) runOverQUIC(ctx context.Context, root string, stdout, stder
 	return r.run(ctx, root, stdout, stderr)
 }
 
-// startQUICBroker builds fitzd and starts it with an anonymous QUIC listener and one for JWTs.
+// startQUICBroker starts fitzd with an anonymous QUIC listener and one for JWTs.
 func (r *runCommand) startQUICBroker(ctx context.Context, tree *kit.Tree, folder string, authority *devcert.Authority) (*brokerproc.Broker, error) {
 	programs, err := filepath.Abs(cmp.Or(r.Programs, folder))
 	if err != nil {
 		return nil, err
 	}
-	fitzd, err := tree.Build(ctx, programs, kit.BrokerPackage)
+	fitzd, err := tree.Broker(ctx, programs, kit.BrokerPackage)
 	if err != nil {
 		return nil, err
 	}

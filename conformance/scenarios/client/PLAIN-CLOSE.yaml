@@ -4,6 +4,7 @@ title: who closes its client holds nothing any more, and the next in line is ser
 proves: [W-36, L-31]
 subject: client
 time: real
+first_level: lease
 needs: [lease]
 vars: {R: "lease://$REALM/renderers/a"}
 steps:

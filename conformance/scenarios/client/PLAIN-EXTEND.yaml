@@ -4,6 +4,7 @@ title: extending a lease replaces its time to live and keeps its token
 proves: [L-44]
 subject: client
 time: real
+first_level: lease
 needs: [lease]
 vars: {R: "lease://$REALM/renderers/a"}
 steps:

@@ -4,6 +4,7 @@ title: a client takes a free route, sees itself as its holder, and gives it back
 proves: [L-20, L-40, L-44]
 subject: client
 time: real
+first_level: lease
 needs: [lease]
 vars: {R: "lease://$REALM/renderers/a"}
 steps:

@@ -5,6 +5,7 @@ refuses: [L-23]
 codes: [LEASE_HELD]
 subject: client
 time: real
+first_level: lease
 needs: [lease]
 vars: {R: "lease://$REALM/renderers/a"}
 steps:

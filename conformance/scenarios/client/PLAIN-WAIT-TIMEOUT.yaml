@@ -6,6 +6,7 @@ refuses: [L-32]
 codes: [LEASE_TIMEOUT]
 subject: client
 time: real
+first_level: lease
 auth: [anonymous]
 auth_reason: it is long, and what it shows is the same with a token
 needs: [lease]

@@ -4,6 +4,7 @@ title: an answer that says queued is no grant, and the client holds when the sec
 proves: [L-26, L-32, W-42]
 subject: client
 time: real
+first_level: lease
 needs: [lease]
 vars: {R: "lease://$REALM/renderers/a"}
 steps:
