@@ -1347,7 +1347,7 @@
   side: sdk
   breaks: [W-35]
   what: acquires again when the outcome of an acquire is unknown
-  killed_by: [ERROR-CONN-LOST]
+  killed_by: [ERROR-CONN-LOST, BASIC-SESSION-LOST]
   edits:
   - file: generated/go/fitz/lease_client.go
     find: 'case isUnsent(err): // another'
@@ -1357,7 +1357,7 @@
   side: sdk
   breaks: [W-44]
   what: takes a reply for that of the oldest request of its type
-  killed_by: [WIRE-REPLIES-MIXED]
+  killed_by: [WIRE-REPLIES-MIXED, BASIC-SESSION-REPLIES]
   edits:
   - file: generated/go/fitz/core_session_requests.go
     find: r := s.pending[label]
@@ -2236,6 +2236,92 @@
     find: r.Value.Negotiated()
     put: r.Value.Negotiated() != fault("notice.lost-for-all")
 
+# Errors that a new client is likely to have. Only scenarios of the first level may be listed for them.
+
+- id: basic.reject-is-retry
+  side: sdk
+  breaks: [Q-36]
+  what: retries a message that the program rejects
+  killed_by: [BASIC-QUEUE-REJECT]
+  edits:
+  - file: generated/go/fitz/queue_message.go
+    find: |-
+      return m.delivery.settle(ctx, wire.QueueOutcomeReject, reason, RetryOptions{})
+    put: |-
+      if fault("basic.reject-is-retry") { return m.Retry(ctx, reason, nil) }; return m.delivery.settle(ctx, wire.QueueOutcomeReject, reason, RetryOptions{})
+
+- id: basic.snooze-is-retry
+  side: sdk
+  breaks: [Q-36]
+  what: uses an attempt for a snooze
+  killed_by: [BASIC-QUEUE-RETRY]
+  edits:
+  - file: generated/go/fitz/queue_message.go
+    find: |-
+      return m.delivery.settle(ctx, wire.QueueOutcomeSnooze, "", RetryOptions{Delay: delay})
+    put: |-
+      if fault("basic.snooze-is-retry") { return m.Retry(ctx, "", &RetryOptions{Delay: delay}) }; return m.delivery.settle(ctx, wire.QueueOutcomeSnooze, "", RetryOptions{Delay: delay})
+
+- id: basic.result-dropped
+  side: sdk
+  breaks: [Q-75]
+  what: completes a job without its result
+  killed_by: [BASIC-JOB-RESULT, BASIC-FLOW-CHILD]
+  edits:
+  - file: generated/go/fitz/queue_report.go
+    find: |-
+      result = &kept
+    put: |-
+      if !fault("basic.result-dropped") { result = &kept }
+
+- id: basic.sleep-skipped
+  side: sdk
+  breaks: [Q-151]
+  what: returns from a sleep without suspending the job
+  killed_by: [BASIC-FLOW-SLEEP]
+  edits:
+  - file: generated/go/fitz/queue_suspend.go
+    find: |-
+      _, _, err := m.awaitStep(ctx, name, duration, true)
+    put: |-
+      if fault("basic.sleep-skipped") { return nil }; _, _, err := m.awaitStep(ctx, name, duration, true)
+
+- id: basic.expected-offset-dropped
+  side: sdk
+  breaks: [S-60]
+  what: appends without the writer's expected offset
+  killed_by: [BASIC-STREAM-WRITER]
+  edits:
+  - file: generated/go/fitz/stream_client.go
+    find: |-
+      batch.ExpectedOffset, batch.HasExpectedOffset = optional(expected)
+    put: |-
+      if !fault("basic.expected-offset-dropped") { batch.ExpectedOffset, batch.HasExpectedOffset = optional(expected) }
+
+- id: basic.metadata-dropped
+  side: sdk
+  breaks: [S-60]
+  what: appends a record without its metadata
+  killed_by: [BASIC-STREAM-READ]
+  edits:
+  - file: generated/go/fitz/stream_client.go
+    find: |-
+      r.Body, r.Metadata, r.Discriminator = e.Body, e.Metadata, e.Type
+    put: |-
+      r.Body, r.Metadata, r.Discriminator = e.Body, e.Metadata, e.Type; if fault("basic.metadata-dropped") { r.Metadata = nil }
+
+- id: basic.notice-body-cut
+  side: sdk
+  breaks: [N-12]
+  what: publishes a body only up to its first zero byte
+  killed_by: [BASIC-NOTICE-ORDER]
+  edits:
+  - file: generated/go/fitz/notice_client.go
+    find: |-
+      c, op := n.engine, &sdk.NoticePublishOperation
+    put: |-
+      c, op := n.engine, &sdk.NoticePublishOperation; for i := 0; fault("basic.notice-body-cut") && i < len(body); i++ { if body[i] == 0 { body = body[:i] } }
+
 # Calls.
 
 - id: rpc.no-rotation
@@ -2652,7 +2738,7 @@
   side: sdk
   breaks: [P-11]
   what: returns a failure as the answer
-  killed_by: [CALLS-CODES]
+  killed_by: [CALLS-CODES, BASIC-RPC-CALL]
   edits:
   - file: generated/go/fitz/rpc_caller.go
     find: |-
@@ -2664,7 +2750,7 @@
   side: sdk
   breaks: [P-40]
   what: returns only the last frame of an answer
-  killed_by: [CALLS-PLAIN]
+  killed_by: [CALLS-PLAIN, BASIC-RPC-CALL]
   edits:
   - file: generated/go/fitz/rpc_caller.go
     find: |-
@@ -2866,7 +2952,7 @@
   side: sdk
   breaks: [T-45]
   what: returns a large value as an empty one
-  killed_by: [BODY-SDK-STORED]
+  killed_by: [BODY-SDK-STORED, BASIC-TRANSFER-BODY]
   edits:
   - file: generated/go/fitz/transfer_bodies.go
     find: |-
@@ -5048,7 +5134,7 @@
   side: sdk
   breaks: [K-30, S-60]
   what: commits without waiting for the flush although the caller has not asked for that
-  killed_by: [KV-SDK-PLAIN, STREAM-SDK-APPEND]
+  killed_by: [KV-SDK-PLAIN, STREAM-SDK-APPEND, BASIC-KV-KEYS]
   edits:
   - file: generated/go/fitz/durable_transaction.go
     find: |-
@@ -5109,7 +5195,7 @@
   side: sdk
   breaks: [K-35]
   what: sends a set without its version condition
-  killed_by: [KV-SDK-VERSIONS]
+  killed_by: [KV-SDK-VERSIONS, BASIC-KV-VERSIONS]
   edits:
   - file: generated/go/fitz/kv_entry.go
     find: |-
@@ -5159,7 +5245,7 @@
   side: sdk
   breaks: [X-22]
   what: blames the first part for every rejection
-  killed_by: [COMMIT-SDK-REJECTED]
+  killed_by: [COMMIT-SDK-REJECTED, BASIC-COMMIT-PARTS]
   edits:
   - file: generated/go/fitz/commit_apply.go
     find: |-
@@ -5172,7 +5258,7 @@
   side: sdk
   breaks: [X-23]
   what: sends a commit without its fence
-  killed_by: [COMMIT-SDK-FENCE]
+  killed_by: [COMMIT-SDK-FENCE, BASIC-COMMIT-FENCE]
   edits:
   - file: generated/go/fitz/commit_apply.go
     find: |-
@@ -5197,7 +5283,7 @@
   side: sdk
   breaks: [K-33]
   what: ends a scan with its first page
-  killed_by: [KV-SDK-PAGES]
+  killed_by: [KV-SDK-PAGES, BASIC-KV-SCAN]
   edits:
   - file: generated/go/fitz/kv_client.go
     find: |-
@@ -5209,7 +5295,7 @@
   side: sdk
   breaks: [Q-30]
   what: sends a message without its delay
-  killed_by: [QUEUE-SDK-PLAIN]
+  killed_by: [QUEUE-SDK-PLAIN, BASIC-QUEUE-SEND]
   edits:
   - file: generated/go/fitz/methods.go
     find: |-
@@ -5233,7 +5319,7 @@
   side: sdk
   breaks: [Q-32]
   what: reserves more messages than it has handlers free
-  killed_by: [QUEUE-SDK-CONSUME]
+  killed_by: [QUEUE-SDK-CONSUME, BASIC-WORKER-CONCURRENCY]
   edits:
   - file: generated/go/fitz/queue_consumer.go
     find: |-
@@ -5245,7 +5331,7 @@
   side: sdk
   breaks: [Q-35]
   what: returns from the drain of a consumer while handlers run
-  killed_by: [QUEUE-SDK-DRAIN]
+  killed_by: [QUEUE-SDK-DRAIN, BASIC-WORKER-DRAIN]
   edits:
   - file: generated/go/fitz/queue_consumer.go
     find: |-
@@ -5416,7 +5502,7 @@
   side: sdk
   breaks: [Q-34]
   what: completes a message whose handler has failed
-  killed_by: [QUEUE-SDK-FAILURES]
+  killed_by: [QUEUE-SDK-FAILURES, BASIC-WORKER-FAILURE]
   edits:
   - file: generated/go/fitz/queue_job.go
     find: |-
@@ -5972,7 +6058,7 @@
   side: sdk
   breaks: [Q-150]
   what: takes an empty value for none
-  killed_by: [FLOW-SDK-ORDER]
+  killed_by: [FLOW-SDK-ORDER, BASIC-FLOW-STEP]
   edits:
   - file: generated/go/fitz/queue_step.go
     find: |-
