@@ -72,7 +72,7 @@ type goBuild struct {
 
 const brokerPackage = "./broker/cmd/fitzd"
 
-var brokerBuild = goBuild{goModule{".", []string{brokerPackage}}, releases.BrokerProfile}
+var brokerBuild = goBuild{goModule{folder: ".", packages: []string{brokerPackage}}, releases.BrokerProfile}
 
 // goBuilds returns the runs that build every program once.
 func goBuilds() []goBuild {
@@ -88,7 +88,7 @@ func (b goBuild) run(ctx context.Context, root string, t target, commit, cache, 
 	if err := os.MkdirAll(out, 0o755); err != nil {
 		return err
 	}
-	args := []string{"build", "-pgo", b.profile, "-ldflags", linker(commit), "-o", out + string(filepath.Separator)}
+	args := []string{"build", "-pgo", b.profile, "-tags", b.tags, "-ldflags", linker(commit), "-o", out + string(filepath.Separator)}
 	args = append(args, b.packages...)
 	if _, err := output(ctx, filepath.Join(root, b.folder), t.environment(cache), "go", args...); err != nil {
 		return fmt.Errorf("%s: %w", t, err)

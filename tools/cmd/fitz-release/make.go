@@ -181,7 +181,11 @@ func (r *release) pack(root string, t target, binaries string) ([]file, error) {
 		}
 	}
 	content := slices.Concat(built, beside, r.guides)
-	packedUp, err := packed(t.archive(), below(t.folder(), content), r.source.made)
+	suite, err := r.suiteFiles(root)
+	if err != nil {
+		return nil, err
+	}
+	packedUp, err := packed(t.archive(), below(t.folder(), slices.Concat(content, below(suiteFolder, suite))), r.source.made)
 	if err != nil {
 		return nil, err
 	}
@@ -269,15 +273,23 @@ var suiteFolders = []string{"spec/", "conformance/scenarios/", "conformance/cove
 // suiteName is the folder in the archive of the conformance suite.
 var suiteName = "fitz_" + version + "_suite"
 
-// suite is the archive that fitz-conformance takes as --root where there is no source tree.
-func (r *release) suite() (file, error) {
+// suiteFolder holds the same files in every platform's archive, where fitz-conformance finds them beside itself.
+const suiteFolder = "suite"
+
+// suiteFiles reads the conformance suite from a tree.
+func (r *release) suiteFiles(root string) ([]file, error) {
 	names := []string{"LICENSE", "NOTICE"}
 	for _, name := range r.source.files {
 		if slices.ContainsFunc(suiteFolders, func(folder string) bool { return strings.HasPrefix(name, folder) }) && !strings.HasSuffix(name, ".go") {
 			names = append(names, name)
 		}
 	}
-	files, err := read(r.root, names...)
+	return read(root, names...)
+}
+
+// suite is the archive that fitz-conformance takes as --root where there is no source tree.
+func (r *release) suite() (file, error) {
+	files, err := r.suiteFiles(r.root)
 	if err != nil {
 		return file{}, err
 	}

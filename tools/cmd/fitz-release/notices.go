@@ -142,7 +142,7 @@ func linked(ctx context.Context, root string) ([]listedPackage, error) {
 func linkedFor(ctx context.Context, root string, t target) ([]listedPackage, error) {
 	text := ""
 	for _, m := range goModules() {
-		args := append([]string{"list", "-deps", "-json=ImportPath,Dir,Standard,Module"}, m.packages...)
+		args := append([]string{"list", "-deps", "-tags", m.tags, "-json=ImportPath,Dir,Standard,Module"}, m.packages...)
 		more, err := output(ctx, filepath.Join(root, m.folder), t.environment(""), "go", args...)
 		if err != nil {
 			return nil, err

@@ -20,7 +20,16 @@ var targets = []target{
 }
 
 // programs are the packages of the programs, by the folder that is also the name of the program.
-var programs = []string{"broker/cmd/fitzd", "tools/cmd/fitz", "codegen/cmd/fitzgen", "conformance/cmd/fitz-conformance", connectModule + "/cmd/fitz-connect"}
+var programs = []string{
+	"broker/cmd/fitzd", "tools/cmd/fitz", "codegen/cmd/fitzgen", "conformance/cmd/fitz-conformance",
+	connectModule + "/cmd/fitz-connect", testBroker,
+}
+
+// testBroker is the broker with a virtual clock, which fitz-conformance starts. It builds only with testBrokerTag.
+const (
+	testBroker    = "broker/cmd/fitzd-test"
+	testBrokerTag = "testclock"
+)
 
 // connectModule is the folder of the only program that is not in the root module.
 const connectModule = "tools/connect"
@@ -29,19 +38,20 @@ const connectModule = "tools/connect"
 type goModule struct {
 	folder   string
 	packages []string
+	tags     string // build tags
 }
 
-// goModules returns the programs by their modules.
+// goModules returns the programs by their modules and build tags.
 func goModules() []goModule {
 	main, connect := goModule{folder: "."}, goModule{folder: connectModule}
 	for _, program := range programs {
 		if inside, found := strings.CutPrefix(program, connectModule+"/"); found {
 			connect.packages = append(connect.packages, "./"+inside)
-		} else {
+		} else if program != testBroker {
 			main.packages = append(main.packages, "./"+program)
 		}
 	}
-	return []goModule{main, connect}
+	return []goModule{main, connect, {".", []string{"./" + testBroker}, testBrokerTag}}
 }
 
 func (t target) String() string { return t.os + "/" + t.arch }

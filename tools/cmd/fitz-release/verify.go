@@ -229,8 +229,8 @@ func portable(content []byte, arch string) error {
 	return nil
 }
 
-// runs unpacks an archive and the suite, runs every program and returns their versions. fitzgen reports the specification that it
-// finds below its folder, which is that of the suite.
+// runs unpacks an archive and the suite, runs every program and two scenarios, and returns the versions. fitzgen reports the
+// specification that it finds below its folder, which is that of the suite.
 func runs(s *session, t target, files []file, commit string) ([]string, error) {
 	dir, err := os.MkdirTemp("", "fitz-release-")
 	if err != nil {
@@ -259,6 +259,12 @@ func runs(s *session, t target, files []file, commit string) ([]string, error) {
 	}
 	cases, err := call("fitz-conformance", "list")
 	if err != nil {
+		return nil, err
+	}
+	// Outside the suite and without Go, the runner must find its own suite, fitzd and fitzd-test.
+	runner := filepath.Join(dir, t.folder(), t.executable("fitz-conformance"))
+	args := []string{"run", "--scenario", "LEASE-GRANT,LEASE-EXPIRES", "--transport", "tcp", "--auth", "anonymous", "--budget-factor", "4"}
+	if _, err := output(s.ctx, dir, []string{"PATH="}, runner, args...); err != nil {
 		return nil, err
 	}
 	return append(lines, fmt.Sprintf("%d lines of conformance cases", strings.Count(cases, "\n")+1)), nil
