@@ -15,6 +15,8 @@ steps:
   - hold_alone: {link: c1, dir: down, message: lease.query, as: late}
   - {start: lease.query, on: c1, call: first, args: {route: $A}}
   - await: {link: c1, dir: down, message: lease.query, at: read}
-  - {do: lease.query, on: c1, args: {route: $B}, ok: {held: false}}
+  - {start: lease.query, on: c1, call: second, args: {route: $B}}
+  - await: {link: c1, dir: down, message: lease.query, where: {held: false}}
   - release: late
   - {join: first, ok: {held: true, owner_id: other}}
+  - {join: second, ok: {held: false}}
