@@ -82,7 +82,7 @@ func TestBrokerPackagesCarryTheProgramsOfTheirPlatform(t *testing.T) {
 func TestPlatformOfAReleaseHasItsArchiveWheelAndNpmPackage(t *testing.T) {
 	windows, binaries := target{"windows", "amd64"}, t.TempDir()
 	must(t, unpackTo(binaries, archiveFiles(windows)))
-	files, err := (&release{source: source{made: someDay}}).pack(root, windows, binaries)
+	files, err := (&release{source: source{made: someDay, files: []string{"spec/fitz.yaml"}}}).pack(root, windows, binaries)
 	must(t, err)
 	contents := map[string][]byte{}
 	for _, f := range files {
@@ -91,6 +91,11 @@ func TestPlatformOfAReleaseHasItsArchiveWheelAndNpmPackage(t *testing.T) {
 	archive, err := unpacked(windows.archive(), contents[windows.archive()])
 	must(t, err)
 	must(t, verifyBrokerPackages(contents, windows, archive))
+	for _, name := range []string{"fitzd-test.exe", "suite/spec/fitz.yaml"} {
+		if len(fileNamed(archive, windows.folder()+"/"+name).content) == 0 {
+			t.Errorf("the archive lacks %s, which the conformance runner needs", name)
+		}
+	}
 	if readme := fileNamed(archive, windows.folder()+"/README.md").content; len(readme) == 0 || bytes.Contains(readme, []byte("](docs/")) {
 		t.Error("the archive has no README, or one that links to files that it lacks")
 	}
