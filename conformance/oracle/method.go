@@ -80,7 +80,7 @@ func (s *Spec) Methods() []any {
 				supported = append(supported, call)
 			}
 		}
-		for _, bad := range invalidVariants(m.inputs(), request, m.request.domain) {
+		for _, bad := range invalidVariants(m.boundedInputs(), request, m.request.domain) {
 			invalid = append(invalid, m.arguments(bad))
 		}
 		all = append(all, map[string]any{
@@ -109,6 +109,15 @@ func (m method) inputs() *layout {
 	return &layout{fields: slices.DeleteFunc(m.request.layout.values(), func(f *field) bool {
 		return f.name == m.paged.by || f.name == m.paged.size || f.filledBySDK()
 	})}
+}
+
+// boundedInputs is inputs without a value that travels as a file if it exceeds its bound.
+func (m method) boundedInputs() *layout {
+	mayBeLarge := func(f *field) bool {
+		file := m.request.layout.find(f.name + "_file")
+		return file != nil && file.filledBySDK()
+	}
+	return &layout{fields: slices.DeleteFunc(m.inputs().values(), mayBeLarge)}
 }
 
 // requests returns the variants of a full request: itself, the least that can be sent, and that with each option alone.
@@ -230,7 +239,9 @@ func (m method) capabilities(request Value) []string {
 }
 
 // filledBySDK reports whether a field names payloads that travel in blocks, which a method's caller never sees.
-func (f *field) filledBySDK() bool { return f.format == "files" || f.format == "upload" }
+func (f *field) filledBySDK() bool {
+	return f.format == "files" || f.format == "upload" || f.format == "large_value"
+}
 
 // example returns a value with every field but the files, none of them the zero of its type. Its bytes are text.
 func (s *Spec) example(m *message) Value {

@@ -110,7 +110,7 @@ func laterVariants(l *layout, full, least Value) (out []Value) {
 				continue
 			}
 			item, plain := full[list.name].([]any)[0].(Value), least[list.name].([]any)[0].(Value)
-			for _, f := range form.later {
+			for _, f := range slices.DeleteFunc(slices.Clone(form.later), (*field).filledBySDK) {
 				for _, value := range f.settings(item[f.name]) {
 					out = append(out, with(least, list.name, []any{plain, with(plain, f.name, value), plain}))
 				}
