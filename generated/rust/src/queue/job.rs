@@ -15,6 +15,7 @@ use tracing::Instrument;
 use super::consumer::{Consumer, Event, Handler};
 use super::delivery::Delivery;
 use super::escapes::Escapes;
+use super::fetches::Fetches;
 use super::interruptions::Interruptions;
 use super::message::{QueueMessage, Reservation, Verdict, already_settled, reservation_ended};
 use super::outcomes::{Answer, Outcome};
@@ -107,6 +108,7 @@ pub(crate) struct Job {
     pub(super) interruptions: Interruptions,
     pub(super) history: StepHistory,
     pub(super) escapes: Escapes,
+    pub(super) fetches: Fetches,
     state: Mutex<State>,
     changed: Notify,
 }
@@ -130,6 +132,7 @@ impl Job {
             interruptions: Interruptions::default(),
             history: StepHistory::default(),
             escapes: Escapes::default(),
+            fetches: Fetches::default(),
             state: Mutex::new(State {
                 stage: Stage::Open,
                 deadline,

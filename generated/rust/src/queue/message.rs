@@ -197,7 +197,8 @@ impl QueueMessage {
     /// The broker stores it if the job or its queue has `keep_finished`.
     ///
     /// A result above 16 KiB (`queue_result_bytes_max`) is uploaded before the completion. If storage has no room for
-    /// it, the job is completed with `result_dropped`, and a commit fails with `attachment.full`.
+    /// it, the job is completed with `result_dropped`. A commit cannot drop its result: in a handler it repeats the
+    /// upload until the handler is cancelled, and for a message of `receive` it fails with `attachment.full`.
     ///
     /// # Errors
     ///
@@ -255,7 +256,7 @@ impl QueueMessage {
     pub async fn complete(&self) -> Result<(), Error> {
         let completing = self.holder.reservation().result.begin_completion();
         let verdict = match &completing.large {
-            Some(result) => completion(self.upload_result(operation::QUEUE_COMPLETE, result).await),
+            Some(result) => completion(self.upload_result(operation::QUEUE_COMPLETE, result, WhenFull::Fail).await),
             None => Ok(Verdict::COMPLETE),
         };
         match &self.holder {
@@ -269,12 +270,12 @@ impl QueueMessage {
     }
 
     /// Uploads a large result for an operation, unless the delivery can no longer be completed.
-    async fn upload_result(&self, name: &'static str, result: &[u8]) -> Result<Attachment, Error> {
+    async fn upload_result(&self, name: &'static str, result: &[u8], when_full: WhenFull) -> Result<Attachment, Error> {
         checked(name, &self.route, || match &self.holder {
             Holder::Caller(held) => held.check_open(),
             Holder::Consumer(job) => job.check_unsettled(),
         })?;
-        let uploaded = self.holder.upload(result, WhenFull::Fail).await;
+        let uploaded = self.holder.upload(result, when_full).await;
         uploaded.map_err(|error| error.named(name, &self.route)).inspect_err(|error| {
             if error.code() == Code::ConfigInvalid {
                 self.note_unstorable(error);
@@ -299,7 +300,7 @@ impl QueueMessage {
             let (completing, mut failures) = (reservation.result.begin_completion(), 0_u32);
             let Some(result) = &completing.large else { return self.commit_with(commit, None).await };
             loop {
-                let file = self.upload_result(operation::COMMIT, result).await?;
+                let file = self.upload_result(operation::COMMIT, result, WhenFull::Repeat).await?;
                 match Box::pin(self.commit_with(commit, Some(file))).await {
                     Err(error) if needs_new_upload(&error) && commit.is_completion(&error) => {
                         self.holder.pause_before_upload(error, failures).await?;

@@ -7,6 +7,7 @@ pub(crate) mod closing;
 pub(crate) mod consumer;
 mod delivery;
 mod escapes;
+mod fetches;
 #[cfg(feature = "typed")]
 pub(crate) mod flow;
 mod interruptions;

@@ -12,7 +12,7 @@ use crate::generated::errors::Code;
 use crate::transfer::attachment::Attachment;
 use crate::transfer::values::{pause_before_upload, upload_value};
 
-/// What an upload does if the broker has no room for it.
+/// What a handler's upload does if the broker has no room for it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum WhenFull {
     Repeat,

@@ -123,7 +123,15 @@ impl<'a> StepCall<'a> {
     /// Replaces the file that a reply names for the step with its bytes.
     pub async fn fetch_into(&self, record: &mut impl LargeValue) -> Result<(), Error> {
         let Reservation { session, route, .. } = self.holder.reservation();
-        fetch_into(&session.engine, route, record).await.inspect_err(|error| self.note_failed_fetch(error))
+        if record.file().is_none() {
+            return Ok(());
+        }
+        let fetch = Box::pin(fetch_into(&session.engine, route, record));
+        let fetched = match self.holder.job() {
+            Some(job) => job.fetches.count(fetch).await,
+            None => fetch.await,
+        };
+        fetched.inspect_err(|error| self.note_failed_fetch(error))
     }
 
     /// Fixes the delivery's outcome if an error is that of a fetch: the job runs again without using an attempt, or

@@ -1,10 +1,11 @@
 //! Values of steps, signals and results above 16 KiB.
 
-use std::future::ready;
+use std::future::{pending, ready};
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
-use fitzwire::testing::BrokerProcess;
+use fitzwire::testing::{BrokerProcess, ManualClock};
 use fitzwire::{
     Client, Code, Commit, ConnectOptions, ConsumeOptions, Error, QueueConsumer, QueueGetOptions, QueueJobState,
     QueueMessage, QueueSetStepOptions, QueueSignalOptions, QueueStepsOptions, QueueWaitOptions, ReceiveOptions,
@@ -12,7 +13,7 @@ use fitzwire::{
 };
 use futures_util::TryStreamExt;
 
-use crate::support::jobs::{HOUR, JOBS, broker, eventually, finished, suspended_at};
+use crate::support::jobs::{HOUR, JOBS, broker, eventually, finished, peek, suspended_at};
 use crate::support::older::{JOB_HISTORY, without};
 use crate::support::proxy::{CREATE, Fault, Proxy, READ, SET_STEP, SIGNAL};
 
@@ -20,6 +21,8 @@ type Failure = Box<dyn std::error::Error + Send + Sync>;
 
 const CHILDREN: &str = "queue://a/b/children";
 const LARGE: usize = 20_000;
+const QUEUE_FETCH_PAUSE: Duration = Duration::from_secs(5);
+const FLOW_ABANDONED_GRACE: Duration = Duration::from_secs(30);
 
 const NOT_FOUND: Fault = Fault::Error(10003);
 const CORRUPT: Fault = Fault::Error(10004);
@@ -58,6 +61,28 @@ impl Setup {
         F: Future<Output = Result<(), Failure>> + Send + 'static,
     {
         self.worker.queue().consume(JOBS, handle, ConsumeOptions::default()).await.unwrap()
+    }
+
+    /// Starts a worker on a manual clock. Its requests and reservations outlast the time that a test skips.
+    async fn consume_on<F>(
+        &mut self,
+        clock: &ManualClock,
+        handle: impl Fn(QueueMessage) -> F + Send + Sync + 'static,
+    ) -> QueueConsumer
+    where
+        F: Future<Output = Result<(), Failure>> + Send + 'static,
+    {
+        let options = ConnectOptions::new().clock(clock).request_timeout(HOUR);
+        self.worker = options.connect(&self.proxy.url).await.unwrap();
+        self.worker.queue().consume(JOBS, handle, ConsumeOptions::default().reservation(HOUR)).await.unwrap()
+    }
+
+    /// Advances the worker's clock in increments. The round trip after each lets its timers run and keeps its session.
+    async fn skip(&self, clock: &ManualClock, time: Duration) {
+        for _ in 0..time.as_secs() {
+            clock.advance(Duration::from_secs(1));
+            peek(&self.worker, CHILDREN).await;
+        }
     }
 
     /// Sends a job that has one attempt.
@@ -136,6 +161,53 @@ async fn a_replay_returns_a_large_value_before_a_small_one_that_was_stored_later
     setup.resume(id, b"").await;
     setup.result(id).await;
     assert_eq!(*winners.lock().unwrap(), ["large", "small", "large", "small"]);
+}
+
+#[tokio::test]
+async fn a_slow_fetch_of_the_winner_restarts_the_time_of_the_abandoned_loser() {
+    for cancels_again in [true, false] {
+        let (mut setup, clock) = (Setup::new(&[]).await, ManualClock::default());
+        let wins = Arc::new(AtomicU32::new(0));
+        let counted = Arc::clone(&wins);
+        let race = handler(async move |job: QueueMessage| {
+            job.flow(async |flow| {
+                let winner = async {
+                    flow.step("winner", || step_value(LARGE)).await.unwrap();
+                    if counted.fetch_add(1, Relaxed) > 0 && !cancels_again {
+                        pending::<()>().await;
+                    }
+                };
+                tokio::select! {
+                    biased;
+                    _ = flow.step("loser", pending::<Result<Vec<u8>, Error>>) => {}
+                    () = winner => {}
+                }
+                flow.wait::<()>("go", None).await;
+                anyhow::Ok(())
+            })
+            .await
+        });
+        let _consumer = setup.consume_on(&clock, race).await;
+        let id = setup.send("").await;
+        let get = async || setup.client.queue().get(JOBS, id, QueueGetOptions::default()).await.unwrap();
+        setup.proxy.hold(Some(READ));
+        setup.resume(id, b"").await;
+        eventually(async || (setup.proxy.seen(READ) > 0).then_some(())).await;
+        setup.skip(&clock, FLOW_ABANDONED_GRACE).await;
+        assert_eq!(get().await.state, QueueJobState::Running);
+        setup.proxy.hold(None);
+        if cancels_again {
+            setup.result(id).await;
+            continue;
+        }
+        eventually(async || (wins.load(Relaxed) == 2).then_some(())).await;
+        // The fetch has ended in the second period, so only the third passes without one.
+        setup.skip(&clock, FLOW_ABANDONED_GRACE).await;
+        assert_eq!(get().await.state, QueueJobState::Running);
+        setup.skip(&clock, FLOW_ABANDONED_GRACE).await;
+        let job = finished(&setup.client, id).await;
+        assert!(job.state == QueueJobState::Dead && job.last_error.contains("cancelled in an earlier run"), "{job:?}");
+    }
 }
 
 #[tokio::test]
@@ -249,10 +321,39 @@ async fn an_upload_that_can_never_succeed_makes_a_dead_letter() {
 
 #[tokio::test]
 async fn a_result_without_room_is_dropped() {
-    let setup = Setup::new(&["--limit=attachment_family_bytes_max=100000"]).await;
+    let setup =
+        Setup::new(&["--limit=attachment_family_bytes_max=100000", "--limit=queue_value_excess_bytes_max=100000"])
+            .await;
     let _consumer = setup.consume(async |job: QueueMessage| Ok(job.set_result(value(1 << 20))?)).await;
     let job = finished(&setup.client, setup.send("").await).await;
     assert!(job.state == QueueJobState::Completed && job.result_dropped && job.result.is_empty(), "{:?}", job.state);
+}
+
+#[tokio::test]
+async fn a_commit_waits_for_room_for_its_result_only_in_a_handler() {
+    let (mut setup, clock) = (Setup::new(&[]).await, ManualClock::default());
+    let commit = async |job: QueueMessage| {
+        job.set_result(value(LARGE))?;
+        job.commit(&Commit::new()).await.map(drop)
+    };
+    setup.send("").await;
+    setup.proxy.fail(CREATE, FULL);
+    let received =
+        setup.worker.queue().receive(JOBS, ReceiveOptions::default().reservation(HOUR)).await.unwrap().remove(0);
+    assert_eq!((commit(received).await.unwrap_err().code(), setup.proxy.seen(CREATE)), (Code::AttachmentFull, 1));
+
+    let _consumer = setup.consume_on(&clock, handler(commit)).await;
+    setup.proxy.fail(CREATE, FULL);
+    let id = setup.send("").await;
+    eventually(async || (setup.proxy.seen(CREATE) > 1).then_some(())).await;
+    eventually(async || {
+        setup.skip(&clock, QUEUE_FETCH_PAUSE).await;
+        let job = setup.client.queue().get(JOBS, id, QueueGetOptions::default()).await.unwrap();
+        (setup.proxy.seen(CREATE) > 2 || job.state == QueueJobState::Dead).then_some(())
+    })
+    .await;
+    assert!(setup.result(id).await == value(LARGE));
+    assert_eq!(setup.proxy.seen(CREATE), 3);
 }
 
 #[tokio::test]

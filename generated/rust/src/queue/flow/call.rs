@@ -175,12 +175,13 @@ impl<'a> Call<'a> {
         self.dropped = Dropped::Nothing;
     }
 
-    /// Waits to be dropped, as the call was in an earlier run, and rejects it if that does not happen.
+    /// Waits to be dropped, as the call was in an earlier run, and rejects it if that does not happen in time. A fetch
+    /// may delay the winner of its race, so the time starts again if one has run during it.
     pub async fn replay_abandoned(&mut self, failure: &QueueStepFailure) -> Ended {
         self.working = None;
         self.dropped = Dropped::Nothing;
         let limit = Duration::from_millis(failure.ran_for) + FLOW_ABANDONED_GRACE;
-        self.scope.engine().clock().sleep(limit).await;
+        while self.scope.job.fetches.ran_during(self.scope.engine().clock().sleep(limit)).await {}
         self.scope.reject(Some(&self.step), FLOW_NOT_ABANDONED_MESSAGE)
     }
 

@@ -140,7 +140,7 @@ impl Scope {
         let fetched = tokio::select! {
             biased;
             _ = self.ended.wait() => return Err(Ended(())),
-            fetched = fetch_value(self.engine(), self.route(), file) => fetched,
+            fetched = self.job.fetches.count(fetch_value(self.engine(), self.route(), file)) => fetched,
         };
         fetched.map_err(|error| {
             StepCall::of(&self.holder, step).note_failed_fetch(&error);

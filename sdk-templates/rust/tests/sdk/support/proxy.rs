@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::pin::pin;
 use std::sync::{Arc, Mutex};
 
 use fitzwire::testing::{push_record, split_records};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
 
 pub const SET_STEP: u16 = 235;
 pub const AWAIT_STEP: u16 = 236;
@@ -51,12 +53,17 @@ struct State {
 pub struct Proxy {
     pub url: String,
     state: Arc<Mutex<State>>,
+    held: watch::Sender<Option<u16>>,
 }
 
 impl Proxy {
     pub async fn start(url: &str) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let proxy = Self { url: format!("fitz://{}", listener.local_addr().unwrap()), state: Arc::default() };
+        let proxy = Self {
+            url: format!("fitz://{}", listener.local_addr().unwrap()),
+            state: Arc::default(),
+            held: watch::Sender::new(None),
+        };
         let (own, target) = (proxy.clone(), url.strip_prefix("fitz://").unwrap().to_owned());
         tokio::spawn(async move {
             loop {
@@ -81,6 +88,11 @@ impl Proxy {
         self.state.lock().unwrap().faults.push((kind, fault));
     }
 
+    /// Delays the requests of a type until the next call. Other requests pass them.
+    pub fn hold(&self, kind: Option<u16>) {
+        self.held.send_replace(kind);
+    }
+
     /// How many requests of a type the client has sent.
     pub fn seen(&self, kind: u16) -> usize {
         self.state.lock().unwrap().seen.get(&kind).copied().unwrap_or_default()
@@ -98,15 +110,26 @@ impl Proxy {
     }
 
     async fn requests(&self, mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin) -> io::Result<()> {
+        let (mut unsent, mut held) = (Vec::<(u16, Vec<u8>)>::new(), self.held.subscribe());
         loop {
-            let message = read(&mut from).await?;
+            let mut next = pin!(read(&mut from));
+            let message = loop {
+                let held_kind = *held.borrow_and_update();
+                for (_, message) in unsent.extract_if(.., |(kind, _)| Some(*kind) != held_kind) {
+                    write(&mut to, &message).await?;
+                }
+                tokio::select! {
+                    message = &mut next => break message?,
+                    _ = held.changed() => {}
+                }
+            };
             let (kind, _) = split_records(&message, u64::MAX).unwrap().pop().unwrap();
             *self.state.lock().unwrap().seen.entry(kind).or_default() += 1;
             if self.take(kind, Fault::Cut) {
                 return Ok(());
             }
             if !self.take(kind, Fault::Lose) {
-                write(&mut to, &message).await?;
+                unsent.push((kind, message));
             }
         }
     }
