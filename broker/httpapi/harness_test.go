@@ -38,7 +38,8 @@ const (
 
 func TestMain(m *testing.M) {
 	go capHeap()
-	goleak.VerifyTestMain(m, goleak.IgnoreCurrent())
+	// net/http keeps a connection for half a second after it has rejected a body unread.
+	goleak.VerifyTestMain(m, goleak.IgnoreCurrent(), goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }
 
 // capHeap ends the process before a failing guard fills the machine's memory.

@@ -231,7 +231,8 @@ func TestWorkerStoresLargeValuesWithOnlyConsume(t *testing.T) {
 
 // Q-218
 func TestResultWithoutRoomIsDropped(t *testing.T) {
-	c, large := start(t, "--limit", "attachment_family_bytes_max=100000").dial(), filler("v", 500_000)
+	small := start(t, "--limit", "attachment_family_bytes_max=100000", "--limit", "queue_value_excess_bytes_max=100000")
+	c, large := small.dial(), filler("v", 500_000)
 	job := c.newJob()
 	reserved := c.reserve()
 	c.rejected(429, "queue.set_step", job+`,"name":"a",`+text("value", large), "attachment.full")

@@ -412,7 +412,8 @@ async def test_a_result_without_room_is_dropped(how: str) -> None:
         if how == "complete":
             await job.complete()
 
-    with fitzd("fitzd", f"--limit=attachment_family_bytes_max={1 << 20}") as small:
+    limits = f"--limit=attachment_family_bytes_max={1 << 20}", "--limit=queue_value_excess_bytes_max=100000"
+    with fitzd("fitzd", *limits) as small:
         async with connect(small["tcp"]) as client:
             record = await finish(client, handle)
     assert (record.state, record.result, record.result_dropped) == ("completed", b"", True)
