@@ -279,7 +279,7 @@ func goJSON(f *codec.LayoutField, v reflect.Value) any {
 	case codec.TypeBytes:
 		return base64.StdEncoding.EncodeToString(v.Bytes())
 	case codec.TypeUUID:
-		return base64.StdEncoding.EncodeToString(v.Slice(0, 16).Bytes())
+		return base64.StdEncoding.EncodeToString(new(v.Interface().([16]byte))[:])
 	case codec.TypeList:
 		if v.Kind() == reflect.Struct { // a view
 			items := []any{}
