@@ -23,6 +23,7 @@ impl Fetches {
     }
 
     /// Waits for a period to pass, and returns whether a fetch has run at any time during it.
+    #[cfg(feature = "typed")]
     pub async fn ran_during(&self, period: impl Future<Output = ()>) -> bool {
         let ended_before = self.ended.load(SeqCst);
         period.await;
