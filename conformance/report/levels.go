@@ -50,7 +50,7 @@ func needs(gap *engine.Gap) []string {
 		ids  []string
 	}{
 		{"failed", gap.Failed}, {"unsupported", gap.Unsupported}, {"could not run", gap.CouldNotRun},
-		{fmt.Sprintf("not selected (--level %d selects all)", gap.Level), gap.NotRun},
+		{fmt.Sprintf("not selected (--level %d alone selects all)", gap.Level), gap.NotRun},
 	} {
 		if len(group.ids) == 0 {
 			continue

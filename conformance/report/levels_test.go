@@ -25,7 +25,7 @@ func TestEveryFormatNamesTheLevelAndWhatTheNextNeeds(t *testing.T) {
 		}
 		for _, want := range []string{
 			"the client has reached level 1 only for: lease", "level 1 needs 8 more of its 10 scenarios", "features to add to the driver: kv",
-			"1 failed: A", "7 not selected (--level 1 selects all): B, C, D, E, F, G and 1 more",
+			"1 failed: A", "7 not selected (--level 1 alone selects all): B, C, D, E, F, G and 1 more",
 			"rust has reached level 1", "1 unsupported: V", "go has reached level 2, the highest",
 		} {
 			if !strings.Contains(out.String(), want) {

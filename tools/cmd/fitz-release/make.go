@@ -267,8 +267,11 @@ func guides(ctx context.Context, host target, binaries string) ([]file, error) {
 	return files, nil
 }
 
-// suiteFolders are what fitz-conformance reads.
-var suiteFolders = []string{"spec/", "conformance/scenarios/", "conformance/coverage.yaml", "conformance/known-failures.yaml", "generated/vectors/", "docs/protocol/"}
+// suiteFolders are what fitz-conformance reads, and the pages that a client's author needs.
+var suiteFolders = []string{
+	"spec/", "conformance/scenarios/", "conformance/coverage.yaml", "conformance/known-failures.yaml", "generated/vectors/",
+	"docs/protocol/", "docs/conformance/", "generated/docs/",
+}
 
 // suiteName is the folder in the archive of the conformance suite.
 var suiteName = "fitz_" + version + "_suite"
