@@ -27,7 +27,7 @@ operations:
       level: session
       also:
         - {level: write, scheme: kv, of: the payload's keyspace, optional: true}
-        - {level: send, scheme: queue, of: the payload's queue, optional: true}
+        - {level: send, scheme: queue, of: the payload's queue, optional: true, unless: value}
         - {level: consume, scheme: queue, of: the queue of a value, optional: true, with: value}
         - {level: write, scheme: stream, of: the payload's stream, optional: true}
         - {level: exchange, scheme: rpc, of: the payload's RPC route, optional: true}

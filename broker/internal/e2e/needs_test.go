@@ -67,6 +67,7 @@ func casesOfHandlers(t *testing.T) map[wire.MessageType][]checkedCase {
 	for _, target := range []string{q, s, k, "rpc://r/a"} {
 		add(wire.TypeAttachmentCreate, &wire.AttachmentCreateRequest{Route: target}, "", target)
 	}
+	add(wire.TypeAttachmentCreate, &wire.AttachmentCreateRequest{Route: q, Value: true, HasValue: true}, "value", q)
 
 	parent := wire.QueueParent{Route: flowQueue, ID: 1, Step: "children"}
 	child := &wire.QueueEnqueueRequest{Route: flowQueue, Parent: parent, HasParent: true}

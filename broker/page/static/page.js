@@ -1598,7 +1598,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x6709e0d6a6b15e8fn;
+var specFingerprint = 0x3b9c20999c6d1528n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

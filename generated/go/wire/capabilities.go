@@ -615,7 +615,7 @@ var Actions = []Action{
 	{TypeCommitSync, []string{"commit.sync"}, []Need{}},
 	{TypeAttachmentCreate, []string{"attachment.create"}, []Need{
 		{"kv", AccessWrite, "the payload's keyspace", false, true, "", ""},
-		{"queue", AccessSend, "the payload's queue", false, true, "", ""},
+		{"queue", AccessSend, "the payload's queue", false, true, "", "value"},
 		{"queue", AccessConsume, "the queue of a value", false, true, "value", ""},
 		{"stream", AccessWrite, "the payload's stream", false, true, "", ""},
 		{"rpc", AccessExchange, "the payload's RPC route", false, true, "", ""}}},

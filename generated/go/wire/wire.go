@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x6709e0d6a6b15e8f
+	SpecFingerprint uint64 = 0x3b9c20999c6d1528
 	HelloVersion           = 1
 )
 
