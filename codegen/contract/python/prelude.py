@@ -5,6 +5,7 @@ from __future__ import annotations
 import abc
 import builtins
 import json
+import logging
 import math
 import typing
 from collections.abc import Callable
@@ -56,6 +57,9 @@ def _shallow(data: typing.Any, depth: int = 1) -> object:
 class _Codec(abc.ABC, typing.Generic[_T]):
     """Converts a type to JSON and back, and checks it in both directions."""
 
+    format: type | None = None
+    """The class of a time or of bytes, which are strings in JSON."""
+
     def encode(self, value: _T, /) -> bytes:
         """Returns a value as JSON in UTF-8. Raises ValueError if it is invalid."""
         data = self._convert(lambda root: _shallow(self.write(root)), value)
@@ -78,6 +82,10 @@ class _Codec(abc.ABC, typing.Generic[_T]):
     def write(self, value: object, /) -> object:
         """Returns what `json.dumps` takes."""
         return self.read(value)
+
+    def leaf(self) -> _Codec[typing.Any]:
+        """Returns the codec of what lists and maps hold, or else this one."""
+        return self
 
     @staticmethod
     def _number(digits: str) -> float:
@@ -142,6 +150,7 @@ class _Formatted(_Codec[_T]):
     """A time or bytes, as the string that the SDK makes of it."""
 
     def __init__(self, kind: type[_T]) -> None:
+        self.format = kind
         self.codec: fitzwire.typed.Codec[typing.Any] = fitzwire.typed.JsonCodec(kind)
 
     def read(self, data: object, /) -> _T:
@@ -194,6 +203,9 @@ class _List(_Codec[list[_T]]):
     def __init__(self, item: _Codec[_T]) -> None:
         self.item = item
 
+    def leaf(self) -> _Codec[typing.Any]:
+        return self.item.leaf()
+
     def read(self, data: object, /) -> list[_T]:
         items = enumerate(_expect(data, "a list", list))
         return [_at(index, self.item.read, item) for index, item in items]
@@ -206,6 +218,9 @@ class _List(_Codec[list[_T]]):
 class _Map(_Codec[dict[str, _T]]):
     def __init__(self, item: _Codec[_T]) -> None:
         self.item = item
+
+    def leaf(self) -> _Codec[typing.Any]:
+        return self.item.leaf()
 
     def read(self, data: object, /) -> dict[str, _T]:
         items = _expect(data, "an object", dict).items()
@@ -237,26 +252,13 @@ class _Free(_Codec[_Json]):
         return (_Map(self) if isinstance(data, dict) else _List(self)).write(items)
 
 
-class _Body:
-    """Lets pydantic, and so FastAPI, also read a dataclass in the contract's form.
+def _extend_pydantic(kind: typing.Any, edit: Callable[[typing.Any], object]) -> None:
+    """Has `edit` change the part of pydantic's core schema that holds a class's fields.
 
-    It edits pydantic's core schema, so this file does not depend on pydantic. What
-    pydantic reads anyway comes first, and what it writes does not change.
+    The schema is plain data, so this file does not depend on pydantic.
     """
 
-    def __init__(
-        self,
-        kind: typing.Any,
-        names: Callable[[], dict[str, str]],
-        prepare: Callable[[typing.Any], object] | None,
-    ) -> None:
-        self.names = names
-        """Returns the name in JSON of each attribute."""
-        self.prepare = prepare
-        """Checks or converts the input before its fields are read."""
-        kind.__get_pydantic_core_schema__ = self.schema
-
-    def schema(self, source: object, handler: typing.Any) -> object:
+    def get_schema(source: object, handler: typing.Any) -> object:
         schema = handler(source)
         try:
             parent = handler.resolve_ref_schema(schema)
@@ -264,28 +266,111 @@ class _Body:
             return schema
         while parent["schema"]["type"] != "dataclass-args":
             parent = parent["schema"]
-        arguments = parent["schema"]
-        if "fitz" not in arguments.setdefault("metadata", {}):
-            arguments["metadata"]["fitz"] = True
-            self.add_aliases(arguments["fields"])
-            if self.prepare:
-                parent["schema"] = {
-                    "type": "function-before",
-                    "function": {"type": "no-info", "function": self.prepare},
-                    "schema": arguments,
-                }
+        metadata = parent["schema"].setdefault("metadata", {})
+        if "fitz" not in metadata:
+            metadata["fitz"] = True
+            edit(parent)
         return schema
 
-    def add_aliases(self, fields: list[typing.Any]) -> None:
-        names = self.names()
-        for field in fields:
-            attribute = field["name"]
-            if names.get(attribute, attribute) != attribute:
-                # An application's alias is a name, a path or a list of paths.
-                alias: typing.Any = field.get("validation_alias") or attribute
-                path: typing.Any = [alias] if alias.__class__ is str else alias
-                paths = path if path[0].__class__ is list else [path]
-                field["validation_alias"] = [*paths, [names[attribute]]]
+    kind.__get_pydantic_core_schema__ = get_schema
+
+
+def _prepare_input(parent: typing.Any, prepare: Callable[..., object]) -> None:
+    """Passes a dict through `prepare` before pydantic reads its fields."""
+
+    def function(data: typing.Any, info: object) -> object:
+        return prepare(data, info) if data.__class__ is dict else data
+
+    parent["schema"] = {
+        "type": "function-before",
+        "function": {"type": "with-info", "function": function},
+        "schema": parent["schema"],
+    }
+
+
+class _Body:
+    """Lets pydantic, and so FastAPI, also read a dataclass in the contract's form.
+
+    The attributes' names come first, and what pydantic writes does not change.
+    """
+
+    def __init__(self, codec: _Object[typing.Any], parent: typing.Any) -> None:
+        self.codec = codec
+        self.leaves = {name: item.leaf() for name, _, item, _ in codec.fields}
+        self.names: dict[str, str] = {}
+        """The contract's name for each name under which pydantic reads a field."""
+        self.added: set[str] = set()
+        """The names that only the contract has."""
+        self.warned = False
+        for field in parent["schema"]["fields"]:
+            self.add_names(field)
+        if codec.tag or bytes in [leaf.format for leaf in self.leaves.values()]:
+            _prepare_input(parent, self.prepare)
+
+    def add_names(self, field: typing.Any) -> None:
+        attribute: str = field["name"]
+        name = self.codec.names().get(attribute, attribute)
+        # An application's alias is a name, a path or a list of paths.
+        alias: typing.Any = field.get("validation_alias") or attribute
+        path: typing.Any = [alias] if alias.__class__ is str else alias
+        paths = path if path[0].__class__ is list else [path]
+        own = [attribute, *(path[0] for path in paths)]
+        self.names |= dict.fromkeys([*own, name], name)
+        if name not in own:
+            field["validation_alias"] = [*paths, [name]]
+            self.added.add(name)
+
+    def prepare(self, data: dict[str, object], info: typing.Any) -> object:
+        self.check_variant(data)
+        return {key: self.convert(key, value, info) for key, value in data.items()}
+
+    def check_variant(self, data: dict[str, object]) -> None:
+        """Rejects another variant, whose members pydantic would drop."""
+        for tag, constant in self.codec.tag.items():
+            if data.get(tag, constant) != constant:
+                raise ValueError(f"expected {tag} to be {constant!r}")
+            if data and tag not in data:
+                known = len(data.keys() & self.names)
+                for names in [variant.names() for variant in self.codec.variants]:
+                    if known < max(1, len(data.keys() & {*names, *names.values()})):
+                        raise ValueError(f"expected {tag}, or a variant's members")
+
+    def convert(self, key: str, value: typing.Any, info: typing.Any) -> object:
+        """Reads the strings in a member that holds bytes or times."""
+        leaf = self.leaves.get(self.names.get(key, key))
+        if leaf is None or leaf.format is None:
+            return value
+        if value.__class__ is list:
+            return [self.convert(key, item, info) for item in value]
+        if value.__class__ is dict:
+            return {k: self.convert(key, item, info) for k, item in value.items()}
+        if value.__class__ is not str:
+            return value
+        try:
+            exact = leaf.read(value)
+        except _Mismatch as mismatch:
+            if leaf.format is bytes and key in self.added:
+                raise ValueError(f"field {key}: {mismatch}") from None
+            exact = None
+        if leaf.format is bytes and key not in self.added:
+            config: typing.Any = info.config or {}
+            if config.get("val_json_bytes", "utf8") != "utf8":
+                return value
+            if exact and key in self.leaves:
+                self.warn(key)
+            exact = value.encode() if info.mode == "json" else None
+        # In strict mode, pydantic rejects strings that a function has passed on.
+        return value if exact is None else exact
+
+    def warn(self, key: str) -> None:
+        if not self.warned:
+            self.warned = True
+            logging.getLogger("fitzwire").warning(
+                "pydantic reads %s.%s as text, although it looks like Base64; "
+                "to decode it, read the body with the type's codec",
+                self.codec.kind.__name__,
+                key,
+            )
 
 
 class _Object(_Codec[_T]):
@@ -293,21 +378,17 @@ class _Object(_Codec[_T]):
         self.kind = kind
         self.tag = tag or {}
         """The constant field of a union's variant."""
+        self.variants: tuple[_Object[typing.Any], ...] = ()
+        """All variants of that union."""
         self.fields: list[tuple[str, str, _Codec[typing.Any], bool]] = []
         """Each field's name in JSON, attribute, codec, and whether it is required."""
         owner: typing.Any = kind
         owner.__fitz_codec__ = self  # for typed calls that get the class, whose attributes are not the names in JSON
-        _Body(kind, self.names, self.check_tag if tag else None)
+        _extend_pydantic(kind, lambda parent: _Body(self, parent))
 
     def names(self) -> dict[str, str]:
+        """Returns the name in JSON of each attribute."""
         return {attribute: name for name, attribute, *_ in self.fields}
-
-    def check_tag(self, data: typing.Any) -> object:
-        """Rejects another variant's tag. Without a tag, pydantic goes by the fields."""
-        for name, constant in self.tag.items():
-            if data.__class__ is dict and data.get(name, constant) != constant:
-                raise ValueError(f"expected {name} to be {constant!r}")
-        return data
 
     def read(self, data: object, /) -> _T:
         members = _expect(data, "an object", dict)
@@ -346,12 +427,14 @@ class _Union(_Codec[_T]):
         self.tag = tag
         self.variants = {variant.tag[tag]: variant for variant in variants}
         self.unknown = unknown
+        for variant in variants:
+            variant.variants = variants
         if unknown:
-            _Body(unknown, dict, self.as_unknown)
+            _extend_pydantic(unknown, lambda s: _prepare_input(s, self.as_unknown))
 
-    def as_unknown(self, data: typing.Any) -> object:
+    def as_unknown(self, data: dict[str, object], _: object) -> object:
         """Returns the fields of the unknown variant, unless the tag is a known one."""
-        if data.__class__ is not dict or self.tag not in data:
+        if self.tag not in data:
             return data
         if data[self.tag] in list(self.variants):
             raise ValueError(f"{self.tag} names a known variant")

@@ -98,6 +98,7 @@ func (m *module) imports(support string) []string {
 		{"import builtins", uses("builtins.")},
 		{"import dataclasses", uses("class _Object")},
 		{"import json", true},
+		{"import logging", uses("logging.")},
 		{"import math", uses("math.")},
 		{"import typing", true},
 		{"from collections.abc import Callable", true},

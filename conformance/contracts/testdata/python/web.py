@@ -27,6 +27,11 @@ async def echo_event(event: web.Event) -> web.Event:
     return event
 
 
+@app.post("/visits")
+async def take_visit(visit: web.Visit) -> None:
+    received.append(visit)
+
+
 def post(path: str, body: object) -> httpx.Response:
     async def request() -> httpx.Response:
         async with httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://app") as client:
@@ -90,9 +95,56 @@ class Bodies(unittest.TestCase):
         for body in {"event-type": "refunded", "byWhom": 1}, {"event-type": ["paid"]}, "paid":
             self.assertEqual(post("/events", body).status_code, 422)
 
-    def test_bytes_are_the_text_itself(self) -> None:
-        post("/orders", {"from": "a", "orderId": 1, "rawData": "AP8="})
+    def test_without_a_tag_the_members_choose_the_variant(self) -> None:
+        visits: list[tuple[object, web.Visit]] = [
+            ({}, web.Opened()),
+            ({"kind": "opened", "pageCount": "x"}, web.Opened()),
+            ({"byWhom": "a", "other": 1}, web.Viewed(by_whom="a")),
+            ({"by_whom": "a", "page_count": 2}, web.Signed(by_whom="a", page_count=2)),
+        ]
+        for body, visit in visits:
+            post("/visits", body)
+            self.assertEqual(received, [visit])
+
+    def test_an_invalid_variant_without_a_tag_does_not_become_another(self) -> None:
+        for body in {"page_count": "x"}, {"page_cuont": 2}, {"byWhom": "a", "pageCount": "x"}, {"scan": ""}:
+            self.assertEqual(post("/visits", body).status_code, 422, body)
+
+    def test_bytes_are_base64_under_a_name_that_only_the_contract_has(self) -> None:
+        signed = web.Signed(page_count=2, page_scans=[b"\x00\xff", b""])
+        post("/visits", httpx.Response(200, content=web.VISIT_CODEC.encode(signed)).json())
+        self.assertEqual(received, [signed])
+        reply = post("/orders", {"from": "a", "orderId": 1, "rawData": "not Base64"})
+        self.assertEqual(reply.status_code, 422)
+        self.assertIn("field rawData", reply.text)
+
+    def test_bytes_are_text_under_the_attributes_name(self) -> None:
+        with self.assertNoLogs("fitzwire"):
+            post("/orders", {"from": "a", "orderId": 1, "raw_data": "AP8="})
         self.assertEqual(received, [web.Order(from_="a", order_id=1, raw_data=b"AP8=")])
+
+    def test_base64_under_a_name_that_both_have_is_logged_once(self) -> None:
+        adapter = pydantic.TypeAdapter(web.Signed)
+        with self.assertLogs("fitzwire") as logs:
+            for text in "some text", "AP8=", "AP8=":
+                self.assertEqual(adapter.validate_python({"page_count": 1, "scan": text}).scan, text.encode())
+        self.assertEqual(len(logs.output), 1)
+        self.assertIn("Signed.scan as text", logs.output[0])
+
+    def test_a_models_own_encoding_of_bytes_still_applies(self) -> None:
+        class Upload(pydantic.BaseModel, val_json_bytes="base64"):
+            signed: web.Signed
+
+        with self.assertNoLogs("fitzwire"):
+            upload = Upload.model_validate_json('{"signed": {"page_count": 1, "scan": "AP8="}}')
+        self.assertEqual(upload.signed.scan, b"\x00\xff")
+
+    def test_strict_mode_reads_times_and_bytes_from_json(self) -> None:
+        body = '{"page_count": 1, "at": "2030-01-02T00:00:00Z", "page_scans": ["a b"]}'
+        self.assertEqual(
+            pydantic.TypeAdapter(web.Signed).validate_json(body, strict=True),
+            web.Signed(page_count=1, at=datetime(2030, 1, 2, tzinfo=UTC), page_scans=[b"a b"]),
+        )
 
     def test_the_openapi_document_has_the_attributes(self) -> None:
         schemas = app.openapi()["components"]["schemas"]
@@ -107,6 +159,11 @@ class Bodies(unittest.TestCase):
         for name in "UNIT_PRICE", "unitPrice":
             basket = Basket.model_validate({"LINE": {name: 2}})
             self.assertEqual(basket.model_dump(by_alias=True), {"LINE": {"UNIT_PRICE": 2}})
+
+        class Entry(pydantic.BaseModel, alias_generator=str.upper):
+            visit: web.Visit
+
+        self.assertEqual(Entry.model_validate({"VISIT": {"BY_WHOM": "a"}}).visit, web.Viewed(by_whom="a"))
 
 
 unittest.main()
