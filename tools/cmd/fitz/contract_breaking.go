@@ -103,6 +103,8 @@ func findingText(f compat.Finding) string {
 	return text
 }
 
+// orderText returns the last line of the output. It does not call a change compatible that loses
+// data in whichever order the services are deployed.
 func orderText(stages [][]string, circular []string) string {
 	var steps []string
 	for _, stage := range stages {
@@ -110,6 +112,7 @@ func orderText(stages [][]string, circular []string) string {
 	}
 	if len(circular) > 0 {
 		steps = append(steps, strings.Join(circular, ", ")+" (no order suits these: split the change into two releases)")
+		return "unsafe as one release; deploy " + strings.Join(steps, ", then ")
 	}
 	if steps == nil {
 		return "compatible"

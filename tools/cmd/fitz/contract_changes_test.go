@@ -35,7 +35,7 @@ func TestBreakingShowsTheLossOrTheOrder(t *testing.T) {
 	asked(t, nil, exitFindings, `the new version misreads {"from":"text?","to":[],"attachment":"AQ=="}`,
 		against(", contentEncoding: base64", "")...)
 	asked(t, nil, exitOK, "compatible; deploy mailer, then web\n", against("[from, to]", "[from]")...)
-	asked(t, nil, exitOK, "billing, web (no order suits these", against("[item, count]", "[item]")...)
+	asked(t, nil, exitOK, "unsafe as one release; deploy billing, web (no order suits these", against("[item, count]", "[item]")...)
 	asked(t, nil, exitFailure, "is empty; check the command", "contract", "breaking", "--file", editedShop(t),
 		"--against", file(t, "released.yaml", nil))
 	asked(t, nil, exitFailure, "missing.yaml", "contract", "breaking", "--file", editedShop(t), "--against", "missing.yaml")
@@ -50,7 +50,7 @@ func TestBreakingFindsNoOrderForServicesThatWriteAndRead(t *testing.T) {
 	expect("use the change in billing only after all instances are replaced")
 	expect("compatible; deploy web, then billing\n", "calls: [reserve], ", "")
 	expect("reserve request.note: an old service erases the new field when it rewrites the value; deploy billing first")
-	expect("billing, web (no order suits these", "reads: [stock, low_stock]", "writes: [stock]")
+	expect("unsafe as one release; deploy billing, web (no order suits these", "reads: [stock, low_stock]", "writes: [stock]")
 }
 
 func TestCheckWarnsAndSucceeds(t *testing.T) {
