@@ -49,8 +49,8 @@ type family struct {
 	measuring   atomic.Bool                 // see hasRoomForHistory
 	choreSlices int                         // that are not done yet
 
-	nextPauseWarning clock.Instant // before which pauseForHandler logs nothing
-	historyWarning   timer.Reminder
+	pauseWarning   timer.Reminder
+	historyWarning timer.Reminder
 }
 
 // Init is part of domain.Initialized.

@@ -120,8 +120,7 @@ func (f *family) pauseForHandler(j *backlog.Job, x *wire.QueueSettlementView, no
 		x.Outcome = wire.QueueOutcomeSnooze
 	}
 	x.Delay, x.HasDelay = max(x.Delay, x.Pause), true
-	if now >= f.nextPauseWarning {
-		f.nextPauseWarning = now.Add(time.Minute)
+	if f.pauseWarning.Take(now) {
 		f.Then(func() {
 			f.Log.Warn("no room for a handler's pause", "family", f.Number, "route", j.Queue.Route.Text(), "limit", limit)
 		})
