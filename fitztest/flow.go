@@ -34,10 +34,12 @@ type FlowOptions struct {
 // pauses between a step's tries are skipped only by the virtual time of a testing/synctest bubble.
 //
 // RunFlow fails the test if the job is unknown, or after its timeout. It then names each job's state and last error.
+// It also fails if the job has ended without waiting for one of the given names, while a wait or sleep got no signal:
+// that name is probably misspelled.
 func RunFlow(tb testing.TB, client *fitz.Client, route string, id uint64, o *FlowOptions) fitz.QueueJobRecord {
 	tb.Helper()
 	options := *cmp.Or(o, &FlowOptions{})
-	d := &flowDriver{queue: client.Queue(), signals: maps.Clone(options.Signals)}
+	d := &flowDriver{queue: client.Queue(), signals: maps.Clone(options.Signals), awaited: map[string]bool{}}
 	record, err := d.run(tb.Context(), route, id, options.Until, cmp.Or(options.Timeout, fitz.DefaultFlowTestTimeout))
 	if err != nil {
 		tb.Fatalf("flow of job %d in %s: %v", id, route, err)
@@ -50,6 +52,9 @@ type flowDriver struct {
 	queue   *fitz.QueueClient
 	signals map[string][]any // that are not sent yet
 	seen    []string         // describes the jobs of the last round
+
+	awaited    map[string]bool // the names for which a job has waited
+	unanswered bool            // whether a wait has got no signal
 }
 
 func (d *flowDriver) run(
@@ -77,15 +82,31 @@ func (d *flowDriver) run(
 	}
 }
 
-// checkEnd fails unless the record that a wait has returned is that of a job which has ended.
+// checkEnd fails unless the record that a wait has returned is that of a job which has ended, or if a signal
+// seems to be misspelled.
 func (d *flowDriver) checkEnd(record fitz.QueueJobRecord, timeout time.Duration) error {
+	unused := d.describeUnused()
 	switch {
 	case record.State == fitz.QueueJobStateUnknown:
 		return errors.New("the job is unknown")
 	case !hasEnded(record.State):
-		return fmt.Errorf("it has not ended after %v:\n%s", timeout, strings.Join(d.seen, "\n"))
+		return fmt.Errorf("it has not ended after %v:\n%s%s", timeout, strings.Join(d.seen, "\n"), unused)
+	case unused != "" && d.unanswered:
+		return fmt.Errorf("it is %s, with the last error %q%s", record.State, record.LastError, unused)
 	}
 	return nil
+}
+
+// describeUnused returns a line about the given signals for which no job has waited, or "" if there are none.
+func (d *flowDriver) describeUnused() string {
+	unused := slices.DeleteFunc(slices.Sorted(maps.Keys(d.signals)), func(name string) bool {
+		return len(d.signals[name]) == 0 || d.awaited[name]
+	})
+	if len(unused) == 0 {
+		return ""
+	}
+	awaited := slices.Sorted(maps.Keys(d.awaited))
+	return fmt.Sprintf("\nthe signals %q were not used: the flow waited for %q", unused, awaited)
 }
 
 func hasEnded(state fitz.QueueJobState) bool {
@@ -143,14 +164,22 @@ func (d *flowDriver) advanceWait(
 	if until == awaited.Name || slices.Contains(names, until) {
 		return true, nil
 	}
-	var withChildren []string
+	var withChildren, signals []string
 	for _, step := range names {
 		if steps[step].Jobs > 0 {
 			withChildren = append(withChildren, step)
-		} else if name := stepCount.ReplaceAllString(step, ""); len(d.signals[name]) > 0 {
+			continue
+		}
+		name := stepCount.ReplaceAllString(step, "")
+		signals = append(signals, name)
+		d.awaited[name] = true
+	}
+	for _, name := range signals {
+		if len(d.signals[name]) > 0 {
 			return false, d.signal(ctx, route, job.ID, name)
 		}
 	}
+	d.unanswered = d.unanswered || len(signals) > 0
 	if len(withChildren) == 0 && worthSkipping(awaited.Deadline) {
 		return false, d.queue.Reschedule(ctx, route, job.ID, &fitz.QueueRescheduleOptions{EndWait: true})
 	}

@@ -108,3 +108,36 @@ func TestRunFlowSaysWhereAFlowIsStuck(t *testing.T) {
 		}
 	})
 }
+
+// Q-179
+func TestRunFlowReportsAMisspelledSignal(t *testing.T) {
+	const report = `the signals ["aproved"] were not used: the flow waited for ["approved" "rejected"]`
+	for _, c := range []struct {
+		name    string
+		timeout time.Duration // of the wait
+		signals map[string][]any
+		want    string // the end of the failure
+	}{
+		{"the wait times out", time.Hour, map[string][]any{"aproved": {1}}, report},
+		{"the wait lasts", 0, map[string][]any{"aproved": {1}}, report},
+		{"a branch is not taken", time.Hour, map[string][]any{"rejected": {1, 2}, "address": {1}}, "passed"},
+		{"no value is given", time.Hour, map[string][]any{"address": {}}, "passed"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			review := func(ctx context.Context, _ *fitz.Client, _ *fitz.QueueMessage, flow *fitz.Flow) (string, error) {
+				_, err := flow.First(ctx, []string{"approved", "rejected"}, c.timeout)
+				return "", err
+			}
+			client, id := startFlow(t, review)
+			options := &fitztest.FlowOptions{Signals: c.signals, Timeout: time.Second}
+			recorder := fatalRecorder{t, make(chan string)}
+			go func() {
+				fitztest.RunFlow(recorder, client, flowJobs, id, options)
+				recorder.message <- "passed"
+			}()
+			if got := <-recorder.message; !strings.HasSuffix(got, c.want) {
+				t.Errorf("%s: %s, want %s", c.name, got, c.want)
+			}
+		})
+	}
+}

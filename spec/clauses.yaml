@@ -247,7 +247,7 @@ clauses:
   Q-175: {proof: [{test: conformance/flows TestScope}]}
   Q-176: {proof: [{test: conformance/flows TestScope}]}
   Q-178: {proof: [{test: conformance/flows TestScope}]}
-  Q-179: {proof: [{test: fitztest TestRunFlowSkipsTimesAndSendsSignals}, {test: fitztest TestRunFlowSaysWhereAFlowIsStuck}]}
+  Q-179: {proof: [{test: fitztest TestRunFlowSkipsTimesAndSendsSignals}, {test: fitztest TestRunFlowSaysWhereAFlowIsStuck}, {test: fitztest TestRunFlowReportsAMisspelledSignal}]}
   # flows.md
   Q-130: {proof: [{scenario: queue/FLOW-SIGNALS}, {scenario: queue/FLOW-TIMEOUT}, {test: broker/queue TestFirstValueOfAStepOutlastsRetriesAndRestarts}, {test: broker/queue TestStandbyFollowsSteps}]}
   Q-131: {proof: [{scenario: queue/FLOW-SIGNALS}, {test: broker/queue TestStepIsNeitherSeenNorWakesBeforeItIsDurable}]}

@@ -395,4 +395,31 @@ public sealed partial class FlowScopeTests : IAsyncLifetime
         QueueJobRecord done = await FlowRunner.RunFlowAsync(_client, Jobs, id, new() { Signals = { ["paid"] = [2] } });
         Assert.Equal("3", Text(done.Result));
     }
+
+    [Fact]
+    public async Task TheKitReportsAMisspelledSignal()
+    {
+        const string Report =
+            """the signals ["aproved"] were not used: the flow waited for ["approved", "rejected"]""";
+        var reviews = new TypedQueue<bool>(_client, Jobs);
+        await reviews.ConsumeAsync((timesOut, job, _) => job.FlowAsync(async flow =>
+        {
+            await flow.FirstAsync<int>(["approved", "rejected"], timesOut ? TimeSpan.FromDays(1) : null);
+        }));
+        var misspelled = new RunFlowOptions { Signals = { ["aproved"] = [1] } };
+        ulong id = await reviews.SendAsync(true);
+        InvalidOperationException ended = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => FlowRunner.RunFlowAsync(_client, Jobs, id, misspelled));
+        Assert.EndsWith(Report, ended.Message);
+
+        id = await reviews.SendAsync(false);
+        await FlowRunner.RunFlowAsync(_client, Jobs, id, misspelled with { Until = "approved" });
+        RunFlowOptions hurried = misspelled with { Timeout = TimeSpan.FromMilliseconds(1) };
+        TimeoutException stuck = await Assert.ThrowsAsync<TimeoutException>(
+            () => FlowRunner.RunFlowAsync(_client, Jobs, id, hurried));
+        Assert.EndsWith(Report, stuck.Message);
+
+        var otherBranch = new RunFlowOptions { Signals = { ["rejected"] = [1], ["address"] = [1] } };
+        Assert.Equal(QueueJobState.Completed, (await FlowRunner.RunFlowAsync(_client, Jobs, id, otherBranch)).State);
+    }
 }

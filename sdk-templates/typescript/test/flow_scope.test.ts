@@ -447,3 +447,17 @@ test('runFlow says what a flow waits for when its time is over, and returns a de
   const { state, lastError } = await runFlow(operator, route, id, { signals: { go: [true] } });
   assert.deepEqual([state, lastError], ['dead', 'StepFailed: step "ship" failed: FinalError: no such address']);
 });
+
+test('runFlow reports a misspelled signal, but not one for a branch that is not taken', async () => {
+  const route = newRoute();
+  await jobs.consume(route, async (job) => {
+    await job.flow((flow) => flow.first(['approved', 'rejected'], job.body.length > 0 ? { timeoutMs: dayMs } : {}));
+  });
+  const report = /the signals \["aproved"\] were not used: the flow waited for \["approved","rejected"\]/;
+  const signals = { aproved: [1] };
+  await assert.rejects(runFlow(operator, route, await jobs.send(route, 'times out'), { signals }), report);
+  const id = await jobs.send(route, '');
+  await runFlow(operator, route, id, { signals, until: 'approved' });
+  await assert.rejects(runFlow(operator, route, id, { signals, timeoutMs: 1 }), report);
+  assert.equal((await runFlow(operator, route, id, { signals: { rejected: [1], address: [1] } })).state, 'completed');
+});

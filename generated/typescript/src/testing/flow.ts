@@ -29,7 +29,8 @@ type JobRecord = Required<QueueJobRecord<Uint8Array>>;
  * It skips the delays, backoffs and sleeps of the job and of the children that it waits for. A wait gets the next of
  * the given signals, and otherwise times out at once, unless it waits for children. Times below 250 ms
  * (flow_test_skip_min) and the pauses between a step's tries are not skipped. After `timeoutMs` it rejects with each
- * job's state, awaited step and last error.
+ * job's state, awaited step and last error. It rejects with `config.invalid` if the job has ended without waiting for
+ * one of the given names, while a wait or sleep got no signal: that name is probably misspelled.
  *
  *     const record = await runFlow(client, route, id, { signals: { approval: ['Ada'] } });
  */
@@ -51,11 +52,19 @@ export async function runFlow(
   try {
     for (const deadline = performance.now() + timeoutMs; ; ) {
       const record = await jobs.get(route, id);
-      if (!isUnfinished(record.state)) return await ending;
+      if (!isUnfinished(record.state)) {
+        const ended = await ending;
+        const unused = driver.unanswered ? driver.describeUnused() : [];
+        if (unused.length === 0) return ended;
+        throw invalid(
+          [`job ${id} of ${route} is ${ended.state}, last error ${quote(ended.lastError)}`, ...unused].join('\n'),
+        );
+      }
       driver.seen.clear();
       if (await driver.advance(route, record, until)) return record;
       if (performance.now() >= deadline) {
-        throw new Error([`the flow has not ended within ${timeoutMs} ms:`, ...driver.seen.values()].join('\n'));
+        const lines = [...driver.seen.values(), ...driver.describeUnused()];
+        throw new Error([`the flow has not ended within ${timeoutMs} ms:`, ...lines].join('\n'));
       }
       await new Promise((resolve) => setTimeout(resolve, flowTestPollMs));
     }
@@ -67,12 +76,25 @@ export async function runFlow(
 class FlowDriver {
   /** A line about each job of the latest round. */
   readonly seen: Map<string, string> = new Map();
+  /** Whether a wait has got no signal. */
+  unanswered = false;
+  readonly #awaitedNames = new Set<string>();
   readonly #jobs: QueueClient;
   readonly #signals: [name: string, unsent: unknown[]][];
 
   constructor(jobs: QueueClient, signals: Readonly<Record<string, readonly unknown[]>>) {
     this.#jobs = jobs;
     this.#signals = Object.entries(signals).map(([name, values]) => [name, [...values]]);
+  }
+
+  /** Returns a line about the given signals for which no job has waited, if there are any. */
+  describeUnused(): string[] {
+    const unused = this.#signals
+      .filter(([name, unsent]) => unsent.length > 0 && !this.#awaitedNames.has(withoutCount(name)))
+      .map(([name]) => name);
+    if (unused.length === 0) return [];
+    const awaited = JSON.stringify([...this.#awaitedNames].sort());
+    return [`the signals ${JSON.stringify(unused)} were not used: the flow waited for ${awaited}`];
   }
 
   /** Removes what a job and its children are waiting for. It returns true instead if the job waits for `until`. */
@@ -100,12 +122,14 @@ class FlowDriver {
     if (until !== undefined && (until === awaitedStep || names.includes(until))) return true;
     const sends = names.filter((name) => steps.get(name)?.jobs);
     const others = names.filter((name) => !sends.includes(name));
+    for (const step of others) this.#awaitedNames.add(withoutCount(step));
     for (const [name, unsent] of this.#signals) {
-      if (unsent.length === 0 || !others.some((step) => step === name || step.replace(/#\d+$/, '') === name)) continue;
+      if (unsent.length === 0 || !others.some((step) => step === name || withoutCount(step) === name)) continue;
       await this.#jobs.signal(route, id, name, await json().encode(unsent[0]));
       unsent.shift();
       return false;
     }
+    this.unanswered ||= others.length > 0;
     // An open step with jobs has unfinished ones, for which its timeout must wait.
     if (sends.length === 0 && isFar(awaited.deadline)) await this.#jobs.reschedule(route, id, { endWait: true });
     for (const name of sends) {
@@ -115,6 +139,10 @@ class FlowDriver {
     }
     return false;
   }
+}
+
+function withoutCount(step: string): string {
+  return step.replace(/#\d+$/, '');
 }
 
 function isUnfinished(state: QueueJobState): boolean {

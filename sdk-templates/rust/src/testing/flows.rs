@@ -1,5 +1,6 @@
 //! Drives a flow through its sleeps, timeouts and signals in a moment.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
@@ -64,7 +65,8 @@ impl RunFlowOptions {
 /// # Errors
 ///
 /// `request.timeout`, which names each job's state, awaited step and last error; `payload.invalid` for a signal that
-/// does not encode; or the error of a request.
+/// does not encode; or the error of a request. `config.invalid` if the job has ended without waiting for one of the
+/// given names, while a wait or sleep got no signal: that name is probably misspelled.
 pub async fn run_flow(
     client: &Client,
     route: impl AsRef<str>,
@@ -72,7 +74,13 @@ pub async fn run_flow(
     options: RunFlowOptions,
 ) -> Result<QueueJobRecord, Error> {
     let (route, RunFlowOptions { signals, until, timeout }) = (route.as_ref(), options);
-    let mut runner = Runner { queue: client.queue(), signals: Vec::new(), seen: Vec::new() };
+    let mut runner = Runner {
+        queue: client.queue(),
+        signals: Vec::new(),
+        seen: Vec::new(),
+        awaited: BTreeSet::new(),
+        unanswered: false,
+    };
     for (name, value) in signals {
         let value = value.map_err(|problem| failure(Code::PayloadInvalid, format!("signal {name:?}: {problem}")))?;
         runner.signals.push((name, value));
@@ -83,10 +91,15 @@ pub async fn run_flow(
         job = Box::pin(client.queue().wait(route, id, timeout, QueueWaitOptions::default())) => job?,
         suspended = Box::pin(runner.drive(route, id, until.as_deref())) => return suspended,
     };
+    let unused = runner.describe_unused();
     if !is_unfinished(job.state) {
+        if let Some(unused) = unused.filter(|_| runner.unanswered) {
+            return Err(failure(Code::ConfigInvalid, format!("{}; {unused}", describe(route, &job))));
+        }
         return Ok(job);
     }
-    let jobs: Vec<_> = std::iter::once(describe(route, &job)).chain(runner.seen.into_iter().skip(1)).collect();
+    let jobs: Vec<_> =
+        std::iter::once(describe(route, &job)).chain(runner.seen.into_iter().skip(1)).chain(unused).collect();
     Err(failure(Code::RequestTimeout, format!("the flow has not ended after {timeout:?}: {}", jobs.join("; "))))
 }
 
@@ -96,9 +109,21 @@ struct Runner<'a> {
     signals: Vec<(String, Vec<u8>)>,
     /// Describes the jobs of the last complete round, beginning with the flow's own.
     seen: Vec<String>,
+    /// The names for which a job has waited.
+    awaited: BTreeSet<String>,
+    /// Whether a wait has got no signal.
+    unanswered: bool,
 }
 
 impl Runner<'_> {
+    /// Describes the given signals for which no job has waited, if there are any.
+    fn describe_unused(&self) -> Option<String> {
+        let names = self.signals.iter().map(|(name, _)| name);
+        let unused: BTreeSet<_> = names.filter(|name| !self.awaited.contains(without_count(name))).collect();
+        let (unused, awaited) = (Vec::from_iter(unused), Vec::from_iter(&self.awaited));
+        (!unused.is_empty()).then(|| format!("the signals {unused:?} were not used: the flow waited for {awaited:?}"))
+    }
+
     /// Advances a job and its children in rounds. It returns only when the job waits for the step `until`.
     async fn drive(&mut self, route: &str, id: u64, until: Option<&str>) -> Result<QueueJobRecord, Error> {
         loop {
@@ -141,12 +166,15 @@ impl Runner<'_> {
             return Ok(Vec::new()); // the broker is about to wake it
         }
         let sends: Vec<_> = named.into_iter().filter(|step| step.jobs > 0).map(|step| &step.name).collect();
-        let takes = |signal: &str| names.iter().any(|step| is_use_of(step, signal) && !sends.contains(&step));
+        let others: Vec<_> = names.iter().filter(|step| !sends.contains(step)).collect();
+        self.awaited.extend(others.iter().map(|step| without_count(step).to_owned()));
+        let takes = |signal: &str| others.iter().any(|step| *step == signal || without_count(step) == signal);
         if let Some(index) = self.signals.iter().position(|(name, _)| takes(name)) {
             let (name, value) = self.signals.remove(index);
             self.queue.signal(route, job.id, name, value, QueueSignalOptions::default()).await?;
             return Ok(Vec::new());
         }
+        self.unanswered |= !others.is_empty();
         if sends.is_empty() && is_far(awaited.deadline) {
             self.queue.reschedule(route, job.id, QueueRescheduleOptions::default().end_wait(true)).await?;
         }
@@ -167,9 +195,9 @@ async fn collect<T>(mut pages: Updates<Result<T, Error>>) -> Result<Vec<T>, Erro
     Ok(items)
 }
 
-/// Whether a step is `name`, `name#2`, `name#3` and so on.
-fn is_use_of(step: &str, name: &str) -> bool {
-    step == name || step.rsplit_once('#').is_some_and(|(base, count)| base == name && count.parse::<u32>().is_ok())
+/// Returns `name` for the steps `name`, `name#2`, `name#3` and so on.
+fn without_count(step: &str) -> &str {
+    step.rsplit_once('#').filter(|(_, count)| count.parse::<u32>().is_ok()).map_or(step, |(name, _)| name)
 }
 
 /// Whether a time is far enough to skip. A nearer one could pass first, and the skip would then end the next wait.

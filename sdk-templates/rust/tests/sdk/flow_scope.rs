@@ -472,3 +472,28 @@ async fn the_kit_says_what_a_stuck_flow_waits_for() {
     })
     .await;
 }
+
+/// Q-179.
+#[tokio::test]
+async fn the_kit_reports_a_misspelled_signal() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let review = async |job: QueueMessage| {
+            let timeout = (!job.body.is_empty()).then_some(HOUR);
+            job.flow(async |flow| Ok(_ = flow.first::<u32>(&["approved", "rejected"], timeout).await)).await
+        };
+        let _worker = consume(client, review).await;
+        let report = r#"the signals ["aproved"] were not used: the flow waited for ["approved", "rejected"]"#;
+        let misspelled = patient().signals("aproved", [1]);
+        let error = run_flow(client, JOBS, send(client, "times out").await, misspelled.clone()).await.unwrap_err();
+        assert!(error.code() == Code::ConfigInvalid && error.text().contains(report), "{error}");
+
+        let id = send(client, "").await;
+        run_flow(client, JOBS, id, misspelled.clone().until("first:approved")).await.unwrap();
+        let error = run_flow(client, JOBS, id, misspelled.timeout(Duration::from_millis(500))).await.unwrap_err();
+        assert!(error.code() == Code::RequestTimeout && error.text().contains(report), "{error}");
+
+        let other_branch = patient().signals("rejected", [1]).signals("address", [1]);
+        assert_eq!(run_flow(client, JOBS, id, other_branch).await.unwrap().state, QueueJobState::Completed);
+    })
+    .await;
+}

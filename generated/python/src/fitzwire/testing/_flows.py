@@ -45,6 +45,9 @@ async def run_flow(
     signals: The values for each name. A wait for that name gets the next one as JSON, and times out if none is left.
     until: Returns once the job waits for this step, such as `approval` or `approval#2`, also among those of `first`.
     timeout: When it raises TimeoutError with each job's state, awaited step and last error. The default is 30 s.
+
+    It raises `config.invalid` if the job has ended without waiting for one of the given names, while a wait or sleep
+    got no signal: that name is probably misspelled.
     """
     limit = check_span("timeout", FLOW_TEST_TIMEOUT if timeout is None else timeout, QUEUE_JOB_WAIT_MS_MAX / SECOND_MS)
     message_id = encode_id("message_id", message_id)
@@ -57,11 +60,14 @@ async def run_flow(
                 return record
             await asyncio.wait([ending], timeout=FLOW_TEST_POLL)
         if (record := ending.result()).state in ENDED:
+            if driver.unanswered and (unused := driver.describe_unused()):
+                failed = f", with the last error {record.last_error!r}" if record.last_error else ""
+                raise failure("config.invalid", f"job {message_id} of {route} is {record.state}{failed}{unused}")
             return record
     finally:
         ending.cancel()
         await asyncio.gather(ending, return_exceptions=True)
-    jobs = "; ".join(await driver.describe(route, message_id))
+    jobs = "; ".join(await driver.describe(route, message_id)) + driver.describe_unused()
     raise named("queue.wait", route, failure("request.timeout", f"the flow has not ended after {limit:g}s: {jobs}"))
 
 
@@ -77,6 +83,14 @@ class Driver:
             name: deque(encode_signal(value, None, route) for value in encode_items(f"signals[{name!r}]", values))
             for name, values in signals.items()
         }
+        self._awaited_names = set[str]()
+        self.unanswered = False  # whether a wait has got no signal
+
+    def describe_unused(self) -> str:
+        """Returns a clause about the given signals for which no job has waited, or "" if there are none."""
+        awaited = sorted(self._awaited_names)
+        unused = [name for name, values in self._signals.items() if values and COUNT.sub("", name) not in awaited]
+        return f"; the signals {unused} were not used: the flow waited for {awaited}" if unused else ""
 
     async def drive(self, route: str, id: int, until: str | None = None) -> QueueJobRecord | None:
         """Helps a job and its children over one wait each. Returns its record instead if it waits for until."""
@@ -103,12 +117,16 @@ class Driver:
 
     async def _end_wait(self, route: str, record: QueueJobRecord, awaited: dict[str, QueueStep | None]) -> None:
         with_jobs = [name for name, step in awaited.items() if step is not None and step.jobs]
-        wanted = {form for name in awaited if name not in with_jobs for form in (name, COUNT.sub("", name))}
+        names = list(awaited)[1:] or list(awaited)  # the step of `first` is followed by those that it waits for
+        others = [name for name in names if name not in with_jobs]
+        self._awaited_names.update(COUNT.sub("", name) for name in others)
+        wanted = {form for name in others for form in (name, COUNT.sub("", name))}
         for name, values in self._signals.items():
             if values and name in wanted:
                 await self._queue.signal(route, record.id, name, values[0])
                 values.popleft()
                 return
+        self.unanswered |= bool(others)
         for name in with_jobs:
             async for child in self._queue.step_jobs(route, record.id, name):
                 if child.state in ("delayed", "blocked"):

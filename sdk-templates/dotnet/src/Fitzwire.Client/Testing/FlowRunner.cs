@@ -33,6 +33,8 @@ public sealed class FlowRunner
     private readonly Dictionary<string, Queue<byte[]>> _signals;
     private readonly CancellationToken _cancellationToken;
     private readonly List<string> _seen = []; // the jobs of the latest look
+    private readonly SortedSet<string> _awaited = new(StringComparer.Ordinal); // the names for which a job has waited
+    private bool _unanswered; // whether a wait has got no signal
 
     private FlowRunner(
         QueueClient queue, Dictionary<string, Queue<byte[]>> signals, CancellationToken cancellationToken) =>
@@ -44,6 +46,10 @@ public sealed class FlowRunner
     /// times out at once. The pauses between the tries of a step are not skipped.
     /// </summary>
     /// <exception cref="TimeoutException">The time is over. The message says what each job waits for.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The job has ended without waiting for one of the given names, while a wait or sleep got no signal: that name is
+    /// probably misspelled.
+    /// </exception>
     [RequiresUnreferencedCode("The values of signals are encoded with reflection.")]
     [RequiresDynamicCode("The values of signals are encoded with reflection.")]
     public static async Task<QueueJobRecord> RunFlowAsync(
@@ -96,19 +102,36 @@ public sealed class FlowRunner
             if (await DriveAsync(route, id, options.Until) is { } waiting) return waiting;
             await Task.WhenAny(ended, Task.Delay(Defaults.FlowTestPoll, _cancellationToken));
             if (ended.IsCompleted || Stopwatch.GetElapsedTime(began) < options.Timeout) continue;
-            throw new TimeoutException($"the flow has not ended after {options.Timeout}: {string.Join("; ", _seen)}");
+            throw new TimeoutException(
+                $"the flow has not ended after {options.Timeout}: {string.Join("; ", _seen)}{DescribeUnused()}");
         }
-        return await ended;
+        QueueJobRecord job = await ended;
+        string unused = _unanswered ? DescribeUnused() : "";
+        return unused == "" ? job : throw new InvalidOperationException(Describe(route, id, job) + unused);
+    }
+
+    private static string Describe(string route, ulong id, QueueJobRecord job) =>
+        $"job {id} of {route} is {Failures.Word(job.State)}"
+        + (job.AwaitedStep == "" ? "" : $", and waits for \"{job.AwaitedStep}\"")
+        + (job.LastError == "" ? "" : $", after the error \"{job.LastError}\"");
+
+    /// <summary>Returns a clause about the given signals for which no job has waited, or "" without any.</summary>
+    private string DescribeUnused()
+    {
+        string[] unused =
+            [.. _signals.Keys.Where(name => _signals[name].Count > 0 && !_awaited.Contains(WithoutCount(name)))];
+        return unused.Length == 0
+            ? ""
+            : $"; the signals {Quote(unused)} were not used: the flow waited for {Quote(_awaited)}";
+
+        static string Quote(IEnumerable<string> names) => $"[{string.Join(", ", names.Select(name => $"\"{name}\""))}]";
     }
 
     /// <summary>Moves a job and its children forward (Q-179). It returns a job that waits for until.</summary>
     private async Task<QueueJobRecord?> DriveAsync(string route, ulong id, string until = "")
     {
         QueueJobRecord job = await _queue.GetAsync(route, id, null, _cancellationToken);
-        _seen.Add(
-            $"job {id} of {route} is {Failures.Word(job.State)}"
-            + (job.AwaitedStep == "" ? "" : $", and waits for \"{job.AwaitedStep}\"")
-            + (job.LastError == "" ? "" : $", after the error \"{job.LastError}\""));
+        _seen.Add(Describe(route, id, job));
         try
         {
             if (job.State == QueueJobState.Delayed && IsWorthSkipping(job.ReadyAt))
@@ -119,7 +142,10 @@ public sealed class FlowRunner
             if (await OpenWaitAsync(route, job) is not var (wait, names, steps)) return null;
             if (wait.Name == until || names.Contains(until)) return job;
             await DriveChildrenAsync(route, id, steps);
-            bool signalled = await SignalAsync(route, id, names.Except(steps.Select(step => step.Name)));
+            string[] others = [.. names.Except(steps.Select(step => step.Name))];
+            _awaited.UnionWith(others.Select(WithoutCount));
+            bool signalled = await SignalAsync(route, id, others);
+            _unanswered |= !signalled && others.Length > 0;
             if (!signalled && steps.Length == 0 && IsWorthSkipping(wait.Deadline))
             {
                 await _queue.RescheduleAsync(route, id, new() { EndWait = true }, _cancellationToken);
