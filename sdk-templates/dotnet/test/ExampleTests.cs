@@ -108,8 +108,6 @@ public sealed class ExampleTests : IDisposable
         string[] printed =
         [
             "charged for tea,cups", "shipped label-tea, label-cups", "the order is Completed",
-            "charged", "shipped to London", "the saga is Completed",
-            "charged", "refunded charge-1", "the saga is Dead",
             "mailed ada", "mailed bob", "mailed cy",
             "rejected by bob", "nobody answered",
         ];

@@ -1,9 +1,13 @@
-"""Tests a flow that waits for days in a moment. Run it with pytest."""
+"""Tests a flow that waits for days, and the saga of saga.py, in a moment. Run it with pytest."""
 
 import asyncio
 from datetime import timedelta
+from functools import partial
+
+from saga import ORDERS, Order, Shop, saga
 
 import fitzwire
+from fitzwire import typed
 from fitzwire.testing import BrokerProcess, run_flow
 
 TRIALS = "queue://acme/shop/trials"
@@ -18,10 +22,44 @@ async def trial(job: fitzwire.QueueMessage) -> None:
 
 def test_a_trial_ends_with_a_plan_or_is_closed(fitz_broker: BrokerProcess) -> None:
     async def run() -> None:
-        async with fitzwire.connect(fitz_broker.url) as client, client.queue.consume(TRIALS, trial):
+        async with fitzwire.connect(fitz_broker.url) as client:
+            await client.queue.consume(TRIALS, trial)
             ada = await client.queue.send(TRIALS, "ada")
-            assert (await run_flow(client, TRIALS, ada, signals={"plan": ["pro"]})).result == b"pro"
+            record = await run_flow(client, TRIALS, ada, signals={"plan": ["pro"]})
+            assert record.result == b"pro"
             bob = await client.queue.send(TRIALS, "bob")
             assert (await run_flow(client, TRIALS, bob)).result == b"closed"
 
     asyncio.run(run())
+
+
+class FakeShop(Shop):
+    def __init__(self) -> None:
+        self.calls: list[str] = []
+
+    async def charge(self, key: str) -> None:
+        self.calls.append(f"charge {key}")
+
+    async def ship(self, key: str) -> None:
+        self.calls.append(f"ship {key}")
+        raise fitzwire.FinalError("no answer")
+
+    async def cancel_shipment(self, key: str) -> None:
+        self.calls.append(f"cancel {key}")
+
+    async def refund(self, key: str) -> None:
+        self.calls.append(f"refund {key}")
+
+
+def test_a_failed_shipment_is_cancelled_and_refunded(fitz_broker: BrokerProcess) -> None:
+    shop = FakeShop()
+
+    async def run() -> None:
+        async with fitzwire.connect(fitz_broker.url) as client:
+            orders = typed.Queue(client, ORDERS, Order, str)
+            await orders.consume(partial(saga, shop))
+            record = await run_flow(client, ORDERS, await orders.send(Order("17")))
+            assert record.result == b'"refunded"'
+
+    asyncio.run(run())
+    assert shop.calls == ["charge 17", "ship 17", "cancel 17", "refund 17"]

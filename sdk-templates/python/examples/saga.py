@@ -1,11 +1,18 @@
 """The saga of docs/guides/flow-handlers.md: an order is shipped or refunded, and never both."""
 
 import asyncio
+from dataclasses import dataclass
 from functools import partial
 
 import fitzwire
+from fitzwire import typed
 
 ORDERS = "queue://acme/shop/sagas"
+
+
+@dataclass
+class Order:
+    number: str
 
 
 class Undeliverable(fitzwire.FinalError):
@@ -13,33 +20,43 @@ class Undeliverable(fitzwire.FinalError):
 
 
 class Shop:
-    """The application's own code. Each call uses the order's number as its idempotency key."""
+    """Calls the payment provider and the carrier. A call that is repeated with its key has no second effect."""
 
-    async def pay(self, order: bytes) -> None:
-        print("charged", order.decode())
+    async def charge(self, key: str) -> None:
+        print("charged", key)
 
-    async def ship(self, order: bytes) -> None:
-        if order == b"18":
+    async def ship(self, key: str) -> None:
+        if key == "18":
             raise Undeliverable("no such address")
-        print("shipped", order.decode())
+        print("shipped", key)
 
-    async def refund(self, order: bytes) -> None:
-        print("refunded", order.decode())
+    async def cancel_shipment(self, key: str) -> None:
+        """Succeeds if nothing was shipped, and the carrier then rejects a late request with this key."""
+        print("cancelled", key)
+
+    async def refund(self, key: str) -> None:
+        print("refunded", key)
 
 
-async def order(shop: Shop, job: fitzwire.QueueMessage) -> None:
+async def saga(shop: Shop, order: Order, job: fitzwire.QueueMessage) -> str:
+    key = order.number  # the idempotency key, from the job's body
     async with job.flow() as flow:
-        await flow.step("charge", lambda: shop.pay(job.body))
+        await flow.step("charge", lambda: shop.charge(key))
         try:
-            await flow.step("ship", lambda: shop.ship(job.body))
+            await flow.step("ship", lambda: shop.ship(key))
         except fitzwire.StepFailed:
-            await flow.step("refund", lambda: shop.refund(job.body))
+            await flow.step("cancel-shipment", lambda: shop.cancel_shipment(key))
+            await flow.step("refund", lambda: shop.refund(key))
+            return "refunded"
+        return "shipped"
 
 
 async def main() -> None:
-    async with fitzwire.connect() as client, client.queue.consume(ORDERS, partial(order, Shop())):
-        for number in "17", "18":
-            await client.queue.wait(ORDERS, await client.queue.send(ORDERS, number, keep_finished=60), 60)
+    async with fitzwire.connect() as client:
+        orders = typed.Queue(client, ORDERS, Order, str)
+        async with orders.consume(partial(saga, Shop())):
+            for number in "17", "18":
+                await orders.wait(await orders.send(Order(number), keep_finished=60), 60)
 
 
 if __name__ == "__main__":

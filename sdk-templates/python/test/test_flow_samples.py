@@ -23,7 +23,6 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "examples"))
 import flow_samples as samples
 import flow_test
 import guide_flow
-import saga
 from flow_samples import Decision, Turn
 
 
@@ -74,12 +73,6 @@ async def test_the_order_is_refunded_without_an_approval(site: Site, capsys: pyt
     await guide_flow.place_order(site.client)
     printed = "charged for tea|refunded charge-1|charged for tea,cups|shipped label-tea, label-cups"
     assert capsys.readouterr().out.splitlines() == [*printed.split("|"), "the order is completed"]
-
-
-@pytest.mark.asyncio
-async def test_the_saga_refunds_an_undeliverable_order(site: Site) -> None:
-    site.app.answers["ship"] = [saga.Undeliverable("no such address")]
-    assert await site.calls_of(saga.order) == ["pay b'job'", "ship b'job'", "refund b'job'"]
 
 
 @pytest.mark.asyncio
@@ -164,9 +157,10 @@ async def test_the_agent_takes_each_turn_once(site: Site) -> None:
     ]
 
 
-def test_the_example_of_a_test_passes(binary: Path) -> None:
+def test_the_examples_of_tests_pass(binary: Path) -> None:
     with BrokerProcess(binary=binary) as broker:
         flow_test.test_a_trial_ends_with_a_plan_or_is_closed(broker)
+        flow_test.test_a_failed_shipment_is_cancelled_and_refunded(broker)
 
 
 @pytest.mark.asyncio
@@ -195,6 +189,26 @@ async def test_the_kit_says_what_a_stuck_flow_waits_for(site: Site) -> None:
     id = (await site.run(parent, until="child")).id
     with pytest.raises(TimeoutError, match=f'is blocked and waits for step "child"; job \\d+ of {children} is ready'):
         await run_flow(site.client, site.route, id, timeout=0.05)
+
+
+@pytest.mark.asyncio
+async def test_the_kit_reports_a_misspelled_signal(site: Site) -> None:
+    report = r"the signals \['aproved'\] were not used: the flow waited for \['approved', 'rejected'\]"
+    with pytest.raises(fitzwire.FitzError, match=f"is completed; {report}"):
+        await site.calls_of(samples.review, aproved=[Decision("ada")])
+
+    async def patient(job: QueueMessage) -> None:
+        async with job.flow() as flow:
+            await flow.first(["approved", "rejected"])
+
+    id = (await site.run(patient, until="approved")).id
+    with pytest.raises(TimeoutError, match=report):
+        await run_flow(site.client, site.route, id, signals={"aproved": [1]}, timeout=0.5)
+
+
+@pytest.mark.asyncio
+async def test_the_kit_accepts_a_signal_for_a_branch_that_is_not_taken(site: Site) -> None:
+    assert await site.calls_of(samples.review, rejected=[Decision("bob")], address=[1]) == ["archive rejected by bob"]
 
 
 def test_the_blocking_kit_skips_a_backoff_and_sends_signals(broker: dict[str, str]) -> None:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import sys
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Generator
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -15,6 +16,7 @@ from faults import Faults
 from test_durable import route
 
 import fitzwire
+from fitzwire import typed
 from fitzwire._gen.defaults import FLOW_STEP_BACKOFF
 from fitzwire._queue.scope import tries
 
@@ -26,37 +28,51 @@ ORDERS = 60
 
 
 class FailingShop(saga.Shop):
-    """Fails before and after its effects. Like a real carrier, it repeats its first success for an order."""
+    """Fails before and after its effects. Its carrier ships some orders, and loses every answer about them."""
 
     def __init__(self, seed: int, disconnect: Callable[[], None]) -> None:
-        self.effects = defaultdict[bytes, set[str]](set)
-        self._random = {b"%d" % number: Random(f"{seed}/{number}") for number in range(ORDERS)}
-        self._deliverable = {order: random.random() < 0.6 for order, random in self._random.items()}
+        self.effects = defaultdict[str, set[str]](set)
+        self.recalled = set[str]()  # the orders that had shipped when they were cancelled
+        self._random = {str(number): Random(f"{seed}/{number}") for number in range(ORDERS)}
+        self._deliverable = {key: random.random() < 0.7 for key, random in self._random.items()}
+        self._silent = {key for key, random in self._random.items() if random.random() < 0.3}
         self._disconnect_at = set(Random(seed).sample(sorted(self._random), 2))
         self._disconnect = disconnect
 
-    async def _call(self, order: bytes, effect: str | None) -> None:
-        chance = self._random[order].random()
-        if chance < 0.2 and "shipped" not in self.effects[order]:
+    @contextmanager
+    def _request(self, key: str) -> Generator[set[str]]:
+        chance = self._random[key].random()
+        if chance < 0.2:
             raise ConnectionError("503")
-        if effect is not None:
-            self.effects[order].add(effect)
-        if chance < 0.45 and effect != "shipped":
+        yield self.effects[key]
+        if chance < 0.45:
             raise TimeoutError("the answer was lost")
 
-    async def pay(self, order: bytes) -> None:
-        await self._call(order, "charged")
+    async def charge(self, key: str) -> None:
+        with self._request(key) as effects:
+            effects.add("charged")
 
-    async def ship(self, order: bytes) -> None:
-        await self._call(order, "shipped" if self._deliverable[order] else None)
-        if order in self._disconnect_at:
-            self._disconnect_at.remove(order)
+    async def ship(self, key: str) -> None:
+        with self._request(key) as effects:
+            if self._deliverable[key]:
+                effects.add("shipped")
+        if key in self._disconnect_at:
+            self._disconnect_at.remove(key)
             self._disconnect()
-        if not self._deliverable[order]:
+        if key in self._silent:
+            raise TimeoutError("the answer was lost")
+        if not self._deliverable[key]:
             raise saga.Undeliverable("no such address")
 
-    async def refund(self, order: bytes) -> None:
-        await self._call(order, "refunded")
+    async def cancel_shipment(self, key: str) -> None:
+        with self._request(key) as effects:
+            if "shipped" in effects:
+                effects.remove("shipped")
+                self.recalled.add(key)
+
+    async def refund(self, key: str) -> None:
+        with self._request(key) as effects:
+            effects.add("refunded")
 
 
 @pytest.mark.asyncio
@@ -72,11 +88,13 @@ async def test_an_order_is_never_both_refunded_and_shipped(
         fitzwire.connect(broker["tcp"], dial=faults.dial, hooks=faults) as worker,
     ):
         await client.queue.configure(jobs, first_backoff=0.001, longest_backoff=0.001)
-        ids = [await client.queue.send(jobs, str(number), keep_finished=600) for number in range(ORDERS)]
-        async with worker.queue.consume(jobs, partial(saga.order, shop), concurrency=8):
+        orders = typed.Queue(client, jobs, saga.Order, str)
+        ids = [await orders.send(saga.Order(str(number)), keep_finished=600) for number in range(ORDERS)]
+        async with typed.Queue(worker, jobs, saga.Order, str).consume(partial(saga.saga, shop), concurrency=8):
             assert [(await client.queue.wait(jobs, id, 120)).state for id in ids] == ["completed"] * ORDERS
     endings = {" and ".join(sorted(effects)) for effects in shop.effects.values()}
     assert (len(shop.effects), endings) == (ORDERS, {"charged and shipped", "charged and refunded"})
+    assert shop.recalled
     assert not faults.events["fitz.queue.handler_failed"].empty()  # some steps have used all their tries
 
 
@@ -86,4 +104,4 @@ async def test_the_example_ships_one_order_and_refunds_the_other(
 ) -> None:
     monkeypatch.setenv("FITZ_URL", broker["tcp"])
     await saga.main()
-    assert capsys.readouterr().out == "charged 17\nshipped 17\ncharged 18\nrefunded 18\n"
+    assert capsys.readouterr().out == "charged 17\nshipped 17\ncharged 18\ncancelled 18\nrefunded 18\n"

@@ -1,12 +1,13 @@
-// Tests the flows of flow_samples.ts against a real broker. `runFlow` skips their sleeps and sends their signals.
+// Tests the flows of flow_samples.ts and saga.ts against a real broker. `runFlow` skips sleeps and sends signals.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, test } from 'node:test';
 import { connect } from '@fitzwire/client';
-import { type Flow, queue } from '@fitzwire/client/queue';
+import { FinalError, type Flow, queue } from '@fitzwire/client/queue';
 import { BrokerProcess, type RunFlowOptions, runFlow } from '@fitzwire/client/testing';
 import { json, typedQueue } from '@fitzwire/client/typed';
 import * as samples from './flow_samples.js';
+import { type Order, type Shop, saga } from './saga.js';
 
 const broker = await BrokerProcess.start();
 const client = await connect(broker.url);
@@ -62,9 +63,11 @@ async function run(code: (flow: Flow) => Promise<unknown>, options?: RunFlowOpti
 test('an approved order is shipped', async () => {
   const shop = new FakeShop();
   const route = 'queue://acme/shop/orders';
-  await queue(client).consume(route, (job) => job.flow((flow) => samples.decision(flow, shop)));
+  const decide = (flow: Flow) => samples.decision(flow, shop);
+  await queue(client).consume(route, (job) => job.flow(decide));
   const id = await queue(client).send(route, '');
-  const record = await runFlow(client, route, id, { signals: { approved: [{ by: 'Ada' }] } });
+  const signals = { approved: [{ by: 'Ada' }] };
+  const record = await runFlow(client, route, id, { signals });
   assert.equal(record.state, 'completed');
   assert.deepEqual(shop.effects, ['ship']);
 });
@@ -76,12 +79,36 @@ test('a rejected or unanswered order is not shipped', async () => {
   assert.deepEqual(shop.effects, []);
 });
 
-test('a saga ships or refunds', async () => {
-  const shop = new FakeShop();
-  assert.equal(await run((flow) => samples.saga(flow, shop)), 'shipped');
-  shop.shipErrors = [new samples.NoSuchAddress('Atlantis')];
-  assert.equal(await run((flow) => samples.saga(flow, shop)), 'refunded');
-  assert.deepEqual(shop.effects, ['charge', 'ship', 'charge', 'refund bank-1']);
+/** A shop for the saga that records its calls. Its carrier answers with `shipError`. */
+function recordingShop(shipError?: Error): Shop & { calls: string[] } {
+  const calls: string[] = [];
+  const record = (name: string, error?: Error) => async (key: string) => {
+    calls.push(`${name} ${key}`);
+    if (error !== undefined) throw error;
+  };
+  return {
+    calls,
+    charge: record('charge'),
+    ship: record('ship', shipError),
+    cancelShipment: record('cancel'),
+    refund: record('refund'),
+  };
+}
+
+test('a failed shipment is cancelled and refunded', async () => {
+  const shop = recordingShop(new FinalError('no answer'));
+  const orders = typedQueue(client, 'queue://acme/shop/sagas', json<Order>(), json());
+  await orders.consume((order, job) => job.flow((flow) => saga(flow, shop, order)));
+  const id = await orders.send({ number: '17' });
+  const record = await runFlow(client, orders.route, id);
+  assert.equal(await json().decode(record.result), 'refunded');
+  assert.deepEqual(shop.calls, ['charge 17', 'ship 17', 'cancel 17', 'refund 17']);
+});
+
+test('a shipped order is not refunded', async () => {
+  const shop = recordingShop();
+  assert.equal(await run((flow) => saga(flow, shop, { number: '17' })), 'shipped');
+  assert.deepEqual(shop.calls, ['charge 17', 'ship 17']);
 });
 
 test('a fallback charges the second provider', async () => {

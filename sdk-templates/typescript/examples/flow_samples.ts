@@ -1,5 +1,5 @@
-// Common flows, one function each. A handler runs one with `job.flow((flow) => saga(flow, shop))`.
-// flow_samples.test.ts runs them all.
+// Common flows, one function each. A handler runs one with `job.flow((flow) => loop(flow, shop))`.
+// flow_samples.test.ts runs them all, and the saga of saga.ts.
 import { FinalError, type Flow, type QueueClient, StepFailed } from '@fitzwire/client/queue';
 import type { TypedQueue } from '@fitzwire/client/typed';
 
@@ -13,19 +13,6 @@ export interface Shop {
   ship(signal?: AbortSignal): Promise<void>;
   mail(to: string): Promise<void>;
   isDelivered(): Promise<boolean>;
-}
-
-/** Refunds an order that cannot be shipped. The failure is stored before the refund, so no later run ships. */
-export async function saga(flow: Flow, shop: Shop): Promise<string> {
-  const charge = await flow.step('charge', () => shop.charge());
-  try {
-    await flow.step('ship', () => shop.ship());
-    return 'shipped';
-  } catch (error) {
-    if (!(error instanceof StepFailed)) throw error;
-    await flow.step('refund', () => shop.refund(charge));
-    return 'refunded';
-  }
 }
 
 /** Charges a second provider if the first fails. */

@@ -5,17 +5,37 @@ namespace Guides;
 /// <summary>A saga, a loop and a wait for one of two signals.</summary>
 internal static class FlowPatterns
 {
-    public static async Task SagaAsync(Flow flow, string address)
+    internal sealed record Order(string Number);
+
+    /// <summary>
+    /// Calls the payment provider and the carrier. A call that is repeated with its key has no second effect.
+    /// </summary>
+    internal interface IShop
     {
-        string charge = await flow.StepAsync("charge", PayAsync, new() { Attempts = 5 });
+        Task ChargeAsync(string key, CancellationToken cancelled);
+
+        Task ShipAsync(string key, CancellationToken cancelled);
+
+        /// <summary>Succeeds if nothing was shipped. The carrier then rejects a late request with this key.</summary>
+        Task CancelShipmentAsync(string key, CancellationToken cancelled);
+
+        Task RefundAsync(string key, CancellationToken cancelled);
+    }
+
+    public static async Task<string> SagaAsync(Flow flow, IShop shop, Order order)
+    {
+        string key = order.Number; // the idempotency key, from the job's body
+        await flow.StepAsync("charge", token => shop.ChargeAsync(key, token));
         try
         {
-            await flow.StepAsync("ship", token => ShipAsync(address, token));
+            await flow.StepAsync("ship", token => shop.ShipAsync(key, token));
+            return "shipped";
         }
         catch (StepFailedException)
         {
-            await flow.StepAsync("refund", token => SayAsync($"refunded {charge}", token));
-            throw;
+            await flow.StepAsync("cancel-shipment", token => shop.CancelShipmentAsync(key, token));
+            await flow.StepAsync("refund", token => shop.RefundAsync(key, token));
+            return "refunded";
         }
     }
 
@@ -33,18 +53,6 @@ internal static class FlowPatterns
         FlowSignal<string>? answer = await flow.FirstAsync<string>(["approved", "rejected"], TimeSpan.FromDays(7));
         string outcome = answer is null ? "nobody answered" : $"{answer.Name} by {answer.Value}";
         await flow.StepAsync("notify", token => SayAsync(outcome, token));
-    }
-
-    private static async Task<string> PayAsync(CancellationToken cancelled)
-    {
-        await SayAsync("charged", cancelled);
-        return "charge-1";
-    }
-
-    private static async Task ShipAsync(string address, CancellationToken cancelled)
-    {
-        if (address == "nowhere") throw new FinalException("no such address");
-        await SayAsync($"shipped to {address}", cancelled);
     }
 
     private static Task SayAsync(string text, CancellationToken cancelled) =>

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,12 +14,14 @@ import (
 
 func TestApprovedOrderIsShipped(t *testing.T) {
 	ctx, client, out := t.Context(), fitztest.Start(t).Connect(), new(strings.Builder)
-	id, err := typed.NewQueue[Order](client, orders).Send(ctx, Order{Items: []string{"tea", "cups"}}, nil)
-	if err := errors.Join(err, consumeOrders(ctx, client, printingShop{out}), consumeParcels(ctx, client)); err != nil {
-		t.Fatal(err)
-	}
+	must(t, consumeOrders(ctx, client, printingShop{out}))
+	must(t, consumeParcels(ctx, client))
+	order := Order{Items: []string{"tea", "cups"}}
+	id, err := typed.NewQueue[Order](client, orders).Send(ctx, order, nil)
+	must(t, err)
 	signals := map[string][]any{"approval": {Approval{By: "ada"}}}
-	record := fitztest.RunFlow(t, client, orders, id, &fitztest.FlowOptions{Signals: signals})
+	options := &fitztest.FlowOptions{Signals: signals}
+	record := fitztest.RunFlow(t, client, orders, id, options)
 	const want = "charged for tea,cups\nshipped label-tea, label-cups\n"
 	if record.State != fitz.QueueJobStateCompleted || out.String() != want {
 		t.Errorf("the order is %s after %q", record.State, out)
@@ -38,20 +41,48 @@ func TestOrderIsRefundedUnlessItIsApproved(t *testing.T) {
 	}
 }
 
-// withoutCarrier is a shop that cannot ship.
-type withoutCarrier struct{ Shop }
-
-func (withoutCarrier) Ship(context.Context, []string) error {
-	return fitz.Final(errors.New("no such address"))
+// fakeShop records its calls. Its carrier answers with shipError.
+type fakeShop struct {
+	calls     []string
+	shipError error
 }
 
-func TestSagaShipsOrRefunds(t *testing.T) {
-	check(t, nil, "charged for tea\nshipped tea\n", func(ctx context.Context, flow *fitz.Flow, shop Shop) error {
-		return saga(ctx, flow, shop, tea)
-	})
-	check(t, nil, "charged for tea\nrefunded ch_1\n", func(ctx context.Context, flow *fitz.Flow, shop Shop) error {
-		return saga(ctx, flow, withoutCarrier{shop}, tea)
-	})
+func (s *fakeShop) Charge(_ context.Context, key string) error { return s.record("charge "+key, nil) }
+func (s *fakeShop) Ship(_ context.Context, key string) error {
+	return s.record("ship "+key, s.shipError)
+}
+func (s *fakeShop) CancelShipment(_ context.Context, key string) error {
+	return s.record("cancel "+key, nil)
+}
+func (s *fakeShop) Refund(_ context.Context, key string) error { return s.record("refund "+key, nil) }
+
+func (s *fakeShop) record(call string, err error) error {
+	s.calls = append(s.calls, call)
+	return err
+}
+
+func TestFailedShipmentIsCancelledAndRefunded(t *testing.T) {
+	ctx, client := t.Context(), fitztest.Start(t).Connect()
+	shop := &fakeShop{shipError: fitz.Final(errors.New("no answer"))}
+	must(t, consumeSagas(ctx, client, shop))
+	id, err := typed.NewQueue[Order](client, orders).Send(ctx, Order{Number: "17"}, nil)
+	must(t, err)
+	record := fitztest.RunFlow(t, client, orders, id, nil)
+	want := []string{"charge 17", "ship 17", "cancel 17", "refund 17"}
+	if string(record.Result) != `"refunded"` || !slices.Equal(shop.calls, want) {
+		t.Errorf("the result is %s after %q", record.Result, shop.calls)
+	}
+}
+
+func TestShippedOrderIsNotRefunded(t *testing.T) {
+	ctx, client, shop := t.Context(), fitztest.Start(t).Connect(), new(fakeShop)
+	must(t, consumeSagas(ctx, client, shop))
+	id, err := typed.NewQueue[Order](client, orders).Send(ctx, Order{Number: "17"}, nil)
+	must(t, err)
+	record := fitztest.RunFlow(t, client, orders, id, nil)
+	if string(record.Result) != `"shipped"` || !slices.Equal(shop.calls, []string{"charge 17", "ship 17"}) {
+		t.Errorf("the result is %s after %q", record.Result, shop.calls)
+	}
 }
 
 func TestLoopMailsEachPersonOnce(t *testing.T) {

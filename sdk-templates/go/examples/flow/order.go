@@ -16,7 +16,8 @@ const (
 
 // Order is the job of a flow.
 type Order struct {
-	Items []string `json:"items"`
+	Number string   `json:"number"`
+	Items  []string `json:"items"`
 }
 
 // Charge is a payment.

@@ -3,23 +3,50 @@ package main
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/fitz/typed"
 )
 
-// saga refunds an order that cannot be shipped.
-func saga(ctx context.Context, flow *fitz.Flow, shop Shop, o Order) error {
-	pay := func(ctx context.Context) (Charge, error) { return shop.Pay(ctx, o) }
-	charge, err := fitz.Step(ctx, flow, "charge", pay, nil)
-	if err != nil {
-		return err
+// SagaShop calls the payment provider and the carrier. A call that is repeated with its key has no second effect.
+type SagaShop interface {
+	Charge(ctx context.Context, key string) error
+	Ship(ctx context.Context, key string) error
+	// CancelShipment succeeds if nothing was shipped, and the carrier then rejects a late request with this key.
+	CancelShipment(ctx context.Context, key string) error
+	Refund(ctx context.Context, key string) error
+}
+
+// saga ships an order or refunds it, and never does both.
+func saga(ctx context.Context, flow *fitz.Flow, shop SagaShop, o Order) (string, error) {
+	key := o.Number // the idempotency key, from the job's body
+	step := func(name string, call func(context.Context, string) error) error {
+		run := func(ctx context.Context) error { return call(ctx, key) }
+		return flow.Step(ctx, name, run, nil)
 	}
-	ship := func(ctx context.Context) error { return shop.Ship(ctx, o.Items) }
-	err = flow.Step(ctx, "ship", ship, &fitz.StepOptions{Attempts: 5, Timeout: 30 * time.Second})
-	if _, failed := errors.AsType[*fitz.StepFailed](err); failed {
-		return flow.Step(ctx, "refund", func(ctx context.Context) error { return shop.Refund(ctx, charge) }, nil)
+	if err := step("charge", shop.Charge); err != nil {
+		return "", err
 	}
+	err := step("ship", shop.Ship)
+	if _, failed := errors.AsType[*fitz.StepFailed](err); !failed {
+		return "shipped", err
+	}
+	if err := step("cancel-shipment", shop.CancelShipment); err != nil {
+		return "", err
+	}
+	return "refunded", step("refund", shop.Refund)
+}
+
+// consumeSagas starts a worker that runs the saga of each order. The saga's ending is the job's result.
+func consumeSagas(ctx context.Context, client *fitz.Client, shop SagaShop) error {
+	handle := func(ctx context.Context, o Order, m *fitz.QueueMessage) (ending string, err error) {
+		err = m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) (err error) {
+			ending, err = saga(ctx, flow, shop, o)
+			return err
+		})
+		return ending, err
+	}
+	_, err := typed.NewResultQueue[Order, string](client, orders).Consume(ctx, handle, nil)
 	return err
 }
 

@@ -5,20 +5,28 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fitzwire::testing::{RunFlowOptions, run_flow};
-use fitzwire::{Client, ConsumeOptions, FinalError, QueueJobState, QueueMessage, SendOptions, typed};
+use fitzwire::{Client, ConsumeOptions, FinalError, QueueMessage, SendOptions, typed};
+use serde::{Deserialize, Serialize};
 
 type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 const DAY: Duration = Duration::from_secs(86_400);
 
-async fn saga(job: &QueueMessage, shop: &Shop, address: &str) -> Result {
+#[derive(Serialize, Deserialize)]
+struct Order {
+    number: String,
+}
+
+async fn saga(job: &QueueMessage, shop: &Shop, order: &Order) -> Result<String> {
+    let key = &order.number; // the idempotency key, from the job's body
     job.flow(async |flow| {
-        let charge = flow.step("charge", || shop.charge()).await?;
-        if let Err(failed) = flow.step("ship", || shop.ship(address)).await {
-            flow.step("refund", || shop.refund(&charge)).await?;
-            return Err(failed.into());
+        flow.step("charge", || shop.charge(key)).await?;
+        if flow.step("ship", || shop.ship(key)).await.is_ok() {
+            return Ok("shipped".to_owned());
         }
-        Ok(())
+        flow.step("cancel-shipment", || shop.cancel_shipment(key)).await?;
+        flow.step("refund", || shop.refund(key)).await?;
+        Ok("refunded".to_owned())
     })
     .await
 }
@@ -44,26 +52,36 @@ async fn review(job: &QueueMessage) -> Result<String> {
 
 /// Runs the tests.
 pub async fn run(client: &Client) -> Result {
-    a_saga_ships_or_refunds(client).await?;
+    a_failed_shipment_is_cancelled_and_refunded(client).await?;
+    a_shipped_order_is_not_refunded(client).await?;
     a_loop_mails_everyone(client).await?;
     a_review_takes_an_answer_or_times_out(client).await
 }
 
-async fn a_saga_ships_or_refunds(client: &Client) -> Result {
-    let (orders, shop) = (typed::Queue::<String>::new(client, "queue://acme/shop/sagas"), Shop::default());
+async fn a_failed_shipment_is_cancelled_and_refunded(client: &Client) -> Result {
+    let shop = Shop { ship_error: Some("no answer"), ..Shop::default() };
     let shared = shop.clone();
-    let handler = typed::handler(async move |address: String, job| saga(&job, &shared, &address).await);
+    let orders = typed::Queue::<Order, String>::new(client, "queue://acme/shop/sagas");
+    let handler = typed::handler(async move |order, job| saga(&job, &shared, &order).await);
     let _worker = orders.consume(handler, ConsumeOptions::default()).await?;
 
-    let id = orders.send(&"Oslo".to_owned(), SendOptions::default()).await?;
+    let id = orders.send(&Order { number: "17".into() }, SendOptions::default()).await?;
     let job = run_flow(client, orders.route(), id, RunFlowOptions::default()).await?;
-    assert_eq!(job.state, QueueJobState::Completed);
-    assert_eq!(shop.take_effects(), ["charge", "ship to Oslo"]);
+    assert_eq!(job.result, br#""refunded""#);
+    assert_eq!(shop.take_calls(), ["charge 17", "ship 17", "cancel 17", "refund 17"]);
+    Ok(())
+}
 
-    let id = orders.send(&"Atlantis".to_owned(), SendOptions::default()).await?;
+async fn a_shipped_order_is_not_refunded(client: &Client) -> Result {
+    let (orders, shop) = (typed::Queue::<Order, String>::new(client, "queue://acme/shop/shipments"), Shop::default());
+    let shared = shop.clone();
+    let handler = typed::handler(async move |order, job| saga(&job, &shared, &order).await);
+    let _worker = orders.consume(handler, ConsumeOptions::default()).await?;
+
+    let id = orders.send(&Order { number: "17".into() }, SendOptions::default()).await?;
     let job = run_flow(client, orders.route(), id, RunFlowOptions::default()).await?;
-    assert_eq!(job.state, QueueJobState::Dead);
-    assert_eq!(shop.take_effects(), ["charge", "refund charge-1"]);
+    assert_eq!(job.result, br#""shipped""#);
+    assert_eq!(shop.take_calls(), ["charge 17", "ship 17"]);
     Ok(())
 }
 
@@ -75,54 +93,63 @@ async fn a_loop_mails_everyone(client: &Client) -> Result {
 
     let id = campaigns.send(&vec!["ada".into(), "bob".into(), "cy".into()], SendOptions::default()).await?;
     run_flow(client, campaigns.route(), id, RunFlowOptions::default()).await?;
-    assert_eq!(shop.take_effects(), ["mail ada", "mail bob", "mail cy"]);
+    assert_eq!(shop.take_calls(), ["mail ada", "mail bob", "mail cy"]);
     Ok(())
 }
 
 async fn a_review_takes_an_answer_or_times_out(client: &Client) -> Result {
     let reviews = typed::Queue::<u32, String>::new(client, "queue://acme/shop/reviews");
-    let _worker = reviews.consume(async |_, job| review(&job).await, ConsumeOptions::default()).await?;
+    let handler = async |_, job| review(&job).await;
+    let _worker = reviews.consume(handler, ConsumeOptions::default()).await?;
 
     let id = reviews.send(&17, SendOptions::default()).await?;
-    let job = run_flow(client, reviews.route(), id, RunFlowOptions::default().signals("rejected", ["ada"])).await?;
+    let options = RunFlowOptions::default().signals("rejected", ["ada"]);
+    let job = run_flow(client, reviews.route(), id, options).await?;
     assert_eq!(job.result, br#""rejected by ada""#);
 
     let id = reviews.send(&18, SendOptions::default()).await?;
-    let job = run_flow(client, reviews.route(), id, RunFlowOptions::default()).await?; // skips the week
-    assert_eq!(job.result, br#""no answer""#);
+    let job = run_flow(client, reviews.route(), id, RunFlowOptions::default()).await?;
+    assert_eq!(job.result, br#""no answer""#); // the week was skipped
     Ok(())
 }
 
-/// Stands for the services that the steps call, and records their effects.
+/// Stands for the services that the steps call, and records the calls. At a real payment provider or carrier, a call
+/// that is repeated with its key has no second effect.
 #[derive(Clone, Default)]
-struct Shop(Arc<Mutex<Vec<String>>>);
+struct Shop {
+    calls: Arc<Mutex<Vec<String>>>,
+    /// The final error with which the carrier answers.
+    ship_error: Option<&'static str>,
+}
 
 impl Shop {
-    fn charge(&self) -> Ready<Result<String>> {
-        self.record("charge".to_owned(), "charge-1".to_owned())
+    fn charge(&self, key: &str) -> Ready<Result> {
+        self.record(format!("charge {key}"), None)
     }
 
-    fn ship(&self, address: &str) -> Ready<Result> {
-        if address == "Atlantis" {
-            return ready(Err(FinalError::new("no such address").into())); // another try cannot help
-        }
-        self.record(format!("ship to {address}"), ())
+    fn ship(&self, key: &str) -> Ready<Result> {
+        self.record(format!("ship {key}"), self.ship_error)
     }
 
-    fn refund(&self, charge: &str) -> Ready<Result> {
-        self.record(format!("refund {charge}"), ())
+    /// Succeeds if nothing was shipped, and the carrier then rejects a late request with this key.
+    fn cancel_shipment(&self, key: &str) -> Ready<Result> {
+        self.record(format!("cancel {key}"), None)
+    }
+
+    fn refund(&self, key: &str) -> Ready<Result> {
+        self.record(format!("refund {key}"), None)
     }
 
     fn mail(&self, person: &str) -> Ready<Result> {
-        self.record(format!("mail {person}"), ())
+        self.record(format!("mail {person}"), None)
     }
 
-    fn record<T>(&self, effect: String, value: T) -> Ready<Result<T>> {
-        self.0.lock().unwrap().push(effect);
-        ready(Ok(value))
+    fn record(&self, call: String, error: Option<&'static str>) -> Ready<Result> {
+        self.calls.lock().unwrap().push(call);
+        ready(error.map_or(Ok(()), |error| Err(FinalError::new(error).into())))
     }
 
-    fn take_effects(&self) -> Vec<String> {
-        std::mem::take(&mut self.0.lock().unwrap())
+    fn take_calls(&self) -> Vec<String> {
+        std::mem::take(&mut self.calls.lock().unwrap())
     }
 }
