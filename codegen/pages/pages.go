@@ -488,7 +488,15 @@ func (t *fieldTable) list(f *descriptor.Field, path, presence string) {
 	t.fixed = false
 }
 
+// typeWords returns a field's type, with the unit of a duration or a time.
 func typeWords(f *descriptor.Field) string {
+	if unit := timeWords[cmp.Or(f.Format, f.Unit)]; unit != "" {
+		return bareTypeWords(f) + ", " + unit
+	}
+	return bareTypeWords(f)
+}
+
+func bareTypeWords(f *descriptor.Field) string {
 	switch f.Kind {
 	case descriptor.Boolean:
 		return "bool8"
@@ -498,6 +506,11 @@ func typeWords(f *descriptor.Field) string {
 		return f.Enum.Type + " " + codeSpan(f.Enum.Name)
 	}
 	return f.Type
+}
+
+// timeWords has the unit of a duration or a time, by the field's format or unit.
+var timeWords = map[string]string{
+	"s": "seconds", "ms": "milliseconds", "unix_ms": "Unix time in milliseconds", "rfc3339_ms": "RFC 3339 time with milliseconds",
 }
 
 func (g pages) sizeWords(f *descriptor.Field, least, most int) string {

@@ -1,6 +1,25 @@
 package pages
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/model"
+)
+
+func TestLayoutsShowTheUnitsOfDurationsAndTimes(t *testing.T) {
+	for want, f := range map[string]*descriptor.Field{
+		"u32":                                  {Kind: descriptor.Number, Field: &model.Field{Type: "u32", Unit: "items"}},
+		"u32, seconds":                         {Kind: descriptor.Number, Field: &model.Field{Type: "u32", Unit: "s"}},
+		"u64, milliseconds":                    {Kind: descriptor.Number, Field: &model.Field{Type: "u64", Unit: "ms"}},
+		"u64, Unix time in milliseconds":       {Kind: descriptor.Number, Field: &model.Field{Type: "u64", Format: "unix_ms"}},
+		"str, RFC 3339 time with milliseconds": {Kind: descriptor.Text, Field: &model.Field{Type: "string", Format: "rfc3339_ms"}},
+	} {
+		if got := typeWords(f); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
 
 func TestMarkdown(t *testing.T) {
 	for text, want := range map[string]string{
