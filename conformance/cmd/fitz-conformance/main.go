@@ -195,7 +195,11 @@ func (l *listCommand) run(root string, stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	for _, c := range engine.Matrix(tree.Scenarios, []string{languages.Go}, l.choose()) {
+	var sdks []string // a release's suite has none, and the cases of --driver have no language
+	if tree.HasSources() {
+		sdks = []string{languages.Go}
+	}
+	for _, c := range engine.Matrix(tree.Scenarios, sdks, l.choose()) {
 		fmt.Fprintf(stdout, "%-40s %-7s %-7s %s\n", c.Name(), c.Scenario.Subject, c.Scenario.Time, c.Scenario.Title)
 	}
 	return mistakes(tree)

@@ -60,6 +60,9 @@ func TestReleasedRunnerNeedsNoGoAndNoCheckout(t *testing.T) {
 	}
 	expect(args, exitFailed, "0 pass, 1 fail")
 
+	// The cases are listed as a run with --driver names them.
+	expect([]string{runner, "list", "--scenario", "C-1"}, exitOK, "C-1/tcp/on/anonymous ")
+
 	expect([]string{runner, "run", "--scenario", "C-1"}, exitUsage, "name your client's driver with --driver")
 	expect([]string{runner, "run", "--scenario", "A-1", "--language", "cobol"}, exitUsage, "cobol")
 	if err := os.Remove(filepath.Join(filepath.Dir(runner), "fitzd-test")); err != nil {
