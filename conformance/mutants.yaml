@@ -2262,6 +2262,42 @@
     put: |-
       if fault("basic.snooze-is-retry") { return m.Retry(ctx, "", &RetryOptions{Delay: delay}) }; return m.delivery.settle(ctx, wire.QueueOutcomeSnooze, "", RetryOptions{Delay: delay})
 
+- id: basic.stale-ignored
+  side: sdk
+  breaks: [Q-36]
+  what: reports success for an outcome that the broker lists as stale
+  killed_by: [BASIC-QUEUE-STALE]
+  edits:
+  - file: generated/go/fitz/queue_message.go
+    find: |-
+      len(reply.Stale) > 0
+    put: |-
+      len(reply.Stale) > 0 && !fault("basic.stale-ignored")
+
+- id: basic.complete-by-settle
+  side: sdk
+  breaks: [Q-30]
+  what: completes a received message that another worker has reserved
+  killed_by: [BASIC-QUEUE-STALE]
+  edits:
+  - file: generated/go/fitz/queue_message.go
+    find: |-
+      if d.result.Load() != nil { // COMPLETE
+    put: |-
+      if d.result.Load() != nil || fault("basic.complete-by-settle") { // COMPLETE
+
+- id: basic.receive-settles
+  side: sdk
+  breaks: [Q-30]
+  what: receives with settles true, so that an expiry may use no attempt
+  killed_by: [BASIC-QUEUE-EXPIRY]
+  edits:
+  - file: generated/go/fitz/queue_receive.go
+    find: |-
+      Settles: t.settles,
+    put: |-
+      Settles: t.settles || fault("basic.receive-settles"),
+
 - id: basic.result-dropped
   side: sdk
   breaks: [Q-75]
