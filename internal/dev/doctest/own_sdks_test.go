@@ -36,18 +36,27 @@ func TestOwnSDKsInstallFromTheirFolders(t *testing.T) {
 	r := newReader(t)
 	r.shell("fitzgen new domain counter --source ../fitz")
 	shell(t, r.tree, r.env, `printf %s "$1" >>fitz.build.yaml; fitzgen gen`, guideBlocks(t, buildFilePage, "yaml")[1].Text)
-	env := []string{"SDKS=" + filepath.Join(r.tree, ".fitz/src/generated")}
+	env := []string{r.sdksVariable()}
 	forEachLanguage(t, func(t *testing.T, language string) {
-		p, sdk := projects[language], ownSDKs[language]
-		row := regexp.MustCompile(`(?m)^\| ` + regexp.QuoteMeta(p.heading) + " \\| `(.*SDKS.*)` \\|$").FindStringSubmatch(read(t, buildFilePage))
-		if row == nil {
-			t.Fatalf("%s has no command for %s", buildFilePage, p.heading)
-		}
-		script := strings.Join([]string{
-			"mkdir quick", "cd quick", p.create, `printf %s "$1" > ` + p.file, row[1], p.run, sdk.list,
-		}, "\n")
+		sdk := ownSDKs[language]
+		script := ownSDKScript(t, language) + "\n" + sdk.list
 		if out := shell(t, t.TempDir(), env, script, sdk.program); !strings.Contains(out, "CounterClient") || !strings.Contains(out, sdk.name) {
 			t.Errorf("want CounterClient and %s:\n%s", sdk.name, out)
 		}
 	})
+}
+
+// sdksVariable returns the environment variable that the page's commands use to find the reader's SDKs.
+func (r *reader) sdksVariable() string { return "SDKS=" + filepath.Join(r.tree, ".fitz/src/generated") }
+
+// ownSDKScript returns a script that creates a project, installs an SDK with the page's command, and runs the program
+// in its first argument.
+func ownSDKScript(t *testing.T, language string) string {
+	t.Helper()
+	p := projects[language]
+	row := regexp.MustCompile(`(?m)^\| ` + regexp.QuoteMeta(p.heading) + " \\| `(.*SDKS.*)` \\|$").FindStringSubmatch(read(t, buildFilePage))
+	if row == nil {
+		t.Fatalf("%s has no command for %s", buildFilePage, p.heading)
+	}
+	return strings.Join([]string{"mkdir quick", "cd quick", p.create, `printf %s "$1" > ` + p.file, row[1], p.run}, "\n")
 }

@@ -2,6 +2,7 @@ package doctest
 
 import (
 	"bufio"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/load"
 	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 var tutorialPages = []string{"docs/development/add-a-domain.md", "docs/development/add-a-stored-domain.md"}
@@ -107,6 +109,10 @@ func (r *reader) follow(edit bool, chosen func(command string) bool) {
 				if r.ran > 0 && !strings.Contains(r.printed, b.Text) {
 					r.Errorf("%v: the commands printed\n%s", b, r.printed)
 				}
+			case programLanguages[b.Info] != "":
+				if *wholeTutorial {
+					r.runProgram(b)
+				}
 			case !edit:
 			case b.Info == "diff":
 				if err := applyDiff(r.tree, b.Text); err != nil {
@@ -144,6 +150,30 @@ func (r *reader) run(b Block, chosen func(command string) bool) {
 		r.printed += r.shell(line)
 		r.ran++
 	}
+}
+
+// programLanguages has the language of each kind of block that is a whole program.
+var programLanguages = map[string]string{"ts": "typescript", "python": "python"}
+
+// printsComment matches the comment with a program's output.
+var printsComment = regexp.MustCompile(`(?:#|//) prints (.+\n)`)
+
+// runProgram installs the reader's SDK in a new project, and runs a program against the reader's broker.
+func (r *reader) runProgram(b Block) {
+	language := programLanguages[b.Info]
+	r.Run(language, func(t *testing.T) {
+		if _, _, err := languages.Choose(t.Context(), []string{language}); errors.Is(err, languages.ErrMissing) && !languages.InCI() {
+			t.Skip(err)
+		}
+		want := printsComment.FindStringSubmatch(b.Text)
+		if want == nil {
+			t.Fatalf("%v: no comment says what it prints", b)
+		}
+		env := append(slices.Clone(r.env), r.sdksVariable())
+		if out := shell(t, t.TempDir(), env, ownSDKScript(t, language), b.Text); !strings.HasSuffix(out, "\n"+want[1]) {
+			t.Errorf("%v: the program printed\n%s", b, out)
+		}
+	})
 }
 
 var listening = regexp.MustCompile(`listening.*(127\.0\.0\.1:\d+)`)
