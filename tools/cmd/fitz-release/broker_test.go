@@ -80,9 +80,10 @@ func TestBrokerPackagesCarryTheProgramsOfTheirPlatform(t *testing.T) {
 }
 
 func TestPlatformOfAReleaseHasItsArchiveWheelAndNpmPackage(t *testing.T) {
+	const verdicts = "docs/development/conformance.md"
 	windows, binaries := target{"windows", "amd64"}, t.TempDir()
 	must(t, unpackTo(binaries, archiveFiles(windows)))
-	files, err := (&release{source: source{made: someDay, files: []string{"spec/fitz.yaml"}}}).pack(root, windows, binaries)
+	files, err := (&release{source: source{made: someDay, files: []string{"spec/fitz.yaml", verdicts}}}).pack(root, windows, binaries)
 	must(t, err)
 	contents := map[string][]byte{}
 	for _, f := range files {
@@ -91,7 +92,7 @@ func TestPlatformOfAReleaseHasItsArchiveWheelAndNpmPackage(t *testing.T) {
 	archive, err := unpacked(windows.archive(), contents[windows.archive()])
 	must(t, err)
 	must(t, verifyBrokerPackages(contents, windows, archive))
-	for _, name := range []string{"fitzd-test.exe", "suite/spec/fitz.yaml"} {
+	for _, name := range []string{"fitzd-test.exe", "suite/spec/fitz.yaml", "suite/" + verdicts} {
 		if len(fileNamed(archive, windows.folder()+"/"+name).content) == 0 {
 			t.Errorf("the archive lacks %s, which the conformance runner needs", name)
 		}

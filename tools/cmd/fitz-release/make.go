@@ -271,6 +271,7 @@ func guides(ctx context.Context, host target, binaries string) ([]file, error) {
 var suiteFolders = []string{
 	"spec/", "conformance/scenarios/", "conformance/coverage.yaml", "conformance/known-failures.yaml", "generated/vectors/",
 	"docs/protocol/", "docs/conformance/", "generated/docs/",
+	"docs/development/conformance.md", // explains the verdicts
 }
 
 // suiteName is the folder in the archive of the conformance suite.
