@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import abc
 import builtins
+import contextlib
 import json
 import logging
 import math
@@ -57,7 +58,7 @@ def _shallow(data: typing.Any, depth: int = 1) -> object:
 class _Codec(abc.ABC, typing.Generic[_T]):
     """Converts a type to JSON and back, and checks it in both directions."""
 
-    format: type | None = None
+    format: typing.Any = None
     """The class of a time or of bytes, which are strings in JSON."""
 
     def encode(self, value: _T, /) -> bytes:
@@ -275,17 +276,23 @@ def _extend_pydantic(kind: typing.Any, edit: Callable[[typing.Any], object]) -> 
     kind.__get_pydantic_core_schema__ = get_schema
 
 
-def _prepare_input(parent: typing.Any, prepare: Callable[..., object]) -> None:
-    """Passes a dict through `prepare` before pydantic reads its fields."""
+def _run_before(parent: typing.Any, kind: type, change: Callable[..., object]) -> None:
+    """Passes input of one class through `change` before a schema reads it."""
 
-    def function(data: typing.Any, info: object) -> object:
-        return prepare(data, info) if data.__class__ is dict else data
+    def function(data: object, info: object) -> object:
+        return change(data, info) if data.__class__ is kind else data
 
     parent["schema"] = {
         "type": "function-before",
         "function": {"type": "with-info", "function": function},
         "schema": parent["schema"],
     }
+
+
+class _Decoded(str):
+    """Takes bytes to their field as text, since FastAPI cannot quote them in errors."""
+
+    value: object
 
 
 class _Body:
@@ -296,75 +303,111 @@ class _Body:
 
     def __init__(self, codec: _Object[typing.Any], parent: typing.Any) -> None:
         self.codec = codec
-        self.leaves = {name: item.leaf() for name, _, item, _ in codec.fields}
-        self.names: dict[str, str] = {}
-        """The contract's name for each name under which pydantic reads a field."""
-        self.added: set[str] = set()
-        """The names that only the contract has."""
-        self.warned = False
+        self.keys: set[str] = set()
+        """The names under which pydantic reads the fields."""
+        self.formatted: dict[str, _Codec[typing.Any]] = {}
+        """The codecs of the fields that hold times or bytes, by those names."""
+        self.encoded: dict[str, list[str]] = {}
+        """Names of bytes that only the contract has, and the names that come first."""
+        self.warned: set[str] = set()
+        rows = {attribute: (name, item) for name, attribute, item, _ in codec.fields}
         for field in parent["schema"]["fields"]:
-            self.add_names(field)
-        if codec.tag or bytes in [leaf.format for leaf in self.leaves.values()]:
-            _prepare_input(parent, self.prepare)
+            self.add_field(field, *rows.get(field["name"], (field["name"], None)))
+        if codec.tag or bytes in [c.leaf().format for c in self.formatted.values()]:
+            _run_before(parent, dict, self.prepare)
 
-    def add_names(self, field: typing.Any) -> None:
-        attribute: str = field["name"]
-        name = self.codec.names().get(attribute, attribute)
+    def add_field(
+        self,
+        field: typing.Any,
+        name: str,
+        codec: _Codec[typing.Any] | None,
+    ) -> None:
         # An application's alias is a name, a path or a list of paths.
-        alias: typing.Any = field.get("validation_alias") or attribute
+        alias: typing.Any = field.get("validation_alias") or field["name"]
         path: typing.Any = [alias] if alias.__class__ is str else alias
         paths = path if path[0].__class__ is list else [path]
-        own = [attribute, *(path[0] for path in paths)]
-        self.names |= dict.fromkeys([*own, name], name)
+        own = [field["name"], *(path[0] for path in paths)]
+        self.keys |= {*own, name}
         if name not in own:
             field["validation_alias"] = [*paths, [name]]
-            self.added.add(name)
+        if codec and self.is_formatted(field):
+            self.formatted |= dict.fromkeys([*own, name], codec)
+            if name not in own and codec.leaf().format is bytes:
+                self.encoded[name] = own
+                inner = field["schema"]
+                holder = inner if inner["type"] == "default" else field
+                _run_before(holder, _Decoded, self.unwrap)
+
+    @staticmethod
+    def is_formatted(schema: typing.Any) -> bool:
+        """Is true of times and bytes, unless an application's validator reads them."""
+        inner = {"list": "items_schema", "dict": "values_schema"}
+        while schema["type"] in ("dataclass-field", "default", "nullable", *inner):
+            schema = schema[inner.get(schema["type"], "schema")]
+        return schema["type"] in ("bytes", "datetime")
+
+    @staticmethod
+    def unwrap(decoded: _Decoded, _: object) -> object:
+        return decoded.value
 
     def prepare(self, data: dict[str, object], info: typing.Any) -> object:
-        self.check_variant(data)
-        return {key: self.convert(key, value, info) for key, value in data.items()}
+        data = self.without_tag(data)
+        for key in data.keys() & self.formatted:
+            if key not in self.encoded:
+                data[key] = self.convert(key, data[key], info)
+            elif data[key] is not None and not data.keys() & self.encoded[key]:
+                data[key] = self.decode(key, data[key])
+        return data
 
-    def check_variant(self, data: dict[str, object]) -> None:
-        """Rejects another variant, whose members pydantic would drop."""
+    def without_tag(self, data: dict[str, object]) -> dict[str, object]:
+        """Returns a copy, or rejects another variant, which pydantic would misread."""
+        data = {**data}
         for tag, constant in self.codec.tag.items():
-            if data.get(tag, constant) != constant:
+            found = None if tag in self.keys else data.pop(tag, None)
+            if found not in (None, constant):
                 raise ValueError(f"expected {tag} to be {constant!r}")
-            if data and tag not in data:
-                known = len(data.keys() & self.names)
-                for names in [variant.names() for variant in self.codec.variants]:
-                    if known < max(1, len(data.keys() & {*names, *names.values()})):
-                        raise ValueError(f"expected {tag}, or a variant's members")
+            if found is None and not data.keys() & self.keys:
+                rows = [row for other in self.codec.variants for row in other.fields]
+                if any(data.get(key) is not None for row in rows for key in row[:2]):
+                    raise ValueError(f"the members are not those of {constant!r}")
+        return data
+
+    def decode(self, key: str, value: object) -> _Decoded:
+        decoded = _Decoded(value)
+        try:
+            decoded.value = self.formatted[key].read(value)
+        except _Mismatch as mismatch:
+            raise ValueError(f"field {key}{mismatch.path}: {mismatch}") from None
+        return decoded
 
     def convert(self, key: str, value: typing.Any, info: typing.Any) -> object:
-        """Reads the strings in a member that holds bytes or times."""
-        leaf = self.leaves.get(self.names.get(key, key))
-        if leaf is None or leaf.format is None:
-            return value
+        """Reads JSON's strings as pydantic would. After a function it no longer knows
+        that they are JSON, and rejects them in strict mode.
+        """
         if value.__class__ is list:
             return [self.convert(key, item, info) for item in value]
         if value.__class__ is dict:
             return {k: self.convert(key, item, info) for k, item in value.items()}
         if value.__class__ is not str:
             return value
-        try:
-            exact = leaf.read(value)
-        except _Mismatch as mismatch:
-            if leaf.format is bytes and key in self.added:
-                raise ValueError(f"field {key}: {mismatch}") from None
-            exact = None
-        if leaf.format is bytes and key not in self.added:
-            config: typing.Any = info.config or {}
-            if config.get("val_json_bytes", "utf8") != "utf8":
-                return value
-            if exact and key in self.leaves:
-                self.warn(key)
-            exact = value.encode() if info.mode == "json" else None
-        # In strict mode, pydantic rejects strings that a function has passed on.
-        return value if exact is None else exact
+        leaf, config = self.formatted[key].leaf(), info.config
+        encoding = config.get("val_json_bytes", "utf8") if config else "utf8"
+        read: object = value
+        with contextlib.suppress(ValueError, _Mismatch):  # pydantic reports it
+            if leaf.format is not bytes:
+                read = leaf.format.fromisoformat(value) if "T" in value else value
+            elif encoding == "base64":
+                read = leaf.read(value)
+            elif encoding == "utf8":
+                read = value.encode()
+                if leaf.read(value):
+                    self.warn_of_base64(key)
+        return read if info.mode == "json" else value
 
-    def warn(self, key: str) -> None:
-        if not self.warned:
-            self.warned = True
+    def warn_of_base64(self, key: str) -> None:
+        """Warns once if the name is the contract's too, where it means Base64."""
+        if key not in self.warned and any(row[0] == key for row in self.codec.fields):
+            self.warned.add(key)
             logging.getLogger("fitzwire").warning(
                 "pydantic reads %s.%s as text, although it looks like Base64; "
                 "to decode it, read the body with the type's codec",
@@ -385,10 +428,6 @@ class _Object(_Codec[_T]):
         owner: typing.Any = kind
         owner.__fitz_codec__ = self  # for typed calls that get the class, whose attributes are not the names in JSON
         _extend_pydantic(kind, lambda parent: _Body(self, parent))
-
-    def names(self) -> dict[str, str]:
-        """Returns the name in JSON of each attribute."""
-        return {attribute: name for name, attribute, *_ in self.fields}
 
     def read(self, data: object, /) -> _T:
         members = _expect(data, "an object", dict)
@@ -430,11 +469,11 @@ class _Union(_Codec[_T]):
         for variant in variants:
             variant.variants = variants
         if unknown:
-            _extend_pydantic(unknown, lambda s: _prepare_input(s, self.as_unknown))
+            _extend_pydantic(unknown, lambda s: _run_before(s, dict, self.as_unknown))
 
     def as_unknown(self, data: dict[str, object], _: object) -> object:
         """Returns the fields of the unknown variant, unless the tag is a known one."""
-        if self.tag not in data:
+        if data.get(self.tag) is None:
             return data
         if data[self.tag] in list(self.variants):
             raise ValueError(f"{self.tag} names a known variant")

@@ -96,6 +96,7 @@ func (m *module) imports(support string) []string {
 	standard := group([]candidate{
 		{"import abc", true},
 		{"import builtins", uses("builtins.")},
+		{"import contextlib", uses("contextlib.")},
 		{"import dataclasses", uses("class _Object")},
 		{"import json", true},
 		{"import logging", uses("logging.")},

@@ -4,7 +4,7 @@ import asyncio
 import dataclasses
 import unittest
 from datetime import UTC, datetime
-from typing import Any
+from typing import Annotated, Any
 
 import httpx
 import pydantic
@@ -97,7 +97,7 @@ class Bodies(unittest.TestCase):
 
     def test_without_a_tag_the_members_choose_the_variant(self) -> None:
         visits: list[tuple[object, web.Visit]] = [
-            ({}, web.Opened()),
+            ({"requestId": 1, "scan": None}, web.Opened()),
             ({"kind": "opened", "pageCount": "x"}, web.Opened()),
             ({"byWhom": "a", "other": 1}, web.Viewed(by_whom="a")),
             ({"by_whom": "a", "page_count": 2}, web.Signed(by_whom="a", page_count=2)),
@@ -107,8 +107,36 @@ class Bodies(unittest.TestCase):
             self.assertEqual(received, [visit])
 
     def test_an_invalid_variant_without_a_tag_does_not_become_another(self) -> None:
-        for body in {"page_count": "x"}, {"page_cuont": 2}, {"byWhom": "a", "pageCount": "x"}, {"scan": ""}:
+        for body in {"page_count": "x"}, {"pageCount": "x", "kind": None}, {"scan": ""}:
             self.assertEqual(post("/visits", body).status_code, 422, body)
+
+    def test_a_variant_alone_ignores_other_members(self) -> None:
+        row = {"by_whom": "a", "page_count": 2, "scan": None}
+        self.assertEqual(pydantic.TypeAdapter(web.Viewed).validate_python(row), web.Viewed(by_whom="a"))
+
+    def test_a_model_that_forbids_extra_members_takes_the_tag(self) -> None:
+        class Entry(pydantic.BaseModel, extra="forbid"):
+            visit: web.Visit
+
+        self.assertEqual(Entry.model_validate({"visit": {"kind": "viewed"}}).visit, web.Viewed())
+
+    def test_an_error_beside_binary_data_is_reported(self) -> None:
+        reply = post("/orders", {"rawData": "/w=="})
+        self.assertEqual(reply.status_code, 422)
+        self.assertEqual(reply.json()["detail"][0]["input"], {"rawData": "/w=="})
+
+    def test_a_subclasss_own_fields_get_the_input_unchanged(self) -> None:
+        @dataclasses.dataclass(kw_only=True)
+        class Express(web.Signed):
+            kind: str
+            at: Annotated[datetime | None, pydantic.BeforeValidator(datetime.fromisoformat)] = None
+            page_scans: list[pydantic.Base64Bytes] | None = None
+
+        body = '{"kind": "express", "pageCount": 1, "at": "2030-01-02T00:00:00Z", "pageScans": ["dGVzdA=="]}'
+        self.assertEqual(
+            pydantic.TypeAdapter(Express).validate_json(body),
+            Express(kind="express", page_count=1, at=datetime(2030, 1, 2, tzinfo=UTC), page_scans=[b"test"]),
+        )
 
     def test_bytes_are_base64_under_a_name_that_only_the_contract_has(self) -> None:
         signed = web.Signed(page_count=2, page_scans=[b"\x00\xff", b""])
@@ -120,7 +148,7 @@ class Bodies(unittest.TestCase):
 
     def test_bytes_are_text_under_the_attributes_name(self) -> None:
         with self.assertNoLogs("fitzwire"):
-            post("/orders", {"from": "a", "orderId": 1, "raw_data": "AP8="})
+            post("/orders", {"from": "a", "orderId": 1, "raw_data": "AP8=", "rawData": "ignored"})
         self.assertEqual(received, [web.Order(from_="a", order_id=1, raw_data=b"AP8=")])
 
     def test_base64_under_a_name_that_both_have_is_logged_once(self) -> None:
@@ -132,7 +160,7 @@ class Bodies(unittest.TestCase):
         self.assertIn("Signed.scan as text", logs.output[0])
 
     def test_a_models_own_encoding_of_bytes_still_applies(self) -> None:
-        class Upload(pydantic.BaseModel, val_json_bytes="base64"):
+        class Upload(pydantic.BaseModel, val_json_bytes="base64", strict=True):
             signed: web.Signed
 
         with self.assertNoLogs("fitzwire"):
