@@ -55,8 +55,8 @@ func (cmd *contractBreakingCmd) Run(a *app, group *contractCmds) error {
 		return err
 	}
 	stages, circular := report.Order()
-	return a.printEither(map[string]any{"compatible": true, "order": orEmpty(stages), "circular": orEmpty(circular)},
-		orderText(stages, circular))
+	summary := map[string]any{"compatible": len(circular) == 0, "order": orEmpty(stages), "circular": orEmpty(circular)}
+	return a.printEither(summary, orderText(stages, circular))
 }
 
 // orEmpty returns a list that is not null in JSON.

@@ -36,6 +36,8 @@ func TestBreakingShowsTheLossOrTheOrder(t *testing.T) {
 		against(", contentEncoding: base64", "")...)
 	asked(t, nil, exitOK, "compatible; deploy mailer, then web\n", against("[from, to]", "[from]")...)
 	asked(t, nil, exitOK, "unsafe as one release; deploy billing, web (no order suits these", against("[item, count]", "[item]")...)
+	asked(t, nil, exitOK, `"compatible":false`, append(against("[item, count]", "[item]"), "--json")...)
+	asked(t, nil, exitOK, `"compatible":true`, append(against("[from, to]", "[from]"), "--json")...)
 	asked(t, nil, exitFailure, "is empty; check the command", "contract", "breaking", "--file", editedShop(t),
 		"--against", file(t, "released.yaml", nil))
 	asked(t, nil, exitFailure, "missing.yaml", "contract", "breaking", "--file", editedShop(t), "--against", "missing.yaml")
