@@ -28,7 +28,7 @@ class Shop:
         print("charged", key)
 
     async def ship(self, key: str) -> None:
-        if key == "18":
+        if key == "18/ship":
             raise Undeliverable("no such address")
         print("shipped", key)
 
@@ -41,14 +41,14 @@ class Shop:
 
 
 async def saga(shop: Shop, order: Order, job: fitzwire.QueueMessage) -> str:
-    key = order.number  # the idempotency key, from the job's body
+    shipment = f"{order.number}/ship"  # each effect has its own idempotency key
     async with job.flow() as flow:
-        await flow.step("charge", lambda: shop.charge(key))
+        await flow.step("charge", lambda: shop.charge(f"{order.number}/charge"))
         try:
-            await flow.step("ship", lambda: shop.ship(key))
+            await flow.step("ship", lambda: shop.ship(shipment), timeout=30)
         except fitzwire.StepFailed:
-            await flow.step("cancel-shipment", lambda: shop.cancel_shipment(key))
-            await flow.step("refund", lambda: shop.refund(key))
+            await flow.step("cancel-shipment", lambda: shop.cancel_shipment(shipment))
+            await flow.step("refund", lambda: shop.refund(f"{order.number}/refund"))
             return "refunded"
         return "shipped"
 

@@ -84,16 +84,16 @@ test('a rejected or unanswered order is not shipped', async () => {
 /** A shop for the saga that records its calls. Its carrier answers with `shipError`. */
 function recordingShop(shipError?: Error): Shop & { calls: string[] } {
   const calls: string[] = [];
-  const record = (name: string, error?: Error) => async (key: string) => {
-    calls.push(`${name} ${key}`);
+  const record = (prefix: string, error?: Error) => async (key: string) => {
+    calls.push(prefix + key);
     if (error !== undefined) throw error;
   };
   return {
     calls,
-    charge: record('charge'),
-    ship: record('ship', shipError),
-    cancelShipment: record('cancel'),
-    refund: record('refund'),
+    charge: record(''),
+    ship: record('', shipError),
+    cancelShipment: record('cancel '),
+    refund: record(''),
   };
 }
 
@@ -104,13 +104,13 @@ test('a failed shipment is cancelled and refunded', async () => {
   const id = await orders.send({ number: '17' });
   const record = await runFlow(client, orders.route, id);
   assert.equal(await json().decode(record.result), 'refunded');
-  assert.deepEqual(shop.calls, ['charge 17', 'ship 17', 'cancel 17', 'refund 17']);
+  assert.deepEqual(shop.calls, ['17/charge', '17/ship', 'cancel 17/ship', '17/refund']);
 });
 
 test('a shipped order is not refunded', async () => {
   const shop = recordingShop();
   assert.equal(await run((flow) => saga(flow, shop, { number: '17' })), 'shipped');
-  assert.deepEqual(shop.calls, ['charge 17', 'ship 17']);
+  assert.deepEqual(shop.calls, ['17/charge', '17/ship']);
 });
 
 test('a fallback charges the second provider', async () => {

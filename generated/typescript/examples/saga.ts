@@ -18,15 +18,15 @@ export interface Shop {
 }
 
 export async function saga(flow: Flow, shop: Shop, order: Order): Promise<string> {
-  const key = order.number; // the idempotency key, from the job's body
-  await flow.step('charge', () => shop.charge(key));
+  const shipment = `${order.number}/ship`; // each effect has its own idempotency key
+  await flow.step('charge', () => shop.charge(`${order.number}/charge`));
   try {
-    await flow.step('ship', () => shop.ship(key));
+    await flow.step('ship', () => shop.ship(shipment), { timeoutMs: 30_000 });
     return 'shipped';
   } catch (error) {
     if (!(error instanceof StepFailed)) throw error;
-    await flow.step('cancel-shipment', () => shop.cancelShipment(key));
-    await flow.step('refund', () => shop.refund(key));
+    await flow.step('cancel-shipment', () => shop.cancelShipment(shipment));
+    await flow.step('refund', () => shop.refund(`${order.number}/refund`));
     return 'refunded';
   }
 }

@@ -38,17 +38,17 @@ class FakeShop(Shop):
         self.calls: list[str] = []
 
     async def charge(self, key: str) -> None:
-        self.calls.append(f"charge {key}")
+        self.calls.append(key)
 
     async def ship(self, key: str) -> None:
-        self.calls.append(f"ship {key}")
+        self.calls.append(key)
         raise fitzwire.FinalError("no answer")
 
     async def cancel_shipment(self, key: str) -> None:
         self.calls.append(f"cancel {key}")
 
     async def refund(self, key: str) -> None:
-        self.calls.append(f"refund {key}")
+        self.calls.append(key)
 
 
 def test_a_failed_shipment_is_cancelled_and_refunded(fitz_broker: BrokerProcess) -> None:
@@ -62,4 +62,4 @@ def test_a_failed_shipment_is_cancelled_and_refunded(fitz_broker: BrokerProcess)
             assert record.result == b'"refunded"'
 
     asyncio.run(run())
-    assert shop.calls == ["charge 17", "ship 17", "cancel 17", "refund 17"]
+    assert shop.calls == ["17/charge", "17/ship", "cancel 17/ship", "17/refund"]

@@ -27,12 +27,20 @@ import saga
 ORDERS = 60
 
 
+def number_of(key: str) -> str:
+    return key.partition("/")[0]
+
+
 class FailingShop(saga.Shop):
-    """Fails before and after its effects. Its carrier ships some orders, and loses every answer about them."""
+    """Fails before and after its effects. Its carrier ships some orders, and loses every answer about them.
+
+    A charge and a refund share one space of keys, as at a real provider.
+    """
 
     def __init__(self, seed: int, disconnect: Callable[[], None]) -> None:
         self.effects = defaultdict[str, set[str]](set)
         self.recalled = set[str]()  # the orders that had shipped when they were cancelled
+        self._paid_keys = set[str]()
         self._random = {str(number): Random(f"{seed}/{number}") for number in range(ORDERS)}
         self._deliverable = {key: random.random() < 0.7 for key, random in self._random.items()}
         self._silent = {key for key, random in self._random.items() if random.random() < 0.3}
@@ -41,27 +49,33 @@ class FailingShop(saga.Shop):
 
     @contextmanager
     def _request(self, key: str) -> Generator[set[str]]:
-        chance = self._random[key].random()
+        chance = self._random[number_of(key)].random()
         if chance < 0.2:
             raise ConnectionError("503")
-        yield self.effects[key]
+        yield self.effects[number_of(key)]
         if chance < 0.45:
             raise TimeoutError("the answer was lost")
 
-    async def charge(self, key: str) -> None:
+    def _pay(self, key: str, effect: str) -> None:
         with self._request(key) as effects:
-            effects.add("charged")
+            if key not in self._paid_keys:
+                self._paid_keys.add(key)
+                effects.add(effect)
+
+    async def charge(self, key: str) -> None:
+        self._pay(key, "charged")
 
     async def ship(self, key: str) -> None:
+        number = number_of(key)
         with self._request(key) as effects:
-            if self._deliverable[key]:
+            if self._deliverable[number]:
                 effects.add("shipped")
-        if key in self._disconnect_at:
-            self._disconnect_at.remove(key)
+        if number in self._disconnect_at:
+            self._disconnect_at.remove(number)
             self._disconnect()
-        if key in self._silent:
+        if number in self._silent:
             raise TimeoutError("the answer was lost")
-        if not self._deliverable[key]:
+        if not self._deliverable[number]:
             raise saga.Undeliverable("no such address")
 
     async def cancel_shipment(self, key: str) -> None:
@@ -71,8 +85,7 @@ class FailingShop(saga.Shop):
                 self.recalled.add(key)
 
     async def refund(self, key: str) -> None:
-        with self._request(key) as effects:
-            effects.add("refunded")
+        self._pay(key, "refunded")
 
 
 @pytest.mark.asyncio
@@ -104,4 +117,6 @@ async def test_the_example_ships_one_order_and_refunds_the_other(
 ) -> None:
     monkeypatch.setenv("FITZ_URL", broker["tcp"])
     await saga.main()
-    assert capsys.readouterr().out == "charged 17\nshipped 17\ncharged 18\ncancelled 18\nrefunded 18\n"
+    assert capsys.readouterr().out == (
+        "charged 17/charge\nshipped 17/ship\ncharged 18/charge\ncancelled 18/ship\nrefunded 18/refund\n"
+    )

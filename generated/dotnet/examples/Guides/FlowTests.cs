@@ -39,7 +39,7 @@ internal static class FlowTests
         ulong id = await orders.SendAsync(new("17"));
         QueueJobRecord record = await FlowRunner.RunFlowAsync(client, orders.Route, id);
         AssertEqual("\"refunded\"", Encoding.UTF8.GetString(record.Result.Span));
-        AssertEqual("charge 17, ship 17, cancel 17, refund 17", string.Join(", ", shop.Calls));
+        AssertEqual("17/charge, 17/ship, cancel 17/ship, 17/refund", string.Join(", ", shop.Calls));
     }
 
     private static async Task TestShipmentAsync(FitzClient client)
@@ -49,7 +49,7 @@ internal static class FlowTests
         await orders.ConsumeAsync((order, job, _) => job.FlowAsync(flow => SagaAsync(flow, shop, order)));
         QueueJobRecord record = await FlowRunner.RunFlowAsync(client, orders.Route, await orders.SendAsync(new("17")));
         AssertEqual("\"shipped\"", Encoding.UTF8.GetString(record.Result.Span));
-        AssertEqual("charge 17, ship 17", string.Join(", ", shop.Calls));
+        AssertEqual("17/charge, 17/ship", string.Join(", ", shop.Calls));
     }
 
     private static async Task TestLoopAsync(FitzClient client)
@@ -79,13 +79,13 @@ internal static class FlowTests
     {
         public List<string> Calls { get; } = [];
 
-        public Task ChargeAsync(string key, CancellationToken cancelled) => RecordAsync($"charge {key}");
+        public Task ChargeAsync(string key, CancellationToken cancelled) => RecordAsync(key);
 
-        public Task ShipAsync(string key, CancellationToken cancelled) => RecordAsync($"ship {key}", shipError);
+        public Task ShipAsync(string key, CancellationToken cancelled) => RecordAsync(key, shipError);
 
         public Task CancelShipmentAsync(string key, CancellationToken cancelled) => RecordAsync($"cancel {key}");
 
-        public Task RefundAsync(string key, CancellationToken cancelled) => RecordAsync($"refund {key}");
+        public Task RefundAsync(string key, CancellationToken cancelled) => RecordAsync(key);
 
         private Task RecordAsync(string call, Exception? error = null)
         {

@@ -24,17 +24,19 @@ internal static class FlowPatterns
 
     public static async Task<string> SagaAsync(Flow flow, IShop shop, Order order)
     {
-        string key = order.Number; // the idempotency key, from the job's body
-        await flow.StepAsync("charge", token => shop.ChargeAsync(key, token));
+        string Key(string effect) => $"{order.Number}/{effect}"; // an idempotency key
+        await flow.StepAsync("charge", token => shop.ChargeAsync(Key("charge"), token));
         try
         {
-            await flow.StepAsync("ship", token => shop.ShipAsync(key, token));
+            var options = new StepOptions { Timeout = TimeSpan.FromSeconds(30) };
+            await flow.StepAsync("ship", token => shop.ShipAsync(Key("ship"), token), options);
             return "shipped";
         }
         catch (StepFailedException)
         {
-            await flow.StepAsync("cancel-shipment", token => shop.CancelShipmentAsync(key, token));
-            await flow.StepAsync("refund", token => shop.RefundAsync(key, token));
+            await flow.StepAsync("cancel-shipment", token =>
+                shop.CancelShipmentAsync(Key("ship"), token));
+            await flow.StepAsync("refund", token => shop.RefundAsync(Key("refund"), token));
             return "refunded";
         }
     }

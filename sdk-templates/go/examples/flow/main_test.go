@@ -47,14 +47,14 @@ type fakeShop struct {
 	shipError error
 }
 
-func (s *fakeShop) Charge(_ context.Context, key string) error { return s.record("charge "+key, nil) }
+func (s *fakeShop) Charge(_ context.Context, key string) error { return s.record(key, nil) }
 func (s *fakeShop) Ship(_ context.Context, key string) error {
-	return s.record("ship "+key, s.shipError)
+	return s.record(key, s.shipError)
 }
 func (s *fakeShop) CancelShipment(_ context.Context, key string) error {
 	return s.record("cancel "+key, nil)
 }
-func (s *fakeShop) Refund(_ context.Context, key string) error { return s.record("refund "+key, nil) }
+func (s *fakeShop) Refund(_ context.Context, key string) error { return s.record(key, nil) }
 
 func (s *fakeShop) record(call string, err error) error {
 	s.calls = append(s.calls, call)
@@ -68,7 +68,7 @@ func TestFailedShipmentIsCancelledAndRefunded(t *testing.T) {
 	id, err := typed.NewQueue[Order](client, orders).Send(ctx, Order{Number: "17"}, nil)
 	must(t, err)
 	record := fitztest.RunFlow(t, client, orders, id, nil)
-	want := []string{"charge 17", "ship 17", "cancel 17", "refund 17"}
+	want := []string{"17/charge", "17/ship", "cancel 17/ship", "17/refund"}
 	if string(record.Result) != `"refunded"` || !slices.Equal(shop.calls, want) {
 		t.Errorf("the result is %s after %q", record.Result, shop.calls)
 	}
@@ -80,7 +80,7 @@ func TestShippedOrderIsNotRefunded(t *testing.T) {
 	id, err := typed.NewQueue[Order](client, orders).Send(ctx, Order{Number: "17"}, nil)
 	must(t, err)
 	record := fitztest.RunFlow(t, client, orders, id, nil)
-	if string(record.Result) != `"shipped"` || !slices.Equal(shop.calls, []string{"charge 17", "ship 17"}) {
+	if string(record.Result) != `"shipped"` || !slices.Equal(shop.calls, []string{"17/charge", "17/ship"}) {
 		t.Errorf("the result is %s after %q", record.Result, shop.calls)
 	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/fitz/typed"
@@ -19,22 +20,22 @@ type SagaShop interface {
 
 // saga ships an order or refunds it, and never does both.
 func saga(ctx context.Context, flow *fitz.Flow, shop SagaShop, o Order) (string, error) {
-	key := o.Number // the idempotency key, from the job's body
-	step := func(name string, call func(context.Context, string) error) error {
+	step := func(name string, call func(context.Context, string) error, key string) error {
 		run := func(ctx context.Context) error { return call(ctx, key) }
-		return flow.Step(ctx, name, run, nil)
+		return flow.Step(ctx, name, run, &fitz.StepOptions{Timeout: 30 * time.Second})
 	}
-	if err := step("charge", shop.Charge); err != nil {
+	shipment := o.Number + "/ship" // each effect has its own idempotency key
+	if err := step("charge", shop.Charge, o.Number+"/charge"); err != nil {
 		return "", err
 	}
-	err := step("ship", shop.Ship)
+	err := step("ship", shop.Ship, shipment)
 	if _, failed := errors.AsType[*fitz.StepFailed](err); !failed {
 		return "shipped", err
 	}
-	if err := step("cancel-shipment", shop.CancelShipment); err != nil {
+	if err := step("cancel-shipment", shop.CancelShipment, shipment); err != nil {
 		return "", err
 	}
-	return "refunded", step("refund", shop.Refund)
+	return "refunded", step("refund", shop.Refund, o.Number+"/refund")
 }
 
 // consumeSagas starts a worker that runs the saga of each order. The saga's ending is the job's result.

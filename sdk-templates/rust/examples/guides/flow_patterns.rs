@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fitzwire::testing::{RunFlowOptions, run_flow};
-use fitzwire::{Client, ConsumeOptions, FinalError, QueueMessage, SendOptions, typed};
+use fitzwire::{Client, ConsumeOptions, FinalError, QueueMessage, SendOptions, StepOptions, typed};
 use serde::{Deserialize, Serialize};
 
 type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
@@ -18,14 +18,16 @@ struct Order {
 }
 
 async fn saga(job: &QueueMessage, shop: &Shop, order: &Order) -> Result<String> {
-    let key = &order.number; // the idempotency key, from the job's body
+    let key = |effect| format!("{}/{effect}", order.number); // an idempotency key
+    let (charge, shipment, refund) = (key("charge"), key("ship"), key("refund"));
     job.flow(async |flow| {
-        flow.step("charge", || shop.charge(key)).await?;
-        if flow.step("ship", || shop.ship(key)).await.is_ok() {
+        flow.step("charge", || shop.charge(&charge)).await?;
+        let options = StepOptions::default().timeout(Duration::from_secs(30));
+        if flow.step_with("ship", || shop.ship(&shipment), options).await.is_ok() {
             return Ok("shipped".to_owned());
         }
-        flow.step("cancel-shipment", || shop.cancel_shipment(key)).await?;
-        flow.step("refund", || shop.refund(key)).await?;
+        flow.step("cancel-shipment", || shop.cancel_shipment(&shipment)).await?;
+        flow.step("refund", || shop.refund(&refund)).await?;
         Ok("refunded".to_owned())
     })
     .await
@@ -68,7 +70,7 @@ async fn a_failed_shipment_is_cancelled_and_refunded(client: &Client) -> Result 
     let id = orders.send(&Order { number: "17".into() }, SendOptions::default()).await?;
     let job = run_flow(client, orders.route(), id, RunFlowOptions::default()).await?;
     assert_eq!(job.result, br#""refunded""#);
-    assert_eq!(shop.take_calls(), ["charge 17", "ship 17", "cancel 17", "refund 17"]);
+    assert_eq!(shop.take_calls(), ["17/charge", "17/ship", "cancel 17/ship", "17/refund"]);
     Ok(())
 }
 
@@ -81,7 +83,7 @@ async fn a_shipped_order_is_not_refunded(client: &Client) -> Result {
     let id = orders.send(&Order { number: "17".into() }, SendOptions::default()).await?;
     let job = run_flow(client, orders.route(), id, RunFlowOptions::default()).await?;
     assert_eq!(job.result, br#""shipped""#);
-    assert_eq!(shop.take_calls(), ["charge 17", "ship 17"]);
+    assert_eq!(shop.take_calls(), ["17/charge", "17/ship"]);
     Ok(())
 }
 
@@ -124,11 +126,11 @@ struct Shop {
 
 impl Shop {
     fn charge(&self, key: &str) -> Ready<Result> {
-        self.record(format!("charge {key}"), None)
+        self.record(key.to_owned(), None)
     }
 
     fn ship(&self, key: &str) -> Ready<Result> {
-        self.record(format!("ship {key}"), self.ship_error)
+        self.record(key.to_owned(), self.ship_error)
     }
 
     /// Succeeds if nothing was shipped, and the carrier then rejects a late request with this key.
@@ -137,7 +139,7 @@ impl Shop {
     }
 
     fn refund(&self, key: &str) -> Ready<Result> {
-        self.record(format!("refund {key}"), None)
+        self.record(key.to_owned(), None)
     }
 
     fn mail(&self, person: &str) -> Ready<Result> {
