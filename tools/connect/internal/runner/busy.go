@@ -43,10 +43,14 @@ func (c *connector) notePause(id uint64, problem error) {
 	}
 }
 
-// noteMoved counts a message that the server has taken, which ends a pause unless the server has
-// asked for it.
+// noteMoved counts a message that the server has taken.
 func (c *connector) noteMoved() {
 	c.report.moved.Add(1)
+	c.clearBusy()
+}
+
+// clearBusy stops showing that the server is busy, unless a pause still lasts.
+func (c *connector) clearBusy() {
 	c.busy.mu.Lock()
 	defer c.busy.mu.Unlock()
 	if c.busy.reason != "" && !c.peer.pauses() {

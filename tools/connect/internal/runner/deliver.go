@@ -184,6 +184,7 @@ func (p *sinkPump) judge(id uint64, err error) result {
 		p.haltFor(err)
 		return unknown
 	case p.probed == nil && p.peer.blame(id):
+		p.clearBusy() // the message was the cause, and the queue may have no other that could pass
 		return failed
 	}
 	why := p.peer.reject(kind.Deny(fmt.Errorf("more than %d %w (limits.failures): %w", p.def.Failures, errFailures, err)))

@@ -142,6 +142,16 @@ func TestProbeMovesOneMessageDuringAnOutage(t *testing.T) {
 	}
 }
 
+func TestSinkIsNotBusyOnceAMessageHasTakenTheBlame(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newTestPump(t, func(string) error { return kind.Overdue(errServer) })
+		got := p.deliverNow(1, kind.Message{})
+		if s := p.report.snapshot(); got != failed || s.State != connectors.Running {
+			t.Errorf("the result is %d, and the status %+v", got, s)
+		}
+	})
+}
+
 type patientSpec struct{ kind.SinkSpec }
 
 func (patientSpec) Patience() time.Duration { return kind.PatienceMax }
