@@ -113,10 +113,13 @@ func (p *sinkPump) endProbeWhenEmpty() {
 }
 
 // held returns how many messages the pump takes from the queue. A second window waits behind the first, so that no send
-// waits for the broker.
+// waits for the broker. A patient sink has none: it would wait for minutes where no pause, expiry or priority applies.
 func (p *sinkPump) held() int {
 	if p.probed != nil {
 		return 1
+	}
+	if p.def.Patience() > 0 {
+		return min(p.def.InFlight, bounds.QueueBatchMax)
 	}
 	return min(2*p.def.InFlight, bounds.QueueBatchMax)
 }

@@ -28,13 +28,13 @@ func (spec sinkSpec) Patience() time.Duration {
 	return spec.timeout
 }
 
-// blameFunction returns the error of a request that has taken so long, and has the status, or 0 without an answer.
-// A platform reports a function's own timeout or crash as it would an outage, which uses no attempts, so that the job
-// would run for ever. After 504 or a long wait the function has probably run, so either counts like the sink's timeout.
-func (spec sinkSpec) blameFunction(err error, status int, took time.Duration) error {
-	isFunction := spec.result || spec.Patience() > 0
-	hasRun := status == http.StatusGatewayTimeout || took > usualTimeoutMax
-	if isFunction && hasRun && errors.Is(err, kind.ErrUnavailable) {
+// isFunction reports whether the receiver does a job's work before it answers, and does not merely accept a message.
+func (spec sinkSpec) isFunction() bool { return spec.result || spec.Patience() > 0 }
+
+// blameFunction makes a function's gateway error or broken connection count like the sink's timeout. A platform reports
+// a function's own timeout or crash as it would an outage, which uses no attempts, so that the job would run for ever.
+func (spec sinkSpec) blameFunction(err error) error {
+	if spec.isFunction() && errors.Is(err, kind.ErrUnavailable) {
 		return kind.Overdue(errors.New(err.Error())) // without its earlier mark
 	}
 	return err
@@ -69,6 +69,14 @@ func escapeRoute(route string) string {
 		}
 	}
 	return string(escaped)
+}
+
+// awaitEnd reads a successful answer to its end. A function that streams sends its status first, and can still crash.
+func awaitEnd(ctx context.Context, body io.Reader) error {
+	if _, err := io.Copy(io.Discard, body); err != nil {
+		return unanswered(ctx, &url.Error{Err: err}, true)
+	}
+	return nil
 }
 
 // keepResult makes the body of a successful answer the job's result. One that cannot be stored makes a dead letter, as

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -97,38 +98,67 @@ func TestAnswerStaysPrivateUnlessBothFilesAsk(t *testing.T) {
 	expectOutput(t, rig, 1, "timeout.*15m", "check", connecttest.File(t, definition))
 }
 
-func TestFunctionThatItsPlatformStopsUsesAttempts(t *testing.T) {
+func TestFunctionThatCrashesUsesAttempts(t *testing.T) {
 	t.Parallel()
-	r := newReceiver(t, func(w http.ResponseWriter, _ string) { w.WriteHeader(http.StatusGatewayTimeout) })
-	rig := connecttest.NewRig(t, r.endpoint(", allow_result: true"))
-	rig.Apply(functionOfE)
-	rig.StartRunner()
-	queues := rig.Client.Queue()
-	id, err := queues.Send(t.Context(), connecttest.Queue, nil, &fitz.SendOptions{MaxAttempts: 1})
-	kindtest.Check(t, err)
-	job, err := queues.Wait(t.Context(), connecttest.Queue, id, 30*time.Second, nil)
-	if err != nil || job.State != fitz.QueueJobStateDead || !strings.Contains(job.LastError, "504") || len(r.received()) != 2 {
-		t.Errorf("after %d requests: %+v, %v", len(r.received()), job, err)
+	for _, definition := range []string{functionOfE, "sink: {kind: webhook, endpoint: e, timeout: 15m}\n"} {
+		r := newReceiver(t, func(w http.ResponseWriter, body string) {
+			switch body {
+			case "connection broke":
+				panic(http.ErrAbortHandler)
+			case "unexpected EOF": // it streams its answer
+				_, _ = w.Write(make([]byte, 2*answerBytesMax))
+				panic(http.ErrAbortHandler)
+			}
+			status, _ := strconv.Atoi(body)
+			w.WriteHeader(status)
+		})
+		rig := connecttest.NewRig(t, r.endpoint(", allow_result: true"))
+		rig.Apply(definition)
+		rig.StartRunner()
+		queues := rig.Client.Queue()
+		for _, crash := range []string{"connection broke", "unexpected EOF", "502", "503", "504"} {
+			before := len(r.received())
+			id, err := queues.Send(t.Context(), connecttest.Queue, []byte(crash), &fitz.SendOptions{MaxAttempts: 1})
+			kindtest.Check(t, err)
+			job, err := queues.Wait(t.Context(), connecttest.Queue, id, 30*time.Second, nil)
+			requests := len(r.received()) - before
+			if err != nil || job.State != fitz.QueueJobStateDead || !strings.Contains(job.LastError, crash) || requests != 2 {
+				t.Fatalf("%s%s, after %d requests: %+v, %v", definition, crash, requests, job, err)
+			}
+		}
 	}
 }
 
-func TestOnlyAFunctionThatHasRunIsBlamed(t *testing.T) {
-	function, plain := sinkSpec{timeout: time.Minute}, sinkSpec{timeout: usualTimeoutMax}
+func TestOnlyAFunctionIsBlamedForAGatewayError(t *testing.T) {
 	for _, c := range []struct {
 		spec   sinkSpec
-		status int
-		took   time.Duration
 		blamed bool
 	}{
-		{function, http.StatusBadGateway, time.Second, false},
-		{function, http.StatusBadGateway, 30 * time.Second, true},
-		{function, 0, 30 * time.Second, true},
-		{plain, http.StatusGatewayTimeout, time.Second, false},
+		{sinkSpec{timeout: time.Minute}, true},
+		{sinkSpec{timeout: time.Second, result: true}, true},
+		{sinkSpec{timeout: usualTimeoutMax}, false},
 	} {
-		err := c.spec.blameFunction(kind.Unavailable(io.EOF), c.status, c.took)
+		err := c.spec.blameFunction(kind.Unavailable(io.EOF))
 		if errors.Is(err, kind.ErrOverdue) != c.blamed || errors.Is(err, kind.ErrUnavailable) == c.blamed {
 			t.Errorf("%+v: %#v", c, err)
 		}
+	}
+}
+
+func TestJobWaitsInItsQueueWhileTheFunctionIsOccupied(t *testing.T) {
+	t.Parallel()
+	finish := make(chan struct{})
+	r := newReceiver(t, func(http.ResponseWriter, string) { <-finish })
+	defer close(finish)
+	rig := connecttest.NewRig(t, r.endpoint(", allow_result: true"))
+	rig.Apply(functionOfE + "limits: {in_flight: 1}")
+	sendKept(t, rig, "running", nil)
+	waiting, _ := sendKept(t, rig, "waiting", nil)
+	rig.StartRunner()
+	r.await("running")
+	job, err := rig.Client.Queue().Get(t.Context(), connecttest.Queue, waiting, nil)
+	if err != nil || job.State != fitz.QueueJobStateReady {
+		t.Errorf("a pause, an expiry or a cancellation would miss this job: %+v, %v", job, err)
 	}
 }
 

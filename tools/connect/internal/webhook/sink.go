@@ -114,13 +114,10 @@ func (s *sink) Close() error {
 }
 
 func (s *sink) Send(ctx context.Context, m kind.Message) error {
-	began := s.clock.Now()
-	status, err := s.post(ctx, m)
-	return s.blameFunction(err, status, s.clock.Now().Sub(began))
+	return s.blameFunction(s.post(ctx, m))
 }
 
-// post sends a message. The status is 0 without an answer.
-func (s *sink) post(ctx context.Context, m kind.Message) (status int, _ error) {
+func (s *sink) post(ctx context.Context, m kind.Message) error {
 	e, client := s.latest()
 	var connected atomic.Bool
 	request, err := s.request(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
@@ -128,20 +125,23 @@ func (s *sink) post(ctx context.Context, m kind.Message) (status int, _ error) {
 		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
 	}), e, m)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	answer, err := client.Do(request)
 	if failed := (*url.Error)(nil); errors.As(err, &failed) { // it quotes the URL, whose path may be a secret
-		return 0, unanswered(ctx, failed, connected.Load())
+		return unanswered(ctx, failed, connected.Load())
 	} else if err != nil {
-		return 0, err
+		return err
 	}
 	defer answer.Body.Close()
-	if s.result && answer.StatusCode/100 == 2 {
-		return answer.StatusCode, keepResult(ctx, answer.Body, m.Job)
+	switch succeeded := answer.StatusCode/100 == 2; {
+	case succeeded && s.result:
+		return keepResult(ctx, answer.Body, m.Job)
+	case succeeded && s.isFunction():
+		return awaitEnd(ctx, answer.Body)
 	}
 	text, _ := io.ReadAll(io.LimitReader(answer.Body, answerBytesMax)) // the status decides
-	return answer.StatusCode, outcome(answer, func() string { return quotable(text, e) }, s.clock.Wall())
+	return outcome(answer, func() string { return quotable(text, e) }, s.clock.Wall())
 }
 
 func (s *sink) request(ctx context.Context, e *kind.Endpoint, m kind.Message) (*http.Request, error) {
