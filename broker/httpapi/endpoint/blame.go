@@ -2,17 +2,19 @@ package endpoint
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/httpshape"
 )
 
 // blame sets the member of a domain's rejection. The wire carries only a code and a message, but a domain begins its
 // message with the field at fault. Any other message gets no member.
-func (x *exchange) blame(err error) {
+func (x *exchange) blame(ctx context.Context, err error) {
 	p, ok := err.(*Problem)
 	if !ok || p.Status != http.StatusBadRequest || p.Member != "" || p.Code == codeInvalid {
 		return
@@ -29,9 +31,28 @@ func (x *exchange) blame(err error) {
 		})
 		if len(files) == 1 {
 			p.Member = files[0].key
+		} else {
+			p.Member = x.firstWrongFile(ctx)
 		}
 	default:
 		p.Member = subject(members, p.Message)
+	}
+}
+
+// firstWrongFile returns the path of the first file that is unknown or has another size, or "".
+func (x *exchange) firstWrongFile(ctx context.Context) string {
+	for _, f := range x.named {
+		if p, ok := x.checkFile(ctx, f.member, f.file).(*Problem); ok && !p.Retryable {
+			return f.member
+		}
+	}
+	return ""
+}
+
+// explainMissingJob adds the likely causes to the wire's message for a missing job, which is one word.
+func explainMissingJob(err error) {
+	if p, ok := err.(*Problem); ok && hasCode(p, wire.CodeQueueMessageNotFound) && strings.HasSuffix(p.Message, wire.TextMessageNotFound) {
+		p.Message += ": this queue has no such job; it may be completed or cancelled, or belong to another queue"
 	}
 }
 

@@ -26,3 +26,28 @@ func TestDomainErrorNamesItsMember(t *testing.T) {
 		c.expect(400, row[0], row[1], `"member":"`+row[2]+`"`)
 	}
 }
+
+func TestWrongFileAmongSeveralIsNamed(t *testing.T) {
+	c := start(t)
+	id := pick(c.upload("queue://a/b/c", "x"), "id")
+	good, wrong, empty := `{"size":1`+id+"}", `{"size":2`+id+"}", `{"size":0`+id+"}"
+	const entries, records = `"route":"queue://a/b/c","entries":`, `"route":"stream://a/b/c","records":`
+	for _, row := range [][3]string{
+		{"queue.send_many", entries + `[{"body_file":` + good + `},{"body_file":` + wrong + "}]", "entries[1].body_file"},
+		{"queue.send_many", entries + `[{"body":""},{"body_file":` + empty + "}]", "entries[1].body_file.size"},
+		{"stream.append", records + `[{"body":"","attachment":` + wrong + "}]", "records[0].attachment"},
+		{"queue.send", `"route":"queue://a/b/c","body_file":` + good + `,"attachment":` + wrong, "attachment"},
+	} {
+		c.expect(400, row[0], row[1], `"member":"`+row[2]+`"`)
+	}
+}
+
+func TestMissingJobIsExplained(t *testing.T) {
+	c := start(t)
+	const job, step = `"route":"queue://a/b/c","id":7`, `,"name":"s","value":""`
+	for name, body := range map[string]string{
+		"queue.set_step": job + step, "queue.signal": job + step, "queue.steps": job, "queue.cancel": job,
+	} {
+		c.expect(404, name, body, "may be completed or cancelled")
+	}
+}

@@ -153,7 +153,8 @@ func (e *Endpoint) Call(ctx context.Context, s Session, r Request) (Result, erro
 	x := &exchange{Request: r, endpoint: e, session: s}
 	reply, err := e.run(ctx, x)
 	if err != nil {
-		x.blame(err)
+		x.blame(ctx, err)
+		explainMissingJob(err)
 		return Result{}, err
 	}
 	var values map[int]content

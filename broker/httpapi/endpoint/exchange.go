@@ -22,6 +22,7 @@ type exchange struct {
 	inline   bool // the reply is to hold its large bodies
 	asFiles  bool // the reply is to name the files of its large values
 	own      ownValue
+	named    []namedFile
 }
 
 // plain is the flow of an endpoint that is one wire request with its reply.
@@ -40,12 +41,15 @@ func (x *exchange) parse(ctx context.Context, into any) error {
 	if err := p.parse(x.endpoint.shape, x.Request, into); err != nil {
 		return err
 	}
-	for _, f := range p.emptyFiles {
-		if err := x.checkFile(ctx, f.member, file{ID: f.id}); err != nil {
+	for _, f := range p.named {
+		if !f.isEmptyBody() {
+			continue
+		}
+		if err := x.checkFile(ctx, f.member, f.file); err != nil {
 			return err
 		}
 	}
-	x.parsed, x.inline, x.asFiles = into, p.inline, p.asFiles
+	x.parsed, x.named, x.inline, x.asFiles = into, p.named, p.inline, p.asFiles
 	if err := x.storeValues(ctx); err != nil {
 		return err
 	}

@@ -20,11 +20,14 @@ var fileMembers = []httpshape.Member{
 	{Name: "url", Kind: httpshape.String, Path: "URL"}, // ignored, so that a request can pass on a reply's file
 }
 
-// emptyFile is a large body of size 0. The wire has none (T-20), so it travels as an empty inline body.
-type emptyFile struct {
-	member string
-	id     [16]byte
+// namedFile is a large body or an attachment that a request names.
+type namedFile struct {
+	member string // its path
+	file
 }
+
+// isEmptyBody reports whether the file travels as an empty inline body, because the wire has no empty large one (T-20).
+func (f namedFile) isEmptyBody() bool { return f.IsBody && f.Size == 0 }
 
 // file sets the file of a value, or adds the large body or the attachment of the current item to the request's files.
 func (p *parser) file(m *httpshape.Member, text []byte, owner reflect.Value) error {
@@ -43,17 +46,17 @@ func (p *parser) file(m *httpshape.Member, text []byte, owner reflect.Value) err
 		valueSlot{member: m, owner: owner}.setFile(file{ID: named.ID, Size: named.Size})
 		return nil
 	}
-	isBody := m.Large
-	if isBody && named.Size == 0 {
-		p.emptyFiles = append(p.emptyFiles, emptyFile{m.Name + httpshape.FileSuffix, named.ID})
+	f := namedFile{file: file{Index: uint32(p.item), IsBody: m.Large, ID: named.ID, Size: named.Size}}
+	p.named = append(p.named, f)
+	if f.isEmptyBody() {
 		fieldToSet(owner, m.Path).SetBytes(nil)
 		return nil
 	}
-	if isBody && named.Size > bounds.AttachmentBodyBytesMax {
+	if f.IsBody && f.Size > bounds.AttachmentBodyBytesMax {
 		const format = "must be at most %d (attachment_body_bytes_max)"
 		return within("size", fmt.Errorf(format, bounds.AttachmentBodyBytesMax))
 	}
-	p.addFile(file{Index: uint32(p.item), IsBody: isBody, ID: named.ID, Size: named.Size})
+	p.addFile(f.file)
 	return nil
 }
 

@@ -24,9 +24,9 @@ type parser struct {
 	item   int    // the index in the outermost array, to which files belong
 	arrays int    // how many arrays enclose the current value
 
-	emptyFiles []emptyFile
-	inline     bool // the value of the member that Inlines
-	asFiles    bool // the value of the member with AsFiles
+	named   []namedFile
+	inline  bool // the value of the member that Inlines
+	asFiles bool // the value of the member with AsFiles
 }
 
 // memberError is an error at a path, which grows as the error leaves each enclosing value.
@@ -43,10 +43,26 @@ func within(step string, err error) error {
 	if !ok {
 		return memberError{step, err}
 	}
-	if !strings.HasPrefix(inner.path, "[") {
-		step += "."
+	return memberError{joinPath(step, inner.path), inner.error}
+}
+
+func joinPath(step, inner string) string {
+	if inner == "" || strings.HasPrefix(inner, "[") {
+		return step + inner
 	}
-	return memberError{step + inner.path, inner.error}
+	return step + "." + inner
+}
+
+// valueAt is value for one step of a path. It adds the step to the path of an error, and of each file in the value.
+func (p *parser) valueAt(step func() string, m *httpshape.Member, suffix string, text []byte, owner reflect.Value) error {
+	first := len(p.named)
+	if err := p.value(m, suffix, text, owner); err != nil {
+		return within(step(), err)
+	}
+	for i := first; i < len(p.named); i++ {
+		p.named[i].member = joinPath(step(), p.named[i].member)
+	}
+	return nil
 }
 
 // parse reads the body and the headers of a request into a pointer to a struct. The error is a *Problem.
@@ -174,7 +190,7 @@ func (p *parser) member(m *httpshape.Member, index int, found []given, owner ref
 	default:
 		return nil
 	}
-	return within(form.key, p.value(m, form.suffix, form.value, owner))
+	return p.valueAt(func() string { return form.key }, m, form.suffix, form.value, owner)
 }
 
 func (p *parser) value(m *httpshape.Member, suffix string, text []byte, owner reflect.Value) error {
@@ -211,7 +227,7 @@ func (p *parser) union(m *httpshape.Member, text []byte, target reflect.Value) e
 	}
 	variant := &m.Members[found[0].index]
 	target.FieldByName("Kind").SetUint(variant.Number)
-	return within(variant.Name, p.value(variant, "", found[0].value, target))
+	return p.valueAt(func() string { return variant.Name }, variant, "", found[0].value, target)
 }
 
 // array leaves an empty list absent, as the SDKs do.
@@ -227,8 +243,9 @@ func (p *parser) array(m *httpshape.Member, suffix string, text []byte, owner re
 		if p.arrays == 1 {
 			p.item = i
 		}
-		if err := p.value(&m.Members[0], suffix, item, appendItem(fieldToSet(owner, m.Path))); err != nil {
-			return within(fmt.Sprintf("[%d]", i), err)
+		step := func() string { return fmt.Sprintf("[%d]", i) }
+		if err := p.valueAt(step, &m.Members[0], suffix, item, appendItem(fieldToSet(owner, m.Path))); err != nil {
+			return err
 		}
 	}
 	p.arrays--
