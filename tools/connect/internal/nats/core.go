@@ -1,6 +1,7 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"strings"
@@ -46,11 +47,12 @@ func readCoreSource(f *fields.Map, o kind.Options) kind.SourceSpec {
 type coreSource struct {
 	coreSpec
 	*connection
-	inbox  chan *nats.Msg
-	wake   chan struct{}
-	budget *remote.Budget // of the messages that have left the inbox
-	unread atomic.Int64   // about the bytes in the inbox, without its first message
-	opened atomic.Bool    // until then the socket is read freely, for the answer to the subscription
+	subscription *nats.Subscription
+	inbox        chan *nats.Msg
+	wake         chan struct{}
+	budget       *remote.Budget // of the messages that have left the inbox
+	unread       atomic.Int64   // about the bytes in the inbox, without its first message
+	opened       atomic.Bool    // until then the socket is read freely, for the answer to the subscription
 }
 
 func (spec coreSourceSpec) Open(ctx context.Context, e *kind.Endpoint) (kind.Source, error) {
@@ -67,7 +69,8 @@ func (spec coreSourceSpec) Open(ctx context.Context, e *kind.Endpoint) (kind.Sou
 		return nil, err
 	}
 	err = s.call(ctx, func(ctx context.Context) error {
-		if _, err := s.ChanQueueSubscribe(spec.subject, spec.group, s.inbox); err != nil {
+		var err error
+		if s.subscription, err = s.ChanQueueSubscribe(spec.subject, spec.group, s.inbox); err != nil {
 			return err
 		}
 		if err := s.FlushWithContext(ctx); err != nil {
@@ -128,3 +131,11 @@ func (s *coreSource) Ack(_ context.Context, batch []kind.Message) error {
 }
 
 func (*coreSource) Lag(context.Context) (int64, error) { return kind.UnknownLag, nil }
+
+// Finish unsubscribes. The server answers the ping that follows after the last message.
+func (s *coreSource) Finish() {
+	go func() { s.fail(cmp.Or(s.subscription.Drain(), s.FlushTimeout(answerTimeout), kind.ErrClosed)) }()
+}
+
+// Exclusive is true for a queue group.
+func (s *coreSource) Exclusive() bool { return s.group != "" }

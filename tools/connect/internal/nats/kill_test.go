@@ -90,6 +90,21 @@ func TestCoreNATSSource(t *testing.T) {
 	})
 }
 
+func TestCoreSourceKeepsItsBacklog(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, "")
+	conn := s.client(t).Conn()
+	connecttest.Backlog{
+		Endpoint: "{kind: nats, " + s.url() + "}", Source: "{kind: nats, subject: a, group: g}",
+		Publish: func(t *testing.T, bodies []string) {
+			for _, body := range bodies {
+				kindtest.Check(t, conn.Publish("a", []byte(body)))
+			}
+			kindtest.Check(t, conn.Flush())
+		},
+	}.Run(t)
+}
+
 func TestCoreNATSSink(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, "")

@@ -16,6 +16,9 @@ func Take[T any](ctx, life context.Context, items <-chan T, limit int) ([]T, err
 	case first := <-items:
 		return ready([]T{first}, items, limit), nil
 	case <-life.Done():
+		if len(items) > 0 { // the last ones may have arrived together with the end
+			return ready(nil, items, limit), nil
+		}
 		return nil, context.Cause(life)
 	case <-ctx.Done():
 		return nil, ctx.Err()

@@ -79,13 +79,16 @@ func (c *connector) connectOnce(ctx, idle context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	defer source.Close()
+	defer c.releaseSource(source)
 	if achieved, err = c.def.Achieved(source.Proof(), queue); err != nil {
 		return err
 	}
 	running()
 	if resumer, ok := source.(kind.Resumer); ok && c.report.moved.Load() > 0 {
 		resumer.Resume()
+	}
+	if c.kept != nil {
+		return c.pumpKept(ctx, idle)
 	}
 	return c.pumpSource(ctx, idle, source)
 }
@@ -102,12 +105,28 @@ func (c *connector) checkQueue(ctx context.Context, foreign kind.Proof) (config.
 	return queue, err
 }
 
-// openSource connects with the endpoint's latest secrets and certificates.
+// openSource returns the kept connection, or connects with the endpoint's latest secrets and certificates.
 func (c *connector) openSource(ctx context.Context) (kind.Source, error) {
-	return c.def.Source.Open(ctx, c.endpoint.Latest())
+	if c.kept != nil {
+		return c.kept, nil
+	}
+	source, err := c.def.Source.Open(ctx, c.endpoint.Latest())
+	if finisher, ok := source.(kind.Finisher); ok && err == nil {
+		c.kept = &keptSource{Finisher: finisher}
+	}
+	return source, err
 }
 
-// openSink is openSource for a sink.
+// releaseSource closes a connection, unless it is kept and may still hold messages.
+func (c *connector) releaseSource(source kind.Source) {
+	if c.kept == nil {
+		source.Close()
+	} else if c.kept.ended {
+		c.closeKept(nil)
+	}
+}
+
+// openSink connects with the endpoint's latest secrets and certificates.
 func (c *connector) openSink(ctx context.Context) (kind.Sink, error) {
 	return c.def.Sink.Open(ctx, c.endpoint.Latest())
 }

@@ -26,7 +26,8 @@ type connector struct {
 
 	def      *config.Definition // nil if the text is invalid
 	endpoint *kind.Endpoint
-	port     *port // nil unless the source listens
+	port     *port       // nil unless the source listens
+	kept     *keptSource // nil unless the source is a kind.Finisher, and connected
 	client   *fitz.Client
 	report   *report
 	level    kind.Level // that the queue reaches in the current connection
@@ -59,6 +60,7 @@ func (c *connector) run() {
 	if c.port != nil {
 		defer c.port.close()
 	}
+	defer c.finishKept(context.Background())
 	for delay := (backoff{}); c.wanted.Err() == nil; {
 		var err error
 		if unfit != nil {
@@ -161,6 +163,11 @@ func (c *connector) compete() error {
 		reporting.Go(func() { c.measureQueue(work) })
 	}
 	c.reconnect(work)
+	if held.Err() == nil {
+		c.finishKept(work)
+	} else if c.kept != nil && !c.kept.Exclusive() {
+		c.closeKept(errLeaseLost)
+	}
 	timedOut := work.Err() != nil
 	abandon()
 	reporting.Wait()
@@ -181,9 +188,10 @@ func (c *connector) compete() error {
 	return c.report.write(held, c.client, lease)
 }
 
-// acquire waits for the lease. A port that is still open is handed over first if another runner has the lease.
+// acquire waits for the lease. If another runner has it, an open port is handed over first, and a kept connection is
+// finished.
 func (c *connector) acquire() (*fitz.Lease, error) {
-	if c.port != nil && c.port.isOpen() {
+	if c.kept != nil || c.port != nil && c.port.isOpen() {
 		lease, acquired, err := c.client.Lease().TryAcquire(c.wanted, connectors.Lease(c.name), LeaseTTL, nil)
 		if acquired || err != nil {
 			return lease, err
@@ -195,7 +203,11 @@ func (c *connector) acquire() (*fitz.Lease, error) {
 		if !holder.Held || holder.OwnerID == c.id { // the broker has not noticed yet that the last connection is lost
 			return nil, fitz.ErrLeaseTimeout
 		}
-		c.handOver()
+		if c.kept != nil {
+			c.finishKept(context.Background())
+		} else {
+			c.handOver()
+		}
 	}
 	return c.client.Lease().Acquire(c.wanted, connectors.Lease(c.name), LeaseTTL, nil)
 }

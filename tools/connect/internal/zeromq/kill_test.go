@@ -27,6 +27,18 @@ func TestZeroMQSource(t *testing.T) {
 	})
 }
 
+func TestSourceKeepsItsBacklog(t *testing.T) {
+	p := startPeer(t, "pull", "push")
+	connecttest.Backlog{
+		Endpoint: "{kind: zeromq, " + url(p.out) + "}", Source: "{kind: zeromq}",
+		Publish: func(t *testing.T, bodies []string) {
+			sink := direct(p.in).Sink(t, "")
+			kindtest.Send(t, sink, bodies...)
+			kindtest.Check(t, sink.Close())
+		},
+	}.Run(t)
+}
+
 func TestZeroMQSink(t *testing.T) {
 	p := startPeer(t, "pull", "push")
 	connecttest.Kill(t, connecttest.Trial{

@@ -67,3 +67,9 @@ func (s *source) Ack(_ context.Context, batch []kind.Message) error {
 }
 
 func (*source) Lag(context.Context) (int64, error) { return kind.UnknownLag, nil }
+
+// Finish half-closes the connection, and the peer then closes its end. If that fails, the reader sees the end too.
+func (s *source) Finish() { go s.zmtp.CloseWrite() }
+
+// Exclusive is true for PULL, since a publisher sends each message to every subscriber.
+func (s *source) Exclusive() bool { return s.socket == zmtp.Pull }
