@@ -44,13 +44,14 @@ func (s *Socket) Bind(endpoint string) (string, error) {
 		}
 		old.Close()
 	}
-	s.listeners[l.endpoint] = l
+	s.listeners[l.endpoint], s.abandoned = l, nil
 	s.running.Go(func() { s.acceptAll(l) })
 	return l.endpoint, nil
 }
 
 // Unbind stops listening at an endpoint that Bind has returned. The peers that came through it have Linger to read
-// their messages, in the background. What they have sent can still be received.
+// their messages, in the background. What they have sent can still be received, as far as it enters the incoming
+// queues in that time.
 func (s *Socket) Unbind(endpoint string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 // Close stops the socket, and makes waiting calls return ErrClosed. It sends the queued messages, half-closes each
 // connection, and waits until the peer has read everything and closed its end, for at most Linger. It returns
 // ErrMessagesLost if it cannot confirm that, also for a peer that Disconnect, Unbind or the event Abandoned has removed
-// earlier. Unread incoming messages are discarded and counted.
+// earlier, and logs that error too. Unread incoming messages are discarded and counted.
 //
 // When Close returns, the socket has no goroutines. Later calls return the same result.
 func (s *Socket) Close() error { return s.close() }
@@ -27,6 +27,7 @@ func (s *Socket) shutDown() error {
 		s.dropped.Unread += uint64(p.in.clear())
 		p.reader.wake()
 		s.retire(p)
+		s.stopIfDone(p) // also if it was retired earlier, and only had messages to deliver
 		s.releaseIfDrained(p)
 	}
 	s.senders.wake()
@@ -35,6 +36,9 @@ func (s *Socket) shutDown() error {
 
 	s.running.Wait()
 	s.owner.forget(s)
+	if s.loss != nil { // a deferred Close discards its error
+		s.warn("zmq: messages may be lost", "error", s.loss)
+	}
 	return s.loss
 }
 
@@ -47,7 +51,16 @@ func (s *Socket) retire(p *peer) {
 	p.retired = true
 	s.removeTarget(p)
 	s.stopIfDone(p)
-	p.linger = time.AfterFunc(s.options.Linger, func() { p.stop(ErrLinger) })
+	began := time.Now()
+	p.linger = time.AfterFunc(s.options.Linger, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.patient && p.link != nil && time.Since(began) < connectedLinger {
+			p.linger.Reset(s.options.Linger)
+		} else {
+			p.stop(ErrLinger)
+		}
+	})
 	if p.link != nil {
 		p.link.writer.wake()
 	}
@@ -55,7 +68,8 @@ func (s *Socket) retire(p *peer) {
 
 // stopIfDone stops a retired peer for which no message is queued or on its way.
 func (s *Socket) stopIfDone(p *peer) {
-	if p.retired && p.out.used.messages == 0 && (p.link == nil || !p.link.used) {
+	receives := !s.closed && s.config.Type != Push && s.config.Type != Pub
+	if p.retired && p.out.used.messages == 0 && (p.link == nil || !p.link.used && !receives) {
 		p.stop(ErrClosed)
 	}
 }
@@ -63,7 +77,7 @@ func (s *Socket) stopIfDone(p *peer) {
 // dropUnsent counts messages that a peer will not get.
 func (s *Socket) dropUnsent(count int, p *peer, cause error) {
 	if count > 0 {
-		s.dropped.Unsent += uint64(count)
+		s.drop("Unsent", &s.dropped.Unsent, count, cause)
 		s.noteLoss(p, fmt.Errorf("%d were not sent: %w", count, cause))
 	}
 }

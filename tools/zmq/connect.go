@@ -30,7 +30,7 @@ func (s *Socket) Connect(endpoint string) error {
 	if err != nil {
 		return err
 	}
-	p.dialled = true
+	p.dialled, s.abandoned = true, nil
 	s.dialled[endpoint] = p
 	s.addTarget(p)
 	s.running.Go(func() { s.redial(p, at) })
@@ -38,7 +38,7 @@ func (s *Socket) Connect(endpoint string) error {
 }
 
 // Disconnect removes the peer that Connect has added with the same string. The peer has Linger to read its messages,
-// in the background. What it has sent can still be received.
+// in the background. What it has sent can still be received, as far as it enters the incoming queue in that time.
 func (s *Socket) Disconnect(endpoint string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -72,6 +72,11 @@ func (s *Socket) redial(p *peer, at address) {
 	if abandoned {
 		p.retired = true
 		delete(s.dialled, p.endpoint)
+	}
+	if abandoned && len(s.dialled)+len(s.listeners) == 0 {
+		s.abandoned = fmt.Errorf("%w, %s: %w", ErrAbandoned, p.endpoint, err)
+		s.senders.wake()
+		s.receivers.wake()
 	}
 	s.finish(p, err)
 	s.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/fitzwire/fitz/tools/zmq/zmtp"
 )
@@ -27,6 +28,7 @@ func (z *Context) Socket(t Type, options Options) (*Socket, error) {
 	s := &Socket{
 		owner: z, options: options.withDefaults(), closing: make(chan struct{}),
 		listeners: map[string]*listener{}, dialled: map[string]*peer{}, peers: map[*peer]struct{}{},
+		warned: map[string]time.Time{}, patient: options.Linger == 0 && t != Req,
 	}
 	s.config = zmtp.Config{Type: t, RoutingID: s.options.RoutingID, Security: options.Security}
 	if err := errors.Join(s.config.Validate(), options.validate(t)); err != nil {

@@ -26,6 +26,12 @@ var (
 	ErrNoRoute = errors.New("no peer has the routing id")
 	// ErrFull means that a ROUTER with RouterMandatory has found the peer's queue full.
 	ErrFull = errors.New("the peer's queue is full")
+	// ErrNoReply means that the connection of a REQ socket's request has ended before the reply. The peer may have acted
+	// on the request.
+	ErrNoReply = errors.New("the request's connection has ended without a reply")
+	// ErrAbandoned means that the event Abandoned has removed the socket's last endpoint. Send and Recv return it
+	// until the next Connect or Bind.
+	ErrAbandoned = errors.New("the socket has stopped dialling its last peer")
 	// ErrMessagesLost means that Close could not confirm that every peer has read its messages.
 	ErrMessagesLost = errors.New("messages may be lost")
 	// ErrTooManySockets means that a Context has MaxSockets open sockets.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -136,6 +137,9 @@ func open(t testing.TB, socketType zmq.Type, options zmq.Options) *socket {
 	}
 	if options.Linger == 0 {
 		options.Linger = 10 * time.Millisecond
+	}
+	if options.Logger == nil {
+		options.Logger = slog.New(slog.DiscardHandler)
 	}
 	var err error
 	s.Socket, err = new(zmq.Context).Socket(socketType, options)

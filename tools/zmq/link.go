@@ -39,6 +39,7 @@ func (s *Socket) converse(p *peer, open func(context.Context) (net.Conn, error))
 		event.Kind, event.Err = Disconnected, s.serve(l)
 	}
 	if event.Kind == Disconnected || !errors.Is(event.Err, ErrClosed) {
+		s.warnOfFailure(l, event)
 		s.report(event)
 	}
 	return event.Err
@@ -54,7 +55,11 @@ func (s *Socket) establish(l *link, open func(context.Context) (net.Conn, error)
 	}
 	event.Address = remoteAddress(conn)
 	l.stream = &stream{Conn: conn, patience: forever}
-	if l.conn, err = zmtp.Handshake(ctx, l.stream, s.config); err != nil {
+	config := s.config
+	if config.Type == Router && !l.peer.dialled {
+		config.Admit = s.screen
+	}
+	if l.conn, err = zmtp.Handshake(ctx, l.stream, config); err != nil {
 		return err
 	}
 	event.Peer = l.conn.Peer()
@@ -66,6 +71,13 @@ func (s *Socket) establish(l *link, open func(context.Context) (net.Conn, error)
 		event.Peer.RoutingID = append([]byte(nil), l.routingID...)
 	}
 	return nil
+}
+
+// screen refuses a peer before it can send messages, which it would lose with the connection.
+func (s *Socket) screen(newcomer zmtp.Peer) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.pattern.screen(newcomer.RoutingID)
 }
 
 func remoteAddress(conn net.Conn) string {
@@ -141,8 +153,10 @@ func (s *Socket) serve(l *link) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if l.used && cause != io.EOF {
+	unread := cause == ErrLinger && l.peer.in.used.messages > 0 // so the kernel may hold more
+	if l.used && cause != io.EOF || unread {
 		s.noteLoss(l.peer, cause)
 	}
+	s.pattern.exhausted(l.peer, cause)
 	return cause
 }

@@ -1,7 +1,9 @@
 package zmq
 
 import (
+	"cmp"
 	"fmt"
+	"log/slog"
 	"math"
 	"slices"
 	"time"
@@ -21,6 +23,9 @@ const (
 	DefaultReconnectIvl = 100 * time.Millisecond
 	DefaultMaxSockets   = 1023
 )
+
+// connectedLinger replaces DefaultLinger while a peer is connected, and so probably only slow.
+const connectedLinger = 30 * time.Second
 
 // Options are a socket's settings, which are fixed for its life. For a limit, zero means the default and a negative
 // value means no limit.
@@ -43,7 +48,8 @@ type Options struct {
 	// HandshakeIvl is how long a connection may take until it is ready, including the dial. The default is 30 seconds.
 	HandshakeIvl time.Duration
 	// Linger is how long Close, Disconnect and Unbind let peers read their remaining messages. The default is
-	// 1 second. To drop the messages at once, use time.Nanosecond.
+	// 1 second, and except for REQ up to 30 seconds while the peer is connected. To drop the messages at once, use
+	// time.Nanosecond.
 	Linger time.Duration
 	// ReconnectIvl is the pause before Connect dials again. The default is 100 ms. With a negative value it dials once.
 	ReconnectIvl time.Duration
@@ -73,6 +79,9 @@ type Options struct {
 	// OnEvent, if set, is told of every connection and failure. It runs concurrently, in the goroutine of the peer or
 	// listener, which waits for it. It must not call Close, or wait in Send or Recv.
 	OnEvent func(Event)
+	// Logger gets a warning when messages are lost, and without OnEvent also when a handshake or a connection fails.
+	// Each kind is logged at most once a minute. The default is slog.Default().
+	Logger *slog.Logger
 }
 
 func (o Options) validate(t Type) error {
@@ -105,6 +114,7 @@ func (o Options) withDefaults() Options {
 	o.HeartbeatTimeout = limit(o.HeartbeatTimeout, o.HeartbeatIvl, forever)
 	o.HeartbeatTTL = max(o.HeartbeatTTL, 0)
 	o.RoutingID = slices.Clone(o.RoutingID)
+	o.Logger = cmp.Or(o.Logger, slog.Default())
 	return o
 }
 

@@ -6,10 +6,14 @@ import "fmt"
 type pattern interface {
 	// vacancy returns an error if the socket takes no further peer.
 	vacancy() error
+	// screen returns an error if attach would refuse a newcomer with this routing id.
+	screen(routingID []byte) error
 	// attach accepts or refuses a connection after its handshake.
 	attach(*link) error
 	// detach is called once for each attached connection, when it takes no more messages.
 	detach(*link)
+	// exhausted is called when a peer's connection has delivered its last message, and again when the peer is finished.
+	exhausted(p *peer, cause error)
 	// forget is called when a peer will have no more connections.
 	forget(*peer)
 	// arrive stores or drops a message, also from a detached connection. An error ends the connection.
@@ -49,11 +53,13 @@ func newPattern(s *Socket) pattern {
 // dealer sends to its peers in turn, and receives from them in turn. The other patterns override parts of it.
 type dealer struct{ *Socket }
 
-func (dealer) vacancy() error     { return nil }
-func (dealer) attach(*link) error { return nil }
-func (dealer) detach(*link)       {}
-func (dealer) forget(*peer)       {}
-func (dealer) recvCancelled()     {}
+func (dealer) vacancy() error         { return nil }
+func (dealer) attach(*link) error     { return nil }
+func (dealer) detach(*link)           {}
+func (dealer) forget(*peer)           {}
+func (dealer) recvCancelled()         {}
+func (dealer) screen([]byte) error    { return nil }
+func (dealer) exhausted(*peer, error) {}
 
 func (d dealer) arrive(l *link, m Message) error {
 	d.store(l.peer, m)

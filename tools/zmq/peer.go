@@ -20,6 +20,7 @@ type peer struct {
 	in, out queue
 	stale   int     // how many messages at the front of in are from earlier connections
 	routeID string  // its key in a ROUTER's table
+	remote  Type    // of a REQ socket's peer, in its latest connection
 	reader  waiters // the reading goroutine, while in is full
 
 	retired  bool        // it takes no more messages, and stops once it has read those in out
@@ -53,6 +54,7 @@ func (s *Socket) finish(p *peer, cause error) {
 	s.dropUnsent(p.out.clear(), p, cause)
 	s.removeTarget(p)
 	s.pattern.forget(p)
+	s.pattern.exhausted(p, cause)
 	p.stop(ErrClosed)
 	if p.linger != nil {
 		p.linger.Stop()
@@ -92,7 +94,7 @@ func (p *peer) enqueue(m Message, charge int64) {
 // offer enqueues a message, or drops it if the peer's queue is full.
 func (s *Socket) offer(p *peer, m Message, charge int64) {
 	if p.out.full() {
-		s.dropped.Full++
+		s.drop("Full", &s.dropped.Full, 1, ErrFull)
 		return
 	}
 	p.enqueue(m, charge)

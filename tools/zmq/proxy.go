@@ -8,8 +8,8 @@ import (
 )
 
 // Proxy forwards messages between two sockets, in each direction that their types allow, until ctx ends or a socket
-// is closed. It returns that cause, and closes neither socket. The usual pairs are ROUTER and DEALER, XSUB and XPUB,
-// and PULL and PUSH. REQ and REP are not supported.
+// is closed or fails with ErrAbandoned. It returns that cause, and closes neither socket. The usual pairs are ROUTER
+// and DEALER, XSUB and XPUB, and PULL and PUSH. REQ and REP are not supported.
 //
 // It holds one message for each direction, and waits where Send waits. A message that a socket rejects is counted in
 // that socket's Drops.Unforwarded, so that no peer can stop the proxy. So is the message in hand when Proxy returns.
@@ -50,12 +50,12 @@ func forward(ctx context.Context, from, to *Socket) error {
 		if err != nil {
 			return err
 		}
-		if err = to.Send(ctx, m); err != nil {
+		if err = to.sendOwned(ctx, m); err != nil {
 			to.mu.Lock()
-			to.dropped.Unforwarded++
+			to.drop("Unforwarded", &to.dropped.Unforwarded, 1, err)
 			to.mu.Unlock()
 		}
-		if errors.Is(err, ErrClosed) {
+		if errors.Is(err, ErrClosed) || errors.Is(err, ErrAbandoned) {
 			return err
 		}
 	}

@@ -28,7 +28,7 @@ func (s *Socket) readAll(l *link) error {
 	}
 	if l.conn.InMessage() || errors.Is(err, ErrTooLarge) {
 		s.mu.Lock()
-		s.dropped.Broken++
+		s.drop("Broken", &s.dropped.Broken, 1, err)
 		s.mu.Unlock()
 	}
 	return err

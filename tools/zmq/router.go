@@ -16,18 +16,26 @@ type router struct {
 	lastID uint32
 }
 
-func (r *router) attach(l *link) error {
-	p, id := l.peer, l.conn.Peer().RoutingID
-	switch {
-	case len(id) == 0:
-		id = r.generateID()
-	case len(id) == generatedIDSize && id[0] == 0:
+func (r *router) screen(id []byte) error {
+	if len(id) == generatedIDSize && id[0] == 0 {
 		return fmt.Errorf("%w: %q has the form of a generated one", ErrRoutingID, id)
 	}
+	holder := r.routes[string(id)]
+	if holder != nil && holder.link != nil && !holder.retired && !r.options.RouterHandover {
+		return fmt.Errorf("%w: another peer has %q", ErrRoutingID, id)
+	}
+	return nil
+}
+
+func (r *router) attach(l *link) error {
+	p, id := l.peer, l.conn.Peer().RoutingID
+	if err := r.screen(id); err != nil {
+		return err
+	}
+	if len(id) == 0 {
+		id = r.generateID()
+	}
 	if holder := r.routes[string(id)]; holder != nil && holder != p {
-		if holder.link != nil && !holder.retired && !r.options.RouterHandover {
-			return fmt.Errorf("%w: another peer has %q", ErrRoutingID, id)
-		}
 		r.evict(holder, fmt.Errorf("%w: a newer peer has taken %q", ErrRoutingID, id))
 	}
 	if p.routeID != string(id) { // after a redial, the queued messages are for someone else
@@ -83,7 +91,7 @@ func (r *router) send(m Message) error {
 	case !known && r.options.RouterMandatory:
 		return fmt.Errorf("%w %.255q", ErrNoRoute, id)
 	case !known:
-		r.dropped.NoRoute++
+		r.drop("NoRoute", &r.dropped.NoRoute, 1, ErrNoRoute)
 	case p.out.full() && r.options.RouterMandatory:
 		return fmt.Errorf("%w: routing id %q", ErrFull, id)
 	default:

@@ -10,9 +10,11 @@
 package zmq
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/fitzwire/fitz/tools/zmq/zmtp"
 )
@@ -47,10 +49,20 @@ func (m Message) charge() int64 {
 	return total
 }
 
+// clone returns a copy that shares no memory with m.
+func (m Message) clone() Message {
+	frames := make(Message, len(m))
+	for i, frame := range m {
+		frames[i] = bytes.Clone(frame)
+	}
+	return frames
+}
+
 // Socket exchanges messages with any number of peers. Context.Socket creates one.
 type Socket struct {
 	owner   *Context
 	options Options // with the defaults filled in
+	patient bool    // Linger is the default, which a connected peer may exceed
 	config  zmtp.Config
 	running sync.WaitGroup // the goroutines of listeners and peers
 	close   func() error
@@ -68,14 +80,19 @@ type Socket struct {
 	senders   waiters
 	receivers waiters
 	dropped   Drops
-	loss      error // why Close may have lost messages
+	loss      error                // why Close may have lost messages
+	abandoned error                // why the socket has no endpoint left, or nil
+	warned    map[string]time.Time // when each kind of warning was last logged
 }
 
-// Send queues a message. The caller must not change it afterwards, and the socket never does.
+// Send queues a copy of a message, so the caller may reuse its memory.
 //
 // PUSH, DEALER, REQ and PAIR wait until a peer's queue has room. The other types never wait: they drop the message for
 // a peer whose queue is full, and count that. A call that fails or is cancelled has queued nothing.
-func (s *Socket) Send(ctx context.Context, m Message) error {
+func (s *Socket) Send(ctx context.Context, m Message) error { return s.sendOwned(ctx, m.clone()) }
+
+// sendOwned queues the message itself.
+func (s *Socket) sendOwned(ctx context.Context, m Message) error {
 	if len(m) == 0 {
 		return fmt.Errorf("%w: it has no frame", ErrInvalidMessage)
 	}
@@ -85,7 +102,11 @@ func (s *Socket) Send(ctx context.Context, m Message) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for !s.closed {
-		if err := s.pattern.send(m); err != errWait {
+		err := s.abandoned
+		if err == nil {
+			err = s.pattern.send(m)
+		}
+		if err != errWait {
 			s.senders.wake()
 			return err
 		}
@@ -98,13 +119,17 @@ func (s *Socket) Send(ctx context.Context, m Message) error {
 }
 
 // Recv waits for the next message, which is then the caller's. Peers take turns. A call that fails or is cancelled
-// has taken nothing. A peer's failure is no error of Recv: it goes to Options.OnEvent.
+// has taken nothing. A peer's failure goes to Options.OnEvent, and is an error of Recv only if no message can
+// arrive any more: see ErrNoReply and ErrAbandoned.
 func (s *Socket) Recv(ctx context.Context) (Message, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	err := ctx.Err()
 	for err == nil && !s.closed {
 		m, failure := s.pattern.recv()
+		if failure == errWait && s.abandoned != nil {
+			failure = s.abandoned
+		}
 		if failure != errWait {
 			s.receivers.wake()
 			return m, failure

@@ -139,11 +139,7 @@ func (s CurveServer) exchange(ctx context.Context, h *handshake) error {
 		return h.deny(ctx, standardError, err)
 	}
 	h.peer.Key = client
-	// READY goes first, so that the client can name an incompatible socket type too.
-	if err := h.send(cmdReady, h.cipher.seal(nil, nonceReady, h.metadata())); err != nil {
-		return err
-	}
-	return h.acceptMetadata(metadata)
+	return h.answerMetadata(metadata, h.cipher.seal(nil, nonceReady, h.metadata()))
 }
 
 // readHello returns the client's transient key, and starts the cipher with the key that it shares with the server's

@@ -19,6 +19,10 @@ type Config struct {
 	RoutingID []byte
 	// Security is the mechanism and this side's role in it. Nil means NULL, which neither authenticates nor encrypts.
 	Security Security
+	// Admit, if set, can refuse a peer with an error before that may send messages, so that it keeps them for its next
+	// connection. PlainClient and CurveClient never call it, because their peer is ready first. With NULL this side then
+	// waits for the peer's metadata before it sends its own, so set Admit only on the side that accepts connections.
+	Admit func(Peer) error
 }
 
 // Security is one of PlainClient, PlainServer, CurveClient and CurveServer. The role is independent of which side

@@ -67,9 +67,5 @@ func (s PlainServer) exchange(ctx context.Context, h *handshake) error {
 	if err != nil {
 		return err
 	}
-	// READY goes first, so that the client can name an incompatible socket type too.
-	if err := h.send(cmdReady, h.metadata()); err != nil {
-		return err
-	}
-	return h.acceptMetadata(metadata)
+	return h.answerMetadata(metadata, h.metadata())
 }

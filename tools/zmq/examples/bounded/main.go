@@ -30,6 +30,7 @@ func main() {
 	key := zmtp.NewSecretKey()
 	options := zmq.Options{
 		MaxMsgSize: maxMsgSize,
+		Linger:     time.Second, // by default Close would wait 30 seconds for the peer that never reads
 		Security: zmtp.CurveServer{
 			SecretKey:    key,
 			Authenticate: func(context.Context, zmtp.PublicKey) error { return nil }, // any client that knows our key

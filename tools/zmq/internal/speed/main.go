@@ -3,11 +3,10 @@
 //
 //	speed PUSH|PULL|REQ|REP ENDPOINT COUNT SIZE
 //
-// PULL and REP bind, and print their endpoint. Each message is copied before it is sent, as zmq_send copies it.
+// PULL and REP bind, and print their endpoint. Send copies each message, as zmq_send does.
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -50,7 +49,7 @@ func run(kind zmq.Type, endpoint string, count, size int) {
 	body := make([]byte, size)
 	for range count {
 		if kind == zmq.Push || kind == zmq.Req {
-			check(s.Send(ctx, zmq.Message{bytes.Clone(body)}))
+			check(s.Send(ctx, zmq.Message{body}))
 		}
 		if kind != zmq.Push {
 			m, err := s.Recv(ctx)
@@ -60,7 +59,7 @@ func run(kind zmq.Type, endpoint string, count, size int) {
 			}
 		}
 		if kind == zmq.Rep {
-			check(s.Send(ctx, zmq.Message{bytes.Clone(body)}))
+			check(s.Send(ctx, zmq.Message{body}))
 		}
 	}
 	check(z.Close())
