@@ -14,8 +14,10 @@ import (
 
 // Backlog checks an at-most-once source whose server has sent far more than in_flight messages ahead.
 type Backlog struct {
-	// Endpoint and Source are YAML mappings in braces. The server must give each message to one connection.
+	// Endpoint and Source are YAML mappings in braces.
 	Endpoint, Source string
+	// Exclusive is what the source's method of that name returns. Only then does it outlast a broker restart.
+	Exclusive bool
 	// Publish returns once the server has the bodies.
 	Publish func(t *testing.T, bodies []string)
 }
@@ -32,6 +34,9 @@ func (b Backlog) Run(t *testing.T) {
 			t.Fatalf("stored %d of %d messages:\n%s", stored, backlogSize, runner.Log())
 		}
 	})
+	if !b.Exclusive {
+		return
+	}
 	for _, successor := range []bool{false, true} {
 		t.Run(fmt.Sprint("broker restart, successor ", successor), func(t *testing.T) {
 			r, runner := b.start(t)

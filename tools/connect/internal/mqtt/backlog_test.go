@@ -10,7 +10,9 @@ import (
 	"testing"
 
 	"github.com/eclipse/paho.golang/packets"
+	"github.com/eclipse/paho.golang/paho"
 
+	"github.com/fitzwire/fitz/tools/connect/internal/connecttest"
 	"github.com/fitzwire/fitz/tools/connect/internal/kindtest"
 )
 
@@ -27,6 +29,19 @@ func TestBacklogBeforeTheSubscriptionIsAnswered(t *testing.T) {
 			kindtest.Check(t, source.Ack(t.Context(), kindtest.Expect(t, source, body)))
 		}
 	}
+}
+
+func TestSourceOfQoS0KeepsItsBacklog(t *testing.T) {
+	t.Parallel()
+	m := start(t, "", "")
+	connecttest.Backlog{
+		Endpoint: m.endpoint(), Source: "{kind: mqtt, topic: a, qos: 0}",
+		Publish: func(t *testing.T, bodies []string) {
+			for _, body := range bodies {
+				kindtest.Check(t, m.publish(t.Context(), &paho.Publish{Topic: "a", QoS: 1, Payload: []byte(body)}))
+			}
+		},
+	}.Run(t)
 }
 
 // fake starts a server for one connection.

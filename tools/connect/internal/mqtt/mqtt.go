@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -76,6 +77,7 @@ type connection struct {
 	wrap    func(net.Conn) net.Conn // returns the socket to use; may be nil
 	granted *paho.ConnackProperties
 	resumed bool            // the server had a session
+	leaving atomic.Bool     // the client disconnects itself, so a failed read is no error
 	life    context.Context // its cause is why the connection has ended
 	end     context.CancelCauseFunc
 }
@@ -103,7 +105,11 @@ func (c *connection) open(ctx context.Context, e *kind.Endpoint, config paho.Cli
 	context.AfterFunc(c.life, func() { _ = c.socket.Close() })
 	c.packets = &packetConn{Conn: c.socket, in: bufio.NewReader(c.socket), out: bufio.NewWriter(c.socket), fail: c.end}
 	config.Conn, config.PacketTimeout = c.packets, packetTimeout
-	config.OnClientError = func(err error) { c.end(fmt.Errorf("the MQTT connection is lost: %w", err)) }
+	config.OnClientError = func(err error) {
+		if !c.leaving.Load() {
+			c.end(fmt.Errorf("the MQTT connection is lost: %w", err))
+		}
+	}
 	config.OnServerDisconnect = func(d *paho.Disconnect) {
 		c.end(fmt.Errorf("the MQTT server has disconnected: %s", d.Packet().Reason()))
 	}

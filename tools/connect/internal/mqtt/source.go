@@ -104,8 +104,29 @@ func (spec sourceSpec) Open(ctx context.Context, e *kind.Endpoint) (kind.Source,
 	}
 	spec.history.subscribed.Store(s.lasting)
 	s.inbox.limit(2 * spec.InFlight)
+	if spec.qos == 0 {
+		return qos0Source{s}, nil
+	}
 	return s, nil
 }
+
+// qos0Source is a kind.Finisher, because the Receive Maximum does not limit its messages, and none is redelivered.
+type qos0Source struct{ *source }
+
+// Finish unsubscribes, and then waits for the library to pass on the messages that came before the answer.
+func (s qos0Source) Finish() {
+	go func() {
+		_, err := s.client.Unsubscribe(s.life, &paho.Unsubscribe{Topics: []string{s.topic}})
+		if err == nil {
+			s.leaving.Store(true)
+			_ = s.client.Disconnect(&paho.Disconnect{}) // it closes the connection either way
+			<-s.client.Done()
+		}
+		s.end(cmp.Or(err, kind.ErrClosed))
+	}()
+}
+
+func (qos0Source) Exclusive() bool { return false }
 
 var errWeakGrant = errors.New("the server grants only QoS 0")
 

@@ -95,7 +95,7 @@ func TestCoreSourceKeepsItsBacklog(t *testing.T) {
 	s := startServer(t, "")
 	conn := s.client(t).Conn()
 	connecttest.Backlog{
-		Endpoint: "{kind: nats, " + s.url() + "}", Source: "{kind: nats, subject: a, group: g}",
+		Endpoint: "{kind: nats, " + s.url() + "}", Source: "{kind: nats, subject: a, group: g}", Exclusive: true,
 		Publish: func(t *testing.T, bodies []string) {
 			for _, body := range bodies {
 				kindtest.Check(t, conn.Publish("a", []byte(body)))

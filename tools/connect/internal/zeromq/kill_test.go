@@ -30,7 +30,7 @@ func TestZeroMQSource(t *testing.T) {
 func TestSourceKeepsItsBacklog(t *testing.T) {
 	p := startPeer(t, "pull", "push")
 	connecttest.Backlog{
-		Endpoint: "{kind: zeromq, " + url(p.out) + "}", Source: "{kind: zeromq}",
+		Endpoint: "{kind: zeromq, " + url(p.out) + "}", Source: "{kind: zeromq}", Exclusive: true,
 		Publish: func(t *testing.T, bodies []string) {
 			sink := direct(p.in).Sink(t, "")
 			kindtest.Send(t, sink, bodies...)
