@@ -23,7 +23,7 @@ func (f *family) noteEnding(j *backlog.Job, e *ending, stored bool) {
 	f.Endings.Add(j.Queue.Route.Path(), j.ID, history.Ending{
 		Token: j.Token(), SentMs: uint64(j.SentMs()), FinishedMs: uint64(f.Clock.Wall().UnixMilli()),
 		Attempts: j.Attempts, MaxAttempts: j.AttemptLimit(), Priority: j.Priority, State: e.state, Cause: j.Cause, Stored: stored,
-		Fields: x.StoredRecord(), Dropped: e.result.dropped,
+		Fields: x.StoredRecord(), Dropped: e.result.Dropped,
 	}, x.Group, x.Unique, e.result.Value)
 }
 
@@ -59,7 +59,7 @@ func (f *family) completeLate(c history.LateCompletion) (amends bool) {
 		return false
 	}
 	c.Path, c.Result.Inline = strings.Clone(c.Path), bytes.Clone(c.Result.Inline)
-	c.Hold, _ = f.holdValue(c.Result) // which cannot fail, since the caller holds the file
+	c.Hold, _ = f.holdValue(c.Result.Value) // which cannot fail, since the caller holds the file
 	f.sweeper.Amend(c)
 	return true
 }

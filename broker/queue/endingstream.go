@@ -32,9 +32,9 @@ func (f *family) streamRemoval(batch *store.Batch, j *backlog.Job, e *ending) {
 	if !streamsEnding(j) || e.state == wire.QueueJobStateCancelled && j.State() == backlog.Dead && !j.Reviving() {
 		return
 	}
-	result, size := e.result.storable(e.noRoom), e.result.File.Size
+	result, size := e.result.Storable(e.noRoom), e.result.File.Size
 	f.streamEnding(batch, j, &rows.Ending{
-		State: e.state, Attempts: uint64(j.Attempts), Result: result.Inline, ResultDropped: result.dropped || size > 0, ResultSize: size,
+		State: e.state, Attempts: uint64(j.Attempts), Result: result.Inline, ResultDropped: result.Dropped || size > 0, ResultSize: size,
 	})
 }
 

@@ -69,7 +69,7 @@ type ending struct {
 	byHolder bool               // it is the outcome of the current reservation
 	forget   bool               // no record is kept
 	freeSlot bool               // it leaves no stub
-	result   result
+	result   rows.Result
 	noRoom   bool // for the result
 }
 
@@ -129,9 +129,9 @@ func finalRecord(c clock.Clock, j *backlog.Job, e ending, keepMs int64) *rows.Re
 	if keepMs == 0 || j.Erased() || repaired || j.State() == backlog.Settling { // its reason is deleted, or is being replaced
 		r.ReasonBytes = 0
 	}
-	kept := e.result.storable(keepMs > 0 && e.noRoom)
+	kept := e.result.Storable(keepMs > 0 && e.noRoom)
 	kept.Inline = bytes.Clone(kept.Inline)
-	r.SetResult(kept.Value, kept.dropped)
+	r.SetResult(kept.Value, kept.Dropped)
 	return r
 }
 

@@ -79,9 +79,8 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 				reply.Stale = append(reply.Stale, x.MessageID)
 				counts[staleSettlement]++
 				if x.Outcome == wire.QueueOutcomeComplete {
-					own := resultOf(&x)
 					late := history.LateCompletion{
-						Path: r.Path(), ID: x.MessageID, SentMs: x.SentAt, Result: own.Value, Dropped: own.dropped, NoRoom: changes.noRoom,
+						Path: r.Path(), ID: x.MessageID, SentMs: x.SentAt, Result: resultOf(&x), NoRoom: changes.noRoom,
 					}
 					amends = f.completeLate(late) || amends
 				}
@@ -136,11 +135,11 @@ func (c *settlements) measureRoom(d *Domain, family uint32) {
 // Only the job's holder then ends it, as a dead letter.
 func (c *settlements) losesResult(f *family, j *backlog.Job, x *wire.QueueSettlementView) bool {
 	r := resultOf(x)
-	if !r.storable(c.noRoom).dropped || x.Outcome != wire.QueueOutcomeComplete || !f.isNamed(j) {
+	if !r.Storable(c.noRoom).Dropped || x.Outcome != wire.QueueOutcomeComplete || !f.isNamed(j) {
 		return false
 	}
 	need := backlog.Need{Path: j.Queue.Route.Path(), Bytes: int64(rows.RowBytes(r.Size())), Stores: true}
-	return r.dropped || f.claimRoom(j, "", finishedWork, need) != nil
+	return r.Dropped || f.claimRoom(j, "", finishedWork, need) != nil
 }
 
 // write adds a settlement that its job accepts, with its failure or nil.

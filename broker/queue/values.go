@@ -65,28 +65,14 @@ func (f *family) offerOrReject(s peer.Session, call peer.Call, file store.File) 
 	return offered
 }
 
-// result is what a completion has for the job's record and for the steps that name the job.
-type result struct {
-	rows.Value
-	dropped bool // the handler had one that is not here
-}
-
 // resultOf returns the result of a completion whose file, if any, is valid.
-func resultOf(x *wire.QueueSettlementView) result {
+func resultOf(x *wire.QueueSettlementView) rows.Result {
 	if x.ResultDropped {
-		return result{dropped: true}
+		return rows.Result{Dropped: true}
 	}
-	r := result{Value: rows.Value{Inline: x.Result}}
+	r := rows.Result{Value: rows.Value{Inline: x.Result}}
 	if x.HasResultFile {
 		r.File = store.File(x.ResultFile.Owned())
-	}
-	return r
-}
-
-// storable returns the result as a row can have it.
-func (r result) storable(noRoom bool) result {
-	if noRoom && r.Size() > 0 {
-		return result{dropped: true}
 	}
 	return r
 }

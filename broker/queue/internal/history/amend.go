@@ -12,9 +12,8 @@ import (
 type LateCompletion struct {
 	Path       string
 	ID, SentMs uint64
-	Result     rows.Value
+	Result     rows.Result
 	Hold       *store.Hold // of a large result, for Amend
-	Dropped    bool        // the handler had a result that is not here
 	Rejected   bool        // it was part of a commit, none of which took effect
 	NoRoom     bool        // for the result
 	OldFormat  bool        // a node of the cluster could not read the causes of an amended record
@@ -99,11 +98,8 @@ func (c *LateCompletion) applyTo(r *rows.Record) {
 	r.Cause, r.ReasonBytes = rows.CommitAfterCancel, 0
 	if !c.Rejected {
 		r.State, r.Cause = wire.QueueJobStateCompleted, rows.CompletedAfterCancel
-		if c.NoRoom && c.Result.Size() > 0 {
-			r.SetResult(rows.Value{}, true)
-		} else {
-			r.SetResult(c.Result, c.Dropped)
-		}
+		kept := c.Result.Storable(c.NoRoom)
+		r.SetResult(kept.Value, kept.Dropped)
 	}
 	if c.OldFormat {
 		r.Cause = rows.NoCause

@@ -129,8 +129,8 @@ func (x *Endings) Amend(e *Ending, c *LateCompletion) {
 	}
 	group, unique, _ := x.textsOf(e)
 	e.State, e.Cause = wire.QueueJobStateCompleted, rows.CompletedAfterCancel
-	e.Dropped = c.Dropped
-	x.setTexts(e, group, unique, c.Result)
+	e.Dropped = c.Result.Dropped
+	x.setTexts(e, group, unique, c.Result.Value)
 }
 
 // setTexts copies an ending's texts to one place in the ring.

@@ -62,6 +62,20 @@ func (v Value) Wire() (inline []byte, file wire.QueueValueFile, hasFile bool) {
 	return v.Inline, wire.QueueValueFile(v.File), v.File.Present()
 }
 
+// Result is what a completion has for the job's record and for the steps that name the job.
+type Result struct {
+	Value
+	Dropped bool // the handler had one that is not here
+}
+
+// Storable returns the result as a row can have it.
+func (r Result) Storable(noRoom bool) Result {
+	if noRoom && r.Size() > 0 {
+		return Result{Dropped: true}
+	}
+	return r
+}
+
 // saveWithValue adds a row that ends with a value to a batch, and the reference of a large one.
 func saveWithValue(batch *store.Batch, key, row []byte, file store.File) {
 	batch.Set(key, row)
