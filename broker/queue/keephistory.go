@@ -16,8 +16,8 @@ import (
 func (f *family) erase(batch *store.Batch, j *backlog.Job, r *rows.Record) {
 	n, keepReason := f.Flows.Node(j.ID), r != nil && r.ReasonBytes > 0
 	if r != nil && r.ExpiryMs > 0 && j.Queue.Policy().KeepHistory {
-		if f.hasRoomForHistory(j) {
-			f.keepHistory(batch, j, r, f.Flows.Outline(n))
+		if steps := n.Listed(); f.hasRoomForHistory(j, steps) {
+			f.keepHistory(batch, j, r, f.Flows.Outline(n, steps))
 			return
 		}
 		r.DropHistory()
@@ -50,14 +50,14 @@ func (f *family) keepHistory(batch *store.Batch, j *backlog.Job, r *rows.Record,
 
 // hasRoomForHistory is false while finishing a job must free its space. It measures again after the critical section,
 // because otherwise only a send would, and a backlog can drain without any.
-func (f *family) hasRoomForHistory(j *backlog.Job) bool {
+func (f *family) hasRoomForHistory(j *backlog.Job, steps []*flow.Step) bool {
 	if !f.measuring.Swap(true) {
 		f.Then(func() {
 			f.measuring.Store(false)
 			measureStorage(f.domain, f.Number)
 		})
 	}
-	return !f.Store.NearlyFull(j.Payload() != domain.Inline || slices.ContainsFunc(f.Flows.Node(j.ID).Steps(), (*flow.Step).Large))
+	return !f.Store.NearlyFull(j.Payload() != domain.Inline || slices.ContainsFunc(steps, (*flow.Step).Large))
 }
 
 // copiesSteps reports whether the steps of an ended job must stay until the sweeper has copied them to its record, and

@@ -7,10 +7,10 @@ import (
 
 // This file has what keep_history needs of a job's steps before they are deleted.
 
-// Outline describes the steps of a job that is being removed. The children of one that has not completed are about to be
-// cancelled. n may be nil.
-func (x *Index) Outline(n *Node) (outline rows.Outline) {
-	for _, s := range n.Listed() {
+// Outline describes the listed steps of a job that is being removed. The children of one that has not completed are about
+// to be cancelled. n may be nil.
+func (x *Index) Outline(n *Node, listed []*Step) (outline rows.Outline) {
+	for _, s := range listed {
 		o := rows.OutlinedStep{Name: s.Name, Awaited: s.Awaited()}
 		o.State, o.TimedOut = s.State(x.clock().Now())
 		for _, member := range s.jobs {
