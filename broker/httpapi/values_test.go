@@ -102,9 +102,10 @@ func TestValueBeyondAReplyIsAFileOnlyOnRequest(t *testing.T) {
 
 	c.call("queue.complete", reserved+`,"result_file":`+file)
 	follow := "queue.follow?route=queue://a/b/c&id=" + member(job, "id")
-	for _, record := range []string{c.call("queue.get", job), c.call("queue.wait", job), c.follow(follow).next()} {
-		c.contains(record, `"state":"completed"`, `"result":""`, `"result_dropped":true`)
+	for _, name := range []string{"queue.get", "queue.wait"} {
+		c.rejected(400, name, job, "attachment.unsupported", `"member":"as_files"`, "http_body_bytes_max")
 	}
+	c.dial().send("GET "+follow, "").expect(400, "attachment.unsupported", `"member":"as_files"`)
 	c.expectFile(c.call("queue.get", job+asFiles, `"result_dropped":false`), "result", content)
 	c.expectFile(c.follow(follow+"&as_files=true").next(), "result", content)
 	c.dial().send("GET "+follow+"&as_files=1", "").expect(400, `"member":"as_files"`)

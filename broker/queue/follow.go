@@ -60,8 +60,8 @@ func (f *family) answerRecord(s peer.Session, call peer.Call, r wire.QueueJobRec
 		f.ReplyCorrupt(s, call, fmt.Sprintf("the record of message %d", r.ID))
 		return
 	}
-	if !f.offerFile(s, store.File(r.ResultFile)) {
-		r.ResultFile, r.HasResultFile, r.ResultDropped = wire.QueueValueFile{}, false, true
+	if !f.offerOrReject(s, call, store.File(r.ResultFile)) {
+		return
 	}
 	fieldset.RestrictQueueJobRecord(&r, s.Wants)
 	s.Reply(call, domain.Encode(&wire.QueueGetReply{Record: r}))

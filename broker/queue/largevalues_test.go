@@ -372,10 +372,11 @@ func TestOlderClientNeverSeesAnEmptyValue(t *testing.T) {
 		old.beginAwait(d, "review", 0),
 		old.request(wire.TypeQueueSteps, &wire.QueueStepsRequest{Route: jobs, MessageID: d.MessageID}),
 		old.request(wire.TypeQueueStepJobs, &wire.QueueStepJobsRequest{Route: jobs, MessageID: d.MessageID, Name: "pack"}),
+		old.request(wire.TypeQueueGet, &wire.QueueGetRequest{Route: jobs, MessageID: d.MessageID + 1}),
+		old.beginWait(d.MessageID+1, 0),
 	} {
 		equal(t, r.Result(nil), wire.CodeAttachmentUnsupported)
 	}
-	equal(t, old.record(d.MessageID+1).ResultDropped, true)
 	w.Settle()
 	ending := s.readEndings(endingLog)[0].text
 	equal(t, strings.HasSuffix(ending, `"result_dropped":true,"result_size":20000}`), true)

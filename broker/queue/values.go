@@ -42,27 +42,20 @@ func (f *family) holdValue(v rows.Value) (*store.Hold, *domain.Rejection) {
 	return hold, nil
 }
 
-// offerFile reports whether a reply may name a value's file, which may be absent. It keeps the file readable.
-func (f *family) offerFile(s peer.Session, file store.File) bool {
+// offerOrReject keeps the file of a value readable, so that a reply may name it. The file may be absent. If the client
+// cannot fetch it, and would take the value for an empty one, it answers the request and returns false.
+func (f *family) offerOrReject(s peer.Session, call peer.Call, file store.File) bool {
 	if !file.Present() {
 		return true
 	}
 	if !s.Wants(wire.CapJobHistory) || !s.Wants(wire.CapTransfer) {
+		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, fmt.Sprintf(
+			"a step's value or a completed job's result has %d bytes, and this client reads at most %d; upgrade its SDK",
+			file.Size, bounds.QueueResultBytesMax))
 		return false
 	}
 	f.Store.Keep(store.Files{Body: file})
 	return true
-}
-
-// offerOrReject is offerFile that answers the request if it may not. The client would take the value for an empty one.
-func (f *family) offerOrReject(s peer.Session, call peer.Call, file store.File) bool {
-	offered := f.offerFile(s, file)
-	if !offered {
-		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, fmt.Sprintf(
-			"a step's value or a result has %d bytes, and this client reads at most %d; upgrade its SDK",
-			file.Size, bounds.QueueResultBytesMax))
-	}
-	return offered
 }
 
 // resultOf returns the result of a completion whose file, if any, is valid.

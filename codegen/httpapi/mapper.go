@@ -155,8 +155,8 @@ func (x *mapper) replyOptions(reply []*Member) []*Member {
 // asFilesOption is the member of every request whose reply may have large values.
 func asFilesOption() *Member {
 	const doc = "Returns each value or result above queue_result_bytes_max as a file. Without it they are bytes while the " +
-		"reply stays within http_body_bytes_max. Beyond that a page ends early, a job's record has result_dropped, and any " +
-		"other reply is the error attachment.unsupported."
+		"reply stays within http_body_bytes_max. Beyond that a page ends early, and any other reply is the error " +
+		"attachment.unsupported."
 	return &Member{Member: httpshape.Member{Name: "as_files", Kind: httpshape.Bool, AsFiles: true}, Doc: doc}
 }
 

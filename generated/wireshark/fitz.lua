@@ -1246,7 +1246,7 @@ layouts["queue.job_record"] = {
   {name = "result", kind = "bytes",
     doc = "The result that its handler has set, or empty."},
   {name = "result_dropped", kind = "bool",
-    doc = "Whether it had a result that is missing here: storage was full, it has no record and ended too long before the wait, or the client is too old for a large result."},
+    doc = "Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."},
   {name = "parent", kind = "struct", of = "queue.parent", presence = "tail_flag",
     doc = "The step that it is a child of, if any."},
   {name = "depth", kind = "number", size = 4, presence = "tail_flag",

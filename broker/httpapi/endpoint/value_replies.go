@@ -12,7 +12,7 @@ import (
 // and would take one for an empty value.
 
 // readValues returns the large values of a reply by item. For one that exceeds the room within http_body_bytes_max, it
-// ends the page in front of it, or else drops it from a job's record, or else fails.
+// ends the page in front of it, or else fails.
 func (x *exchange) readValues(ctx context.Context, reply any) (contents map[int]content, _ error) {
 	var room int64
 	for _, slot := range slotsOf(x.endpoint.shape.Reply, reply) {
@@ -35,8 +35,6 @@ func (x *exchange) readValues(ctx context.Context, reply any) (contents map[int]
 		case fits:
 			contents[slot.item] = value
 			room -= int64(len(value.quoted))
-		case slot.dropped != nil:
-			slot.drop()
 		case !endPage(x.parsed, reply, max(slot.item, 1)):
 			const format = "must be true, because a value of %d bytes does not fit a reply of %d bytes (http_body_bytes_max)"
 			return nil, FromCode(wire.CodeAttachmentUnsupported, fmt.Sprintf(format, f.Size, x.Limits.HTTPBodyBytesMax)).at("as_files")

@@ -49,5 +49,5 @@ steps:
     on: worker
     args: {route: $R, settlements: [{message_id: $a, token: $m.token, sent_at: $m.sent_at, outcome: complete, result_file: $file}]}
   - {do: queue.get, on: sender, args: {route: $R, message_id: $a}, ok: {record: {state: completed, result_dropped: false, result_file: $file}}}
-  - {do: queue.get, on: old, args: {route: $R, message_id: $a}, ok: {record: {state: completed, result_dropped: true, result_file: {$absent: true}}}}
+  - {do: queue.get, on: old, args: {route: $R, message_id: $a}, err: ATTACHMENT_UNSUPPORTED}
   - {do: attachment.read, on: sender, args: {id: $id, block: 0}, ok: {data: {$repeat: {text: x, times: 20000}}}}

@@ -739,8 +739,7 @@ type QueueJobRecord struct {
 	// The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes
 	// (queue_result_bytes_max) with a broker that lacks the capability job_history.
 	Result []byte
-	// Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
-	// wait, or the client is too old for a large result.
+	// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
 	ResultDropped bool
 	// When the broker accepted it. It is truncated to milliseconds. The default is unset.
 	SentAt time.Time
@@ -2249,7 +2248,8 @@ type QueueGetOptions struct {
 // unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
 // conn.unsupported if the broker lacks the capability job_control.
 //
-// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+// attachment.unsupported.
 //
 // route: The queue.
 //
@@ -2287,7 +2287,7 @@ type QueueWaitOptions struct {
 // lacks the capability job_control.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
-// storage.corrupt.
+// storage.corrupt, attachment.unsupported.
 //
 // route: The queue.
 //
@@ -2329,7 +2329,8 @@ type QueueGetUniqueOptions struct {
 // superseded. Without either, the state is unknown. It needs await access, which write access includes. It fails
 // with conn.unsupported if the broker lacks the capability job_steering.
 //
-// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+// attachment.unsupported.
 //
 // route: The queue.
 //

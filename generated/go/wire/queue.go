@@ -1694,8 +1694,7 @@ type QueueJobRecord struct {
 	Progress string
 	// The result that its handler has set, or empty; at most queue_result_bytes_max bytes.
 	Result []byte
-	// Whether it had a result that is missing here: storage was full, it has no record and ended too long before the wait,
-	// or the client is too old for a large result.
+	// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
 	ResultDropped bool
 	// The step that it is a child of, if any; on the wire only with HasParent.
 	Parent    QueueParent

@@ -623,7 +623,7 @@ var layoutQueueJobRecord = codec.Layout{
 			Name:  "result_dropped",
 			Field: &fieldQueueJobRecord_ResultDropped,
 			Type:  codec.TypeBool,
-			Doc:   "Whether it had a result that is missing here: storage was full, it has no record and ended too long before the wait, or the client is too old for a large result.",
+			Doc:   "Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.",
 		},
 		{
 			Name:     "parent",

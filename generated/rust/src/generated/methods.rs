@@ -983,8 +983,7 @@ pub struct QueueJobRecord {
     /// The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes
     /// (queue_result_bytes_max) with a broker that lacks the capability job_history.
     pub result: Vec<u8>,
-    /// Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
-    /// wait, or the client is too old for a large result.
+    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
     pub result_dropped: bool,
     /// When the broker accepted it. It is truncated to milliseconds. The default is unset.
     pub sent_at: Option<std::time::SystemTime>,
@@ -3268,7 +3267,7 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+    /// queue.bad_request, queue.unauthorized, queue.full, storage.corrupt, attachment.unsupported.
     pub async fn get(&self, route: impl AsRef<str>, message_id: u64, _options: QueueGetOptions) -> Result<QueueJobRecord, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_GET, route.as_ref(), || {
             Ok(super::queue::QueueGetRequest {
@@ -3319,7 +3318,7 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
+    /// queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt, attachment.unsupported.
     pub async fn wait(&self, route: impl AsRef<str>, message_id: u64, wait: std::time::Duration, options: QueueWaitOptions) -> Result<QueueJobRecord, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_WAIT, route.as_ref(), || {
             Ok(super::queue::QueueWaitRequest {
@@ -3365,7 +3364,7 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+    /// queue.bad_request, queue.unauthorized, queue.full, storage.corrupt, attachment.unsupported.
     pub async fn get_unique(&self, route: impl AsRef<str>, unique: impl AsRef<str>, options: QueueGetUniqueOptions) -> Result<QueueJobRecord, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_GET_UNIQUE, route.as_ref(), || {
             Ok(super::queue::QueueGetUniqueRequest {

@@ -886,8 +886,7 @@ pub struct QueueJobRecord {
     pub progress: String,
     /// The result that its handler has set, or empty; at most queue_result_bytes_max bytes.
     pub result: Vec<u8>,
-    /// Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
-    /// wait, or the client is too old for a large result.
+    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
     pub result_dropped: bool,
     /// The step that it is a child of, if any.
     pub parent: Option<QueueParent>,

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0x3b9c20999c6d1528n;
+export const specFingerprint = 0x689ed35002dfa616n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

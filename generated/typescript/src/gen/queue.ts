@@ -711,10 +711,7 @@ export interface QueueJobRecord {
   readonly progress: string;
   /** The result that its handler has set, or empty; at most queue_result_bytes_max bytes. */
   readonly result: Uint8Array;
-  /**
-   * Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
-   * wait, or the client is too old for a large result.
-   */
+  /** Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait. */
   readonly resultDropped: boolean;
   /** The step that it is a child of, if any. */
   readonly parent?: QueueParent | undefined;
@@ -5195,7 +5192,8 @@ export const queuePurge: Operation<QueuePurgeRequest, QueuePurgeReply> = {
 
 /**
  * Read the record of a job.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+ * attachment.unsupported.
  * Rules: Q-70, Q-185.
  */
 export const queueGet: Operation<QueueGetRequest, QueueGetReply> = {
@@ -5212,7 +5210,8 @@ export const queueGet: Operation<QueueGetRequest, QueueGetReply> = {
 
 /**
  * Read the record of a job once it has finished.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt,
+ * attachment.unsupported.
  * Rules: Q-72, Q-78.
  */
 export const queueWait: Operation<QueueWaitRequest, QueueWaitReply> = {
@@ -5250,7 +5249,8 @@ export const queueProgress: Operation<QueueProgressRequest, QueueProgressReply> 
 
 /**
  * Read the record of the job with a unique key.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+ * attachment.unsupported.
  * Rules: Q-100, Q-209.
  */
 export const queueGetUnique: Operation<QueueGetUniqueRequest, QueueGetUniqueReply> = {

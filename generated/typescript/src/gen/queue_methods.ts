@@ -742,10 +742,7 @@ export interface QueueJobRecord<Payload = Uint8Array | string> {
    * (queue_result_bytes_max) with a broker that lacks the capability job_history.
    */
   readonly result: Payload;
-  /**
-   * Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
-   * wait, or the client is too old for a large result.
-   */
+  /** Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait. */
   readonly resultDropped: boolean;
   /** When the broker accepted it. It is truncated to milliseconds. The default is unset. */
   readonly sentAt?: Date | undefined;
@@ -2030,7 +2027,8 @@ export class QueueMethods {
    * Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown unless
    * it or its queue has keep_finished. It needs await access, which write access includes. It fails with
    * conn.unsupported if the broker lacks the capability job_control.
-   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+   * attachment.unsupported.
    * route: The queue.
    * messageId: The ID that sending returned.
    */
@@ -2052,7 +2050,7 @@ export class QueueMethods {
    * wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks the
    * capability job_control.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
-   * storage.corrupt.
+   * storage.corrupt, attachment.unsupported.
    * route: The queue.
    * messageId: The ID that sending returned.
    * waitMs: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
@@ -2074,7 +2072,8 @@ export class QueueMethods {
    * Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not superseded.
    * Without either, the state is unknown. It needs await access, which write access includes. It fails with
    * conn.unsupported if the broker lacks the capability job_steering.
-   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+   * attachment.unsupported.
    * route: The queue.
    * unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
    */

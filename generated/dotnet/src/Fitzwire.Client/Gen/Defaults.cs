@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x3b9c20999c6d1528;
+    public const ulong SpecFingerprint = 0x689ed35002dfa616;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

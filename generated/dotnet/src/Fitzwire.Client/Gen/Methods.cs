@@ -526,7 +526,7 @@ public sealed record QueueJobWait(string Cause)
 /// <param name="LastError">Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is 1024 bytes (queue_reason_bytes_max).</param>
 /// <param name="Progress">What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).</param>
 /// <param name="Result">The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
-/// <param name="ResultDropped">Whether it had a result that is missing here: storage was full, it has no record and ended too long before the wait, or the client is too old for a large result.</param>
+/// <param name="ResultDropped">Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.</param>
 public sealed record QueueJobRecord(ulong Id, QueueJobState State, uint Attempts, uint MaxAttempts, int Priority, string Group, string Unique, string LastError, string Progress, ReadOnlyMemory<byte> Result, bool ResultDropped)
 {
     /// <summary>When the broker accepted it. It is truncated to milliseconds. The default is unset.</summary>
@@ -2010,7 +2010,8 @@ public partial class QueueClient
     /// Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
     /// unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
     /// conn.unsupported if the broker lacks the capability job_control.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+    /// attachment.unsupported.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="messageId">The ID that sending returned.</param>
@@ -2054,7 +2055,7 @@ public partial class QueueClient
     /// grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks
     /// the capability job_control.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
-    /// storage.corrupt.
+    /// storage.corrupt, attachment.unsupported.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="messageId">The ID that sending returned.</param>
@@ -2097,7 +2098,8 @@ public partial class QueueClient
     /// Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
     /// superseded. Without either, the state is unknown. It needs await access, which write access includes. It fails
     /// with conn.unsupported if the broker lacks the capability job_steering.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+    /// attachment.unsupported.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="unique">The unique key. The limit is 128 bytes (queue_unique_bytes_max).</param>

@@ -901,8 +901,7 @@ internal sealed record QueueJobRecord
     public required byte[] Result { get; init; }
 
     /// <summary>
-    /// Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
-    /// wait, or the client is too old for a large result.
+    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
     /// </summary>
     public required bool ResultDropped { get; init; }
 
@@ -6737,7 +6736,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the record of a job.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+    /// attachment.unsupported.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueGetRequest, QueueGetReply> QueueGet = new()
@@ -6756,7 +6756,7 @@ internal static partial class Operations
     /// <summary>
     /// Read the record of a job once it has finished.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
-    /// storage.corrupt.
+    /// storage.corrupt, attachment.unsupported.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueWaitRequest, QueueWaitReply> QueueWait = new()
@@ -6798,7 +6798,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the record of the job with a unique key.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+    /// attachment.unsupported.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueGetUniqueRequest, QueueGetUniqueReply> QueueGetUnique = new()

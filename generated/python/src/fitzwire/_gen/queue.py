@@ -769,9 +769,7 @@ class QueueJobRecord:
     result: bytes
     """The result that its handler has set, or empty; at most queue_result_bytes_max bytes."""
     result_dropped: bool
-    """Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
-    wait, or the client is too old for a large result.
-    """
+    """Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."""
     parent: QueueParent | None = None
     """The step that it is a child of, if any."""
     depth: int | None = None
@@ -5450,7 +5448,8 @@ QUEUE_GET: Final[Operation[QueueGetRequest, QueueGetReply]] = Operation(
     reply=Codec(write=write_queue_get_reply, read=read_queue_get_reply),
 )
 """Read the record of a job.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+attachment.unsupported.
 Rules: Q-70, Q-185.
 """
 
@@ -5472,7 +5471,8 @@ QUEUE_WAIT: Final[Operation[QueueWaitRequest, QueueWaitReply]] = Operation(
     reply=Codec(write=write_queue_wait_reply, read=read_queue_wait_reply),
 )
 """Read the record of a job once it has finished.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt,
+attachment.unsupported.
 Rules: Q-72, Q-78.
 """
 
@@ -5505,7 +5505,8 @@ QUEUE_GET_UNIQUE: Final[Operation[QueueGetUniqueRequest, QueueGetUniqueReply]] =
     reply=Codec(write=write_queue_get_unique_reply, read=read_queue_get_unique_reply),
 )
 """Read the record of the job with a unique key.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+attachment.unsupported.
 Rules: Q-100, Q-209.
 """
 

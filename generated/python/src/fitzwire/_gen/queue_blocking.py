@@ -360,7 +360,8 @@ class BlockingQueueMethods(Domain):
         """Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
         unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
         conn.unsupported if the broker lacks the capability job_control.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+        attachment.unsupported.
         route: The queue.
         message_id: The ID that sending returned.
         """
@@ -374,7 +375,7 @@ class BlockingQueueMethods(Domain):
         limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
         broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
-        storage.corrupt.
+        storage.corrupt, attachment.unsupported.
         route: The queue.
         message_id: The ID that sending returned.
         wait: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
@@ -390,7 +391,8 @@ class BlockingQueueMethods(Domain):
         """Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
         superseded. Without either, the state is unknown. It needs await access, which write access includes. It
         fails with conn.unsupported if the broker lacks the capability job_steering.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+        attachment.unsupported.
         route: The queue.
         unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
         finished: Without an unfinished job or a dead letter, return the newest completed or cancelled job with the

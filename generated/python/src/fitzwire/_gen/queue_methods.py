@@ -817,9 +817,7 @@ class QueueJobRecord:
     (queue_result_bytes_max) with a broker that lacks the capability job_history.
     """
     result_dropped: bool
-    """Whether it had a result that is missing here: storage was full, it has no record and ended too long before the
-    wait, or the client is too old for a large result.
-    """
+    """Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."""
     sent_at: Instant | None = None
     """When the broker accepted it. It is truncated to milliseconds. The default is unset."""
     ready_at: Instant | None = None
@@ -1701,7 +1699,8 @@ class QueueMethods:
         """Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
         unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
         conn.unsupported if the broker lacks the capability job_control.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+        attachment.unsupported.
         route: The queue.
         message_id: The ID that sending returned.
         """
@@ -1722,7 +1721,7 @@ class QueueMethods:
         limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
         broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
-        storage.corrupt.
+        storage.corrupt, attachment.unsupported.
         route: The queue.
         message_id: The ID that sending returned.
         wait: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
@@ -1747,7 +1746,8 @@ class QueueMethods:
         """Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
         superseded. Without either, the state is unknown. It needs await access, which write access includes. It
         fails with conn.unsupported if the broker lacks the capability job_steering.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
+        attachment.unsupported.
         route: The queue.
         unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
         finished: Without an unfinished job or a dead letter, return the newest completed or cancelled job with the
