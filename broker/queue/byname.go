@@ -40,7 +40,7 @@ func (d *Domain) GetUnique(s peer.Session, call peer.Call, r pattern.Route, req 
 			if finished && err == nil && whole.State == wire.QueueJobStateUnknown {
 				whole, err = f.Stored.GetUnique(path, key)
 			}
-			f.answerRecord(s, call, whole, err)
+			f.answerRecord(s, call, path, whole, err)
 		}
 		if q := f.Jobs.Queue(path); q != nil && (q.Changing() || q.Count(backlog.Stub) > 0 || f.isSteering(s)) { // ST-04
 			f.AfterFlush(s, call, answer)

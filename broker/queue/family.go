@@ -51,6 +51,7 @@ type family struct {
 
 	pauseWarning   timer.Reminder
 	historyWarning timer.Reminder
+	resultWarning  timer.Reminder
 }
 
 // Init is part of domain.Initialized.

@@ -37,7 +37,7 @@ func (f *family) get(s peer.Session, call peer.Call, r pattern.Route, id uint64,
 		if recent != nil && err == nil && whole.State == wire.QueueJobStateUnknown {
 			whole, err = f.Stored.WithLastError(recent)
 		}
-		f.answerRecord(s, call, whole, err)
+		f.answerRecord(s, call, r.Path(), whole, err)
 	}
 	switch {
 	case f.sweeper.Amending(id):
@@ -54,8 +54,9 @@ func (f *family) get(s peer.Session, call peer.Call, r pattern.Route, id uint64,
 	}
 }
 
-// answerRecord replies to a GET or a WAIT, whose replies have the same layout.
-func (f *family) answerRecord(s peer.Session, call peer.Call, r wire.QueueJobRecord, err error) {
+// answerRecord replies to a GET or a WAIT, whose replies have the same layout. Unless the job is unknown, it is called
+// without the lock.
+func (f *family) answerRecord(s peer.Session, call peer.Call, path string, r wire.QueueJobRecord, err error) {
 	if err != nil {
 		f.ReplyCorrupt(s, call, fmt.Sprintf("the record of message %d", r.ID))
 		return
@@ -63,8 +64,22 @@ func (f *family) answerRecord(s peer.Session, call peer.Call, r wire.QueueJobRec
 	if !f.offerOrReject(s, call, store.File(r.ResultFile)) {
 		return
 	}
+	if r.ResultDropped {
+		f.reportDroppedResult(path, r.ID)
+	}
 	fieldset.RestrictQueueJobRecord(&r, s.Wants)
 	s.Reply(call, domain.Encode(&wire.QueueGetReply{Record: r}))
+}
+
+// reportDroppedResult warns at most once a minute, because a program that ignores result_dropped takes the result for an
+// empty one. It takes the lock.
+func (f *family) reportDroppedResult(path string, id uint64) {
+	var due bool
+	f.Do(func() { due = f.resultWarning.Take(f.Clock.Now()) })
+	if due {
+		f.Log.Warn("a client has read a job whose result is gone", "family", f.Number, "route", rows.RouteText(path), "id", id,
+			"remedy", "set keep_finished on the job or its queue, or free storage if that is full")
+	}
 }
 
 // Wait is Get once the job has finished, or the time is over. It also knows the latest endings
@@ -74,7 +89,7 @@ func (d *Domain) Wait(s peer.Session, call peer.Call, r pattern.Route, req wire.
 		f.Serve(now)
 		switch j := f.Jobs.Find(r, req.MessageID); {
 		case d.predatesData(req.KnownFor, now):
-			f.answerRecord(s, call, wire.QueueJobRecord{ID: req.MessageID}, nil)
+			f.answerRecord(s, call, r.Path(), wire.QueueJobRecord{ID: req.MessageID}, nil)
 		case j == nil || j.Erased():
 			f.get(s, call, r.Clone(), req.MessageID, f.RecentEnding(r.Path(), req.MessageID))
 		case j.State() == backlog.Dead && !j.Reviving() || req.Wait == 0:
@@ -156,10 +171,10 @@ func (w *waiter) drop() {
 // answer reads and replies on a goroutine of the waiter's session.
 func (w *waiter) answer(r *rows.Record) {
 	w.drop()
-	f := w.all.family
+	f, path := w.all.family, w.job.Queue.Route.Path()
 	reply := func() {
 		whole, err := f.Stored.WithLastError(r)
-		f.answerRecord(w.session, w.call, whole, err)
+		f.answerRecord(w.session, w.call, path, whole, err)
 	}
 	f.Then(func() { w.session.Resume(reply) })
 }

@@ -1,8 +1,10 @@
 package queue_test
 
 import (
+	"bytes"
 	"encoding/base64"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -266,6 +268,26 @@ func TestWaitHasALargeResultWithoutARecord(t *testing.T) {
 	equal(t, w.storedFiles(), 0)
 	late := resultOf(s.beginWait(id, 0))
 	equal(t, late.ResultDropped && !late.HasResultFile, true)
+}
+
+// Q-78
+func TestReadOfAResultThatIsGoneIsLogged(t *testing.T) {
+	var log bytes.Buffer
+	w := world{storetest.New(t, storetest.Options{Memory: true, Log: slog.New(slog.NewTextHandler(&log, nil))}), t}
+	s := w.historian()
+	id := s.send(plain("a")...)
+	s.settle(withFile(s.next(), s.large("result")))
+	warningsAfterWait := func() int {
+		equal(t, s.beginWait(id, 0).Result(&wire.QueueWaitReply{}), 0)
+		w.Settle()
+		return strings.Count(log.String(), `msg="a client has read a job whose result is gone" family=1 route=`+jobs+" id=1")
+	}
+	equal(t, warningsAfterWait(), 0)
+	equal(t, w.storedFiles(), 0)
+	equal(t, warningsAfterWait(), 1)
+	equal(t, warningsAfterWait(), 1)
+	w.Advance(time.Minute)
+	equal(t, warningsAfterWait(), 2)
 }
 
 // limitedFiles returns the options of two worlds, in which a quota or the limit of files has a size.
