@@ -47,8 +47,9 @@ func (s *Store) blameOwners(ctx context.Context, data Source, first filestore.Na
 	if more > 0 {
 		named = append(named, fmt.Sprint(more, " more"))
 	}
-	return fmt.Errorf("a large body or attachment is corrupt or missing, and backups fail until you remove these: %s. The first fault: %w",
-		strings.Join(named, "; "), cause)
+	return fmt.Errorf("a large body, value or attachment is corrupt or missing, and backups fail until you remove these: %s. "+
+		"Use fitz queue cancel, queue dead drop, kv del or stream drop, and for a finished job fitz queue purge --finished. "+
+		"The first fault: %w", strings.Join(named, "; "), cause)
 }
 
 func (s *Store) hasCorruptBlock(ctx context.Context, name filestore.Name, buffer []byte) bool {
@@ -61,8 +62,8 @@ func (s *Store) hasCorruptBlock(ctx context.Context, name filestore.Name, buffer
 }
 
 // describeOwners names jobs, keys and records as an operator finds them. The key of a job's body
-// lacks the queue, so the job's own row is searched for. If those rows are corrupt too, the job is
-// named by its ID alone.
+// lacks the queue, so the job's own row is searched for, or else its record. If those rows are corrupt
+// too, the job is named by its ID alone.
 func describeOwners(data Source, owners [][]byte) []string {
 	named, jobs := make([]string, len(owners)), map[Key]int{}
 	for i, owner := range owners {
@@ -71,17 +72,19 @@ func describeOwners(data Source, owners [][]byte) []string {
 			jobs[Split(owner)] = i
 		}
 	}
-	if len(jobs) == 0 {
-		return named
-	}
-	_ = data.Scan([]byte{byte(QueueMessages)}, []byte{byte(QueueMessages) + 1}, false, func(key, _ []byte) bool {
-		k := Split(key)
-		k.Name = ""
-		if i, found := jobs[k]; found {
-			named[i] = Describe(key)
-			delete(jobs, k)
+	for _, table := range [...]Table{QueueMessages, QueueRecords} {
+		if len(jobs) == 0 {
+			break
 		}
-		return len(jobs) > 0
-	})
+		_ = data.Scan([]byte{byte(table)}, []byte{byte(table) + 1}, false, func(key, _ []byte) bool {
+			k := Split(key)
+			k.Name = ""
+			if i, found := jobs[k]; found {
+				named[i] = Describe(key)
+				delete(jobs, k)
+			}
+			return len(jobs) > 0
+		})
+	}
 	return named
 }

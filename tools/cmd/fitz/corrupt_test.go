@@ -98,3 +98,21 @@ func TestFailedBackupNamesWhatToRemove(t *testing.T) {
 		})
 	}
 }
+
+// T-29
+func TestFailedBackupNamesTheQueueOfAFinishedJob(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := newSiteOnDisk(t, dir)
+	s.ok("queue configure queue://r/a/k --keep-history", "")
+	s.ok("queue send queue://r/a/k -", doomed)
+	s.ok("queue cancel queue://r/a/k 1", "")
+	corruptBodies(t, dir)
+	take := "backup @ " + filepath.Join(t.TempDir(), "backup")
+	s.steps(
+		step{line: take, code: exitUnavailable, message: `the record of "queue://r/a/k" message 1`},
+		step{line: take, code: exitUnavailable, message: "fitz queue purge --finished"},
+	)
+	s.ok("queue purge queue://r/a/k --finished --yes", "")
+	s.steps(step{line: take})
+}
