@@ -27,7 +27,8 @@ type jobArgs struct {
 }
 
 const recordHelp = `The state is ready, delayed, blocked, running, dead, completed, cancelled or unknown. A job that has finished is known
-for its own or its queue's --keep-finished, and while it is among the family's latest endings. --raw prints only the result.
+for its own or its queue's --keep-finished, and while it is among the family's latest endings. --raw prints only the result,
+and exits with 1 if that is gone.
 A waiting job has a line "waiting for" for each cause, with its end if that is known. A dead letter is superseded if
 ` + supersededMeans + `.
 A job in a flow also shows its parent, its steps and the first job that it waits for; see "fitz queue steps".
@@ -39,6 +40,9 @@ The command needs await or write permission on the queue, and shows steps and fa
 func (j *jobArgs) show(ctx context.Context, a *app, queue *fitz.QueueClient, r fitz.QueueJobRecord) error {
 	if r.ResultDropped {
 		a.note("the result of job %d is gone: storage was full, or the job has no record (see --keep-finished)", j.ID)
+	}
+	if j.Output.Raw && r.ResultDropped { // a script would take it for an empty one
+		return ended(exitFailure)
 	}
 	if j.Output.Raw {
 		return a.printer(j.Output).show(nil, "result", "", r.Result)

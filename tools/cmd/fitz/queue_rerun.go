@@ -20,7 +20,7 @@ type rerunCmd struct {
 func (*rerunCmd) Help() string {
 	return `The job must have finished while its queue had --keep-history, and its record must not have expired. The command prints the
 ID of the new job, which has the same body, headers, files, group, unique key, priority and limit of attempts. Every step
-runs again, so an order is charged again. To continue a dead letter where it failed, use "fitz dead retry".
+runs again, so an order is charged again. To continue a dead letter where it failed, use "fitz queue dead retry".
 
 If an unfinished job has the unique key, nothing is sent, and that job's ID is printed. The command needs write permission on the queue.`
 }

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 func TestLargeSignalIsShortInTablesAndWholeOnRequest(t *testing.T) {
@@ -17,6 +20,24 @@ func TestLargeSignalIsShortInTablesAndWholeOnRequest(t *testing.T) {
 	if got := s.ok(onQueue("steps 1 review --raw"), ""); got != value {
 		t.Errorf("the value has %d bytes", len(got))
 	}
+}
+
+func TestRawOutputFailsForAResultThatIsGone(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	worker := s.start(onQueue("work --result -- cat"))
+	body := strings.Repeat("x", bounds.QueueResultBytesMax)
+	last := bounds.QueueEndingsBytesMax/len(body) + 1
+	s.ok(onQueue("send --lines"), strings.Repeat(body+"\n", last))
+	for range last {
+		worker.next(body)
+	}
+	s.ok(onQueue(fmt.Sprint("wait ", last, " --raw")), "")
+	s.prints(onQueue("wait 1"), "result dropped")
+	s.steps(
+		step{line: onQueue("wait 1 --raw"), code: exitFailure, message: "is gone"},
+		step{line: onQueue("get 1 --raw"), code: exitFailure, message: "is gone"},
+	)
 }
 
 func TestWorkStoresOutputUpToResultMax(t *testing.T) {
