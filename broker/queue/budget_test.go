@@ -77,3 +77,21 @@ func TestJobGetsTheRoomThatAnotherFamilyFrees(t *testing.T) {
 	w.Advance(time.Second)
 	first.take(1, "order")
 }
+
+// beyondBudget returns a session whose backlog is four times the budget, as after a restart with less memory.
+func beyondBudget(t *testing.T) stepper {
+	w, s, _ := twoFamilies(t)
+	s.fillIndex()
+	w.Limits.QueueIndexTotalBytesMax, w.Limits.QueueDepthMax = budget/4, 1000
+	return s
+}
+
+//
+func TestCommitThatAddsNothingIsAcceptedBeyondTheLimits(t *testing.T) {
+	s := beyondBudget(t)
+	var reply wire.QueueTakeReply
+	equal(t, s.Call(wire.TypeQueueTake, taking(1, 0), &reply), 0)
+	done, next := completePart(reply.Deliveries[0], true), partAfter("")
+	equal(t, wire.Code(s.commit(next, next, done).Rejected.Code), wire.CodeQueueFull)
+	equal(t, s.commit(next, done).Rejected.Message, "")
+}

@@ -12,17 +12,12 @@ import (
 // growth is what a request adds to a queue (depth, bytes) and to its family (index, queues).
 type growth struct {
 	depth, bytes, index, queues int64
-	// unique means that a job has a unique key. It may store nothing or make its own room, even
-	// beyond a lowered limit.
-	unique bool
 	// bucket means that a job's group has a rate, and no used tokens yet.
 	bucket bool
 }
 
 func (g growth) plus(h growth) growth {
-	return growth{
-		g.depth + h.depth, g.bytes + h.bytes, g.index + h.index, g.queues + h.queues, g.unique || h.unique, g.bucket || h.bucket,
-	}
+	return growth{g.depth + h.depth, g.bytes + h.bytes, g.index + h.index, g.queues + h.queues, g.bucket || h.bucket}
 }
 
 func (g growth) less(h growth) growth {
@@ -88,13 +83,12 @@ func (p *plan) addUnique(q *backlog.Queue, path string, job *Job) growth {
 	}
 	if k.taken && !job.replace {
 		p.duplicates++
-		return growth{unique: true}
+		return growth{}
 	}
 	if p.uniqueKeys == nil {
 		p.uniqueKeys = map[[2]string]plannedKey{}
 	}
 	own := job.growth()
-	own.unique = true
 	p.uniqueKeys[name] = plannedKey{true, own, p.replaceInGroups(q, k.groups, job)}
 	return own.less(k.replaceable)
 }
@@ -144,7 +138,8 @@ func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
 	if q := f.Jobs.Queue(r.Path()); q != nil {
 		depth, bytes, deadLetters = q.Depth(), f.BytesOf(q), q.Count(backlog.Dead)
 	}
-	exceeds := func(used, added, limit int64) bool { return used+added > limit && (added > 0 || !g.unique) }
+	// A duplicate, a replacement or a commit that completes jobs may add nothing. It then fits even beyond a limit.
+	exceeds := func(used, added, limit int64) bool { return added > 0 && used+added > limit }
 	index := f.IndexRoom()
 	crowds := g.index > 0 && f.CrowdsOut(r.Path(), g.index, index.Free)
 	switch {
