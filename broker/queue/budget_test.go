@@ -95,3 +95,36 @@ func TestCommitThatAddsNothingIsAcceptedBeyondTheLimits(t *testing.T) {
 	equal(t, wire.Code(s.commit(next, next, done).Rejected.Code), wire.CodeQueueFull)
 	equal(t, s.commit(next, done).Rejected.Message, "")
 }
+
+//
+func TestBacklogBeyondTheBudgetDrainsIfItsHandlersSendJobs(t *testing.T) {
+	s := beyondBudget(t)
+	equal(t, s.try(mail, "no job is running", 0), wire.CodeQueueFull)
+	for range 100 {
+		var orders, mails wire.QueueTakeReply
+		equal(t, s.Call(wire.TypeQueueTake, taking(1, 0), &orders), 0)
+		equal(t, s.try(jobs, "the large queue", 0), wire.CodeQueueFull)
+		equal(t, s.try(mail, "receipt", 0), 0)
+		s.settle(outcome(orders.Deliveries[0], complete, ""))
+
+		take := taking(1, 0)
+		take.Selector = mail
+		equal(t, s.Call(wire.TypeQueueTake, take, &mails), 0)
+		sent := completePart(mails.Deliveries[0], true)
+		sent.Complete.Route = mail
+		equal(t, s.commit(sent).Rejected.Message, "")
+	}
+}
+
+//
+func TestSmallQueuesTogetherAddLittleToAnIndexBeyondTheBudget(t *testing.T) {
+	s := beyondBudget(t)
+	equal(t, s.Call(wire.TypeQueueTake, taking(1, 0), nil), 0)
+	before := s.w.Metric("fitz_queue_index_bytes")
+	for i := range 100 {
+		s.try(numbered(i), "", 0)
+	}
+	if added := s.w.Metric("fitz_queue_index_bytes") - before; added == 0 || added > budget/4/16/2 {
+		t.Errorf("the small queues have added %v bytes", added)
+	}
+}

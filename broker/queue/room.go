@@ -141,6 +141,9 @@ func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
 	// A duplicate, a replacement or a commit that completes jobs may add nothing. It then fits even beyond a limit.
 	exceeds := func(used, added, limit int64) bool { return added > 0 && used+added > limit }
 	index := f.IndexRoom()
+	if index.Free > 0 {
+		f.FollowUpBase = 0
+	}
 	crowds := g.index > 0 && f.CrowdsOut(r.Path(), g.index, index.Free)
 	switch {
 	case exceeds(depth, g.depth, f.Limits.QueueDepthMax):

@@ -36,6 +36,9 @@ const (
 // smallQueueShare is the part of the index's limit up to which a queue takes sends in the excess.
 const smallQueueShare = 64
 
+// followUpShare is the part of the index's limit that small queues may add to a full index while jobs are running.
+const followUpShare = 16
+
 // medium is what a limit protects.
 type medium uint8
 
@@ -128,8 +131,8 @@ func (f *family) indexGauges(all []gauge, n *backlog.Need, held int64) []gauge {
 	return all
 }
 
-// sharesExcess reports whether a send that adds so much to the index is accepted because its queue is small, and only
-// started flows have filled the index. A step's function may send an ordinary job, and its flow would die of a rejection.
+// sharesExcess reports whether a send that adds so much to a full index is accepted because its queue is small. A
+// handler or a step's function may send an ordinary job, and could not finish after a rejection.
 func (f *family) sharesExcess(path string, added int64) bool {
 	own, held := f.IndexBytesOf(path)+added, f.heldByFlows()[inMemory]
 	for _, g := range f.indexGauges(make([]gauge, 0, 2), &backlog.Need{Path: path, Index: added}, held) {
@@ -137,11 +140,28 @@ func (f *family) sharesExcess(path string, added int64) bool {
 		small := own <= max(g.size/smallQueueShare, 2*bounds.QueueOverhead)
 		// The flows stop at the excess and the finishing bytes, so a quarter more is left for these sends.
 		allowed := min(held, g.excess+g.excess/excessShare+f.finishingBytes(inMemory))
-		if !fits && (!small || added-g.free > allowed) {
+		if !fits && (!small || added-g.free > allowed && !f.admitFollowUp(&g, held)) {
 			return false
 		}
 	}
 	return true
+}
+
+// admitFollowUp reports whether a send fits into the room that is kept for handlers. It counts from what the index held
+// and not from the limit, because a start or a smaller node may have left any amount beyond that. Without a running job
+// there is no such room, so producers cannot use it up while the workers are away.
+func (f *family) admitFollowUp(g *gauge, heldByFlows int64) bool {
+	if f.Jobs.Totals().Jobs[backlog.Reserved] == 0 {
+		return false
+	}
+	used, room := f.IndexBytes()-heldByFlows, g.size/followUpShare
+	if f.FollowUpBase == 0 {
+		f.FollowUpBase = used
+	}
+	if g.name == state.TotalIndexLimit {
+		room = min(room, max(room/f.families(), 2*bounds.QueueOverhead)) // a family's part must hold a new queue
+	}
+	return used+g.added-f.FollowUpBase <= room
 }
 
 // families returns how many families share the budget.
