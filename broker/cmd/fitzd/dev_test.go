@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -236,6 +237,19 @@ func TestDevThatCannotStartNamesTheCureInOneLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	fails("upgrade fitzd, or delete that folder")
+}
+
+func TestDevStartsInAFolderThatHasOnlyHiddenLeftovers(t *testing.T) {
+	t.Chdir(t.TempDir())
+	ignore := filepath.Join(".fitz-dev", ".gitignore")
+	err := errors.Join(os.Mkdir(".fitz-dev", 0o700), os.WriteFile(ignore, []byte("mine\n"), 0o600),
+		os.WriteFile(filepath.Join(".fitz-dev", ".DS_Store"), nil, 0o600))
+	if err == nil {
+		startDev(t).stop()
+	}
+	if content, _ := os.ReadFile(ignore); err != nil || string(content) != "mine\n" {
+		t.Errorf("%s has %q: %v", ignore, content, err)
+	}
 }
 
 func TestOrdinaryBrokerNeverSharesAFolderWithDev(t *testing.T) {

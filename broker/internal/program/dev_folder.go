@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // devMark is the file by which fitzd dev knows its own data folder.
@@ -21,6 +22,9 @@ func rejectDevFolder(dir string) error {
 		"name another folder, or delete %s to take this one over", dir, mark)
 }
 
+// mayBeData is false for the hidden files that "rm -r .fitz-dev/*" leaves behind.
+func mayBeData(e fs.DirEntry) bool { return e.Name() != ".gitignore" && e.Name() != ".DS_Store" }
+
 // claimDevFolder marks a new or empty folder as that of fitzd dev. It rejects any other without the
 // mark, because fitzd dev shows all data without a token and prunes what a contract no longer has.
 func claimDevFolder(dir string) error {
@@ -29,7 +33,7 @@ func claimDevFolder(dir string) error {
 		return nil
 	}
 	entries, err := os.ReadDir(dir)
-	if len(entries) > 0 {
+	if slices.ContainsFunc(entries, mayBeData) {
 		return fmt.Errorf("%s is not from fitzd dev, which never opens the data of another broker; "+
 			"name a new folder with --data-dir, or add --storage memory", dir)
 	}
@@ -39,8 +43,9 @@ func claimDevFolder(dir string) error {
 	if err == nil {
 		err = os.WriteFile(mark, []byte("This folder holds the data of fitzd dev. Delete it to start empty.\n"), 0o600)
 	}
-	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, ".gitignore"), []byte("*\n"), 0o600)
+	ignore := filepath.Join(dir, ".gitignore")
+	if _, absent := os.Lstat(ignore); err == nil && absent != nil {
+		err = os.WriteFile(ignore, []byte("*\n"), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("%w; name another folder with --data-dir, or add --storage memory", err)
