@@ -33,6 +33,25 @@ function killWithParent(child) {
   child.prependListener('exit', () => watchdog.kill('SIGKILL'));
 }
 
+/** Matches a script of npm or npx whose last command is one of this package's, and is not put in the background. */
+const foregroundScript = /(^|&&|;)\s*['"]?(fitzd|fitz|broker)['"]?(\s[^&;]*)?$/;
+
+/**
+ * Calls stop once the shell that npm has started this process with is gone. npm passes SIGTERM only to that shell, and
+ * dash, the sh of Debian and Ubuntu, dies without passing it on.
+ * @param {() => void} stop
+ * @returns {void}
+ */
+function watchNpmShell(stop) {
+  if (!foregroundScript.test(process.env.npm_lifecycle_script ?? '')) return;
+  const shell = process.ppid;
+  const timer = setInterval(() => {
+    if (process.ppid === shell) return;
+    clearInterval(timer);
+    stop();
+  }, 100);
+}
+
 /**
  * Runs the program that find returns with this process's arguments.
  * @param {() => string} find
@@ -46,8 +65,12 @@ exports.run = (find) => {
   };
   /** @type {import('node:child_process').ChildProcess} */
   let child;
+  let stopping = false;
   // Listen first, so that no signal finds the child running and this process unprepared.
   for (const signal of signals) process.on(signal, () => fromKeyboard(signal) || child.kill(signal));
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => (stopping = true));
+  // A signal to the whole process group ends the shell too, and a second one would cut the child's drain short.
+  if (!windows) watchNpmShell(() => stopping || child.kill('SIGTERM'));
   try {
     child = spawn(find(), process.argv.slice(2), { stdio: 'inherit' });
   } catch (error) {

@@ -93,6 +93,12 @@ func TestNodeLauncher(t *testing.T) {
 			t.Errorf("%s: %q, want %q", script, got, want)
 		}
 	}
+	// The shell must run the launcher as its child, as dash does. With the trap, bash does so too.
+	shell := filepath.Join(dir, "forking-sh")
+	must(t, os.WriteFile(shell, []byte("#!/bin/sh\nexec /bin/sh -c \"trap : USR2; $2\"\n"), modeProgram))
+	sh(t, dir, `npm pkg set scripts.worker='true && fitz dev'`)
+	checkStopsWithNpm(t, dir, "fitzd dev", "npx", "--offline", "--script-shell", shell, "fitzd", "dev")
+	checkStopsWithNpm(t, dir, "fitz dev", "npm", "run", "--silent", "--script-shell", shell, "worker")
 	carrier := filepath.Join(dir, "node_modules", npmBroker+hostTarget.npmSuffix())
 	must(t, os.Remove(filepath.Join(carrier, "bin/fitzd")))
 	checkOneLine(t, "has lost its fitzd", fitzd)
@@ -102,6 +108,29 @@ func TestNodeLauncher(t *testing.T) {
 	elsewhere, dir := writeRelease(t, brokerPackages(t, source{made: someDay}, []target{{"windows", "arm64"}}, standIns)), t.TempDir()
 	sh(t, dir, install+`"$1"`, filepath.Join(elsewhere, npmLauncherFile))
 	checkOneLine(t, "has no fitzd for "+runtime.GOOS, filepath.Join(dir, "node_modules/.bin/fitzd"))
+}
+
+// checkStopsWithNpm checks that SIGTERM to npm stops the program, although npm passes it only to its shell.
+func checkStopsWithNpm(t *testing.T, dir, firstLine, npm string, args ...string) {
+	t.Helper()
+	input, feed, err := os.Pipe()
+	must(t, err)
+	defer feed.Close()
+	printed, out, err := os.Pipe()
+	must(t, err)
+	defer printed.Close()
+	command := exec.CommandContext(t.Context(), npm, args...)
+	command.Dir, command.Stdin, command.Stdout = dir, input, out
+	must(t, errors.Join(command.Start(), input.Close(), out.Close(), printed.SetReadDeadline(time.Now().Add(time.Minute))))
+	lines := bufio.NewReader(printed)
+	if line, err := lines.ReadString('\n'); line != firstLine+"\n" {
+		t.Fatalf("%q, %v; want %s", line, err, firstLine)
+	}
+	must(t, command.Process.Signal(syscall.SIGTERM))
+	if _, err := io.ReadAll(lines); err != nil {
+		t.Errorf("%s outlived %s: %v", firstLine, npm, err)
+	}
+	_ = command.Wait() // npm dies of the signal
 }
 
 // checkOneLine checks that a launcher fails with one line, which has the cure.
