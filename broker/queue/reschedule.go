@@ -186,9 +186,10 @@ func (d *Domain) runningNow(chosen func(id uint64) bool) operation {
 	return d.steering(backlog.Delayed, "", func(j *backlog.Job) bool { return j.State() == backlog.Delayed && chosen(j.ID) })
 }
 
-// runningBackedOff makes the backed-off jobs of a group due, or for "" those of the whole queue.
+// runningBackedOff makes the backed-off jobs of a group due, or for "" those of the whole queue. A rescheduled job keeps
+// its time.
 func (d *Domain) runningBackedOff(group string) operation {
-	return d.steering(backlog.Delayed, group, (*backlog.Job).BackedOff)
+	return d.steering(backlog.Delayed, group, func(j *backlog.Job) bool { return j.BackedOff() && !j.ChosenTime() })
 }
 
 // burying makes dead letters of the chosen waiting jobs, which keep their last errors.
@@ -196,7 +197,7 @@ func (d *Domain) burying(chosen func(id uint64) bool) operation {
 	return d.steering(backlog.Dead, "", func(j *backlog.Job) bool { return j.State().Waits() && chosen(j.ID) })
 }
 
-// buryingBackedOff makes dead letters of the jobs of runningBackedOff, but for those that have never failed.
+// buryingBackedOff makes dead letters of the backed-off jobs of a group or queue, but for those that have never failed.
 func (d *Domain) buryingBackedOff(group string) operation {
 	failed := func(j *backlog.Job) bool { return j.BackedOff() && (j.Attempts > 0 || outcome.Suspect(j.Details)) }
 	return d.steering(backlog.Dead, group, failed)

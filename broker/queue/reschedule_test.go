@@ -107,6 +107,20 @@ func TestRetryNowEndsBackoffsAndNoOtherDelay(t *testing.T) {
 	w.session().take(9, "later")
 }
 
+func TestRetryNowLeavesARescheduledJob(t *testing.T) {
+	w := newWorld(t, nil)
+	s := w.steerer()
+	retryNow := func() uint64 { return s.changed(wire.TypeQueueRetryNow, &wire.QueueRetryNowRequest{Route: jobs}) }
+	id := s.send(plain("a")...)
+	equal(t, s.reschedule(id, day), 0)
+	w.PowerCut(0)
+	s = w.steerer()
+	equal(t, retryNow(), 0)
+	equal(t, s.reschedule(id, 0), 0)
+	s.settle(after(time.Hour, outcome(s.take(9, "a")[0], again, "bug")))
+	equal(t, retryNow(), 1)
+}
+
 func TestDeadLetterHoldsItsGroupUntilItIsRetriedOrDropped(t *testing.T) {
 	w := newWorld(t, nil)
 	s := w.steerer()

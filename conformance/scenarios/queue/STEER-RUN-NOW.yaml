@@ -33,7 +33,9 @@ steps:
   - {do: queue.settle, on: p, args: {route: $R, settlements: [{message_id: $n.message_id, token: $n.token, sent_at: $n.sent_at, outcome: snooze, delay: 600000}]}}
   - {do: queue.retry_now, on: p, args: {route: $R, group: h}, ok: {count: 1}}
   - {do: queue.take, on: p, args: $take, ok: {deliveries: [{body: b, attempt: 2}]}}
-  # The job that was sent with a delay keeps it.
+  # The job that was sent with a delay keeps it, and so does one that was rescheduled.
+  - {do: queue.enqueue, on: p, args: {route: $R, body: d}, save: {d: message_id}}
+  - {do: queue.reschedule, on: p, args: {route: $R, message_id: $d, delay: 600000}}
   - {do: queue.retry_now, on: p, args: {route: $R}, ok: {count: 1}}
   - {do: queue.take, on: p, args: $take, ok: {deliveries: [{body: a, attempt: 1}]}}
   - {do: queue.dead_letter, on: p, args: {route: $R, message_id: $c, reason: obsolete}}

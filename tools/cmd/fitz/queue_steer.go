@@ -45,7 +45,7 @@ func (j waitingJob) change(a *app, request func(context.Context, *fitz.QueueClie
 type runNowCmd struct {
 	Route   string   `arg:"" help:"queue://realm/area/resource"`
 	ID      *uint64  `arg:"" optional:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
-	All     bool     `help:"Instead of an ID: every job that waits out a backoff or snooze. Jobs that were sent with a delay keep it."`
+	All     bool     `help:"Instead of an ID: every job that waits out a backoff or snooze. Jobs that were sent with a delay or rescheduled keep their time."`
 	Group   bytesArg `placeholder:"GROUP" help:"With --all, only the jobs of this group."`
 	EndWait bool     `help:"For a suspended job: end its sleep, or let its wait time out. Its flow continues as after that timeout, which may cancel an order."`
 }
