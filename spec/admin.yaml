@@ -820,7 +820,7 @@ paths:
     audit: change
     guarded: true
     changes: true
-    doc: "Requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken, and for all also one that a completed job has superseded."
+    doc: "Requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken or whose replacement is unfinished or dead, and for all also one that a completed job has superseded."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
@@ -1577,7 +1577,7 @@ types:
     fields:
       - {name: count, type: u64, doc: "Messages or records."}
       - {name: bytes, type: u64, doc: "Their bytes."}
-      - {name: skipped, type: u64, optional: true, doc: "Dead letters that were not requeued, because an unfinished job has their unique key, their step is still broken, or they are superseded."}
+      - {name: skipped, type: u64, optional: true, doc: "Dead letters that were not requeued, because another job has their unique key or that of their flow, their step is still broken, or they are superseded."}
       - {name: skipped_broken, type: u64, optional: true, doc: "Those of the skipped whose step is still broken."}
       - {name: skipped_superseded, type: u64, optional: true, doc: "Those of the skipped for whose unique key a newer job has completed. A retry that names their IDs requeues them."}
       - {name: delayed, type: u64, optional: true, doc: "Requeued dead letters that still wait for the time that a send or a reschedule chose. They are part of count."}

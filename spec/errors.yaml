@@ -69,7 +69,7 @@ errors:
   QUEUE_SEQUENCE_GAP: {code: 4012, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the sequence is not the key's next one, or the key has expired"}
   QUEUE_MESSAGE_NOT_WAITING: {code: 4013, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the message is reserved or a dead letter"}
   QUEUE_MESSAGE_NOT_DEAD: {code: 4014, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the job is not a dead letter"}
-  QUEUE_RETRY_BLOCKED: {code: 4015, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "an unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled"}
+  QUEUE_RETRY_BLOCKED: {code: 4015, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the dead letter is superseded or replaced, an unfinished job has its unique key, or a job of its step is still dead or cancelled"}
   QUEUE_NO_HISTORY: {code: 4016, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the job has finished, and its record has no history"}
   QUEUE_MESSAGE_NOT_FINISHED: {code: 4017, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the job is neither completed nor cancelled"}
   LEASE_HELD: {code: 5001, domain: lease, retry: backoff, outcome: rejected, class: LeaseHeld, http_status: 409, doc: "another owner holds the lease, and no wait was requested"}

@@ -197,7 +197,8 @@ func (f *flowLoad) audit() {
 func (f *flowLoad) retrySuperseded(c *fitz.Client, queue string) {
 	for m, err := range c.Queue().Peek(background, queue, nil) {
 		if err == nil && m.Superseded {
-			_ = c.Queue().RetryDead(background, queue, m.ID, nil) // the next round repeats one whose key is taken
+			// The next round repeats one whose key is taken.
+			f.administer(http.MethodPost, fmt.Sprintf("%s?family=1&ids=%d&route=%s", settings.AdminPathDeadRetry, m.ID, queue), "")
 		}
 	}
 }

@@ -14,7 +14,11 @@ import (
 
 // This file has the requests with which a program retries or drops one dead letter.
 
-// RetryDeadLetter requeues a dead letter, and replies once that is durable.
+const textSuperseded = "the dead letter is superseded, because a newer job with its unique key or its flow's has completed; " +
+	"if it stood for other work, send it again, or retry it by its ID through the admin interface"
+
+// RetryDeadLetter requeues a dead letter, and replies once that is durable. It rejects a superseded one, because a
+// program that retries all dead letters has to name each.
 func (d *Domain) RetryDeadLetter(
 	s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRetryDeadLetterRequestView,
 ) {
@@ -27,6 +31,14 @@ func (d *Domain) RetryDeadLetter(
 			text := fmt.Sprintf("the unfinished job %d has the unique key of the dead letter's flow; "+
 				"to repair the flow of job %d instead, cancel that job first", newer.ID, j.Root().ID)
 			return reject(wire.CodeQueueRetryBlocked, text)
+		}
+		if newer := j.ReplacedBy(); newer != nil {
+			text := fmt.Sprintf("job %d has replaced job %d, and is a dead letter too; retry the newer job, or drop it first",
+				newer.ID, j.Root().ID)
+			return reject(wire.CodeQueueRetryBlocked, text)
+		}
+		if j.Superseded() {
+			return reject(wire.CodeQueueRetryBlocked, textSuperseded)
 		}
 		if f.staysDead(j) {
 			return reject(wire.CodeQueueRetryBlocked, whyBroken(f.Flows.Node(j.ID).Step(j.Awaits())))

@@ -278,10 +278,14 @@ func (w *walk) passesOver(j *backlog.Job) bool {
 	return (!w.named || w.skipsSuperseded) && j.Superseded()
 }
 
-// leavesToNewer reports whether requeueing skips a dead letter for a newer one with its unique key. It also skips a
-// descendant that it has not been given by id, if a newer job has its dead root's unique key.
+// leavesToNewer reports whether requeueing skips a dead letter for a newer one with its unique key, or for the job that
+// has replaced it. It also skips a descendant that it has not been given by id, if any newer job has its dead
+// root's unique key.
 func (w *walk) leavesToNewer(j *backlog.Job) bool {
-	return w.newest[j.Extras().Unique] > j.ID || !w.named && j.Depth() > 0 && j.Root().Correction() != nil
+	if w.newest[j.Extras().Unique] > j.ID || j.ReplacedBy() != nil {
+		return true
+	}
+	return !w.named && j.Depth() > 0 && j.Root().Correction() != nil
 }
 
 // survey notes the newest dead letter of each unique key, which has the latest version of the work.

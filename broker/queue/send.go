@@ -342,7 +342,9 @@ func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job
 	}
 	if dead := q.DeadToCorrect(key); dead != nil && job.corrects(dead) {
 		a.Failed = append(a.Failed, dead)
-		a.Corrects = job.replace && f.Jobs.CorrectFlow(batch, dead, f.Flows.Node(dead.ID).StepCount() > 0)
+		if job.replace {
+			a.DeadID, a.Corrects = dead.ID, f.Jobs.CorrectFlow(batch, dead, f.Flows.Node(dead.ID).StepCount() > 0)
+		}
 	}
 	if !job.replace {
 		return nil, a

@@ -113,7 +113,9 @@ func (m *stateModel) operate() {
 	case 2:
 		m.s.makeDead(id, "")
 	case 3:
-		if m.s.retryDead(id) == 0 {
+		if id%2 == 0 {
+			m.s.retryDead(id)
+		} else if m.retryByID(id).Count == 1 {
 			j.superseded = false
 		}
 	case 4:
@@ -160,7 +162,7 @@ func (m *stateModel) step() {
 }
 
 // drain checks that a program with healthy workers frees every group from the causes in its records: it retries the
-// dead letter that holds a job, and cancels the job that has taken that dead letter's key.
+// dead letter that holds a job, and removes the job that has taken that dead letter's key.
 func (m *stateModel) drain() {
 	for range 200 {
 		for len(m.running) > 0 {
@@ -186,7 +188,9 @@ func (m *stateModel) drain() {
 
 func (m *stateModel) mend(dead *modelledJob) {
 	if m.s.retryDead(dead.id) == wire.CodeQueueRetryBlocked {
-		m.s.cancel(m.s.byKey(dead.Unique).ID)
+		if newer := m.s.byKey(dead.Unique).ID; m.s.cancel(newer) != 0 && newer > dead.id {
+			m.s.dropDead(newer)
+		}
 		delete(m.failed, dead.Unique)
 	}
 }

@@ -10,6 +10,17 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
+// retryByID requeues dead letters through the admin interface.
+func (w world) retryByID(ids ...uint64) adminapi.Changed {
+	request := &admindispatch.DeadRetry{Family: 1, Route: routeOf(jobs), Ids: admindispatch.IDs{Listed: map[uint64]bool{}}}
+	for _, id := range ids {
+		request.Ids.Listed[id] = true
+	}
+	changed := must(w.Queue().Admin().DeadRetry(w.t.Context(), request))
+	w.Settle()
+	return changed
+}
+
 func TestCompletionSupersedesOlderDeadLetters(t *testing.T) {
 	w, s, d := paying(t, nil)
 	s.settle(outcome(d, reject, "declined"))
@@ -26,7 +37,8 @@ func TestCompletionSupersedesOlderDeadLetters(t *testing.T) {
 		w.PowerCut(0)
 		s = w.stating()
 	}
-	equal(t, s.retryDead(d.MessageID), 0)
+	equal(t, s.retryDead(d.MessageID), wire.CodeQueueRetryBlocked) // a program that retries all must name each
+	equal(t, w.retryByID(d.MessageID).Count, 1)
 	s.settle(outcome(s.take(9, "pay")[0], reject, "declined"))
 	w.PowerCut(0)
 	equal(t, w.stating().byKey("k").ID, d.MessageID)
@@ -60,12 +72,42 @@ func TestCompletionInAnotherGroupLeavesTheHold(t *testing.T) {
 func TestCompletionSupersedesNoNewerDeadLetter(t *testing.T) {
 	w, s, d := paying(t, nil)
 	s.settle(outcome(d, reject, "declined"))
-	id := s.send(correction("new"))
+	id := s.send(unique("new", "k"))
 	s.settle(outcome(s.take(9, "new")[0], reject, "declined"))
 	equal(t, s.retryDead(d.MessageID), 0)
-	equal(t, s.drain(), "pay")
+	equal(t, s.drain(), "pay ship")
 	equal(t, s.byKey("k").ID, id)
 	equal(t, w.retryAll().Count, 1)
+}
+
+//
+func TestReplacedDeadLetterIsNotRetriedWhileItsCorrectionIsDead(t *testing.T) {
+	w, s, d := paying(t, nil)
+	s.settle(outcome(d, reject, "declined"))
+	id := s.send(correction("new"))
+	s.settle(outcome(s.take(9, "new")[0], reject, "declined"))
+	for range 2 {
+		equal(t, s.retryDead(d.MessageID), wire.CodeQueueRetryBlocked)
+		equal(t, w.retryByID(d.MessageID), adminapi.Changed{Skipped: 1})
+		w.PowerCut(0)
+		s = w.stating()
+	}
+	equal(t, s.dropDead(id), 0)
+	equal(t, s.retryDead(d.MessageID), 0)
+	equal(t, s.drain(), "pay ship")
+}
+
+//
+func TestReplacedFlowIsNotRepairedBesideItsCorrection(t *testing.T) {
+	w, s := declinedFlow(t)
+	const oldCard = 2
+	s.send(replacing("pay2", "k"))
+	equal(t, w.retryByID(oldCard), adminapi.Changed{Skipped: 1})
+	card := s.startWith("pay2", onAccount("card2"))
+	s.decline("card2")
+	equal(t, s.retryDead(oldCard), wire.CodeQueueRetryBlocked)
+	equal(t, w.retryByID(oldCard, card).Count, 1)
+	equal(t, s.drain(), "card2 pay2 ship")
 }
 
 func TestManyDeadLettersAreSupersededAcrossACrash(t *testing.T) {
@@ -116,6 +158,7 @@ func TestDeadChildIsNotRetriedBesideTheCorrectionOfItsFlow(t *testing.T) {
 	s.Wanted |= wire.CapJobStates
 	equal(t, s.record(old).Superseded, true)
 	equal(t, w.retryAll(), adminapi.Changed{Skipped: 2, SkippedSuperseded: 2})
-	equal(t, s.retryDead(old), 0)
+	equal(t, s.retryDead(old), wire.CodeQueueRetryBlocked)
+	equal(t, w.retryByID(old).Count, 1)
 	equal(t, s.drain(), "card1")
 }

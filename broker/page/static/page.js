@@ -1598,7 +1598,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x3b9c20999c6d1528n;
+var specFingerprint = 0x689ed35002dfa616n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -9297,7 +9297,7 @@ function remarks(answer) {
     const until3 = ready_at ? `${delayed > 1 ? ", the first" : ""} until ${moment(ready_at)}` : "";
     found2.push(`${counted(delayed, "job is", "jobs are")} still delayed${until3}. "Run job now" ends a delay.`);
   }
-  if (taken > 0) found2.push(`Skipped ${count(taken)} whose unique key an unfinished job has.`);
+  if (taken > 0) found2.push(`Skipped ${count(taken)} whose unique key another job has.`);
   if (broken > 0) found2.push(`Skipped ${count(broken)} whose step is still broken: retry the flow instead.`);
   if (superseded > 0) {
     found2.push(

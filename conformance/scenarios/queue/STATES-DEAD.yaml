@@ -43,6 +43,7 @@ steps:
   - {do: queue.get, on: p, args: {route: $R, message_id: $pay}, ok: {record: {state: dead, superseded: true}}}
   - {do: queue.get, on: old, args: {route: $R, message_id: $pay}, ok: {record: {state: dead, superseded: {$absent: true}}}}
   - {do: queue.get_unique, on: p, args: {route: $R, unique: u}, ok: {record: {state: unknown}}}
+  - {do: queue.retry_dead_letter, on: p, args: {route: $R, message_id: $pay}, err: QUEUE_RETRY_BLOCKED}
   - {do: queue.take, on: other, args: $take, ok: {deliveries: []}}
   - {do: queue.drop_dead_letter, on: p, args: {route: $R, message_id: $pay}}
   - {do: queue.drop_dead_letter, on: p, args: {route: $R, message_id: $pay}, err: QUEUE_MESSAGE_NOT_FOUND}

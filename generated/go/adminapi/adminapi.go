@@ -1012,8 +1012,8 @@ type Changed struct {
 	Count uint64 `json:"count"`
 	// Their bytes.
 	Bytes uint64 `json:"bytes"`
-	// Dead letters that were not requeued, because an unfinished job has their unique key, their step is still broken, or
-	// they are superseded.
+	// Dead letters that were not requeued, because another job has their unique key or that of their flow, their step is
+	// still broken, or they are superseded.
 	Skipped uint64 `json:"skipped,omitempty"`
 	// Those of the skipped whose step is still broken.
 	SkippedBroken uint64 `json:"skipped_broken,omitempty"`

@@ -62,7 +62,7 @@ const (
 	CodeQueueSequenceGap                   = "queue.sequence_gap"                    // the sequence is not the key's next one, or the key has expired
 	CodeQueueMessageNotWaiting             = "queue.message_not_waiting"             // the message is reserved or a dead letter
 	CodeQueueMessageNotDead                = "queue.message_not_dead"                // the job is not a dead letter
-	CodeQueueRetryBlocked                  = "queue.retry_blocked"                   // an unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled
+	CodeQueueRetryBlocked                  = "queue.retry_blocked"                   // the dead letter is superseded or replaced, an unfinished job has its unique key, or a job of its step is still dead or cancelled
 	CodeQueueNoHistory                     = "queue.no_history"                      // the job has finished, and its record has no history
 	CodeQueueMessageNotFinished            = "queue.message_not_finished"            // the job is neither completed nor cancelled
 	CodeLeaseHeld                          = "lease.held"                            // another owner holds the lease, and no wait was requested

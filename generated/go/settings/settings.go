@@ -81,7 +81,7 @@ const (
 	AdminPathQueues              = "/v1/queues"                // queues of a family with their backlog. One listing runs at a time; others wait for it
 	AdminPathQueueDemand         = "/v1/queues/demand"         // how many jobs of the selected queues need a worker now, for an autoscaler. It waits for its turn like a listing
 	AdminPathDeadLetters         = "/v1/queues/dead"           // dead letters with their bodies. One listing runs at a time; others wait for it
-	AdminPathDeadRetry           = "/v1/queues/dead/retry"     // requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken, and for all also one that a completed job has superseded
+	AdminPathDeadRetry           = "/v1/queues/dead/retry"     // requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken or whose replacement is unfinished or dead, and for all also one that a completed job has superseded
 	AdminPathDeadDrop            = "/v1/queues/dead/drop"      // removes dead letters
 	AdminPathQueuePurge          = "/v1/queues/purge"          // removes every message of a queue, reserved ones too, and the records of its finished jobs
 	AdminPathStreams             = "/v1/streams"               // streams of a family with their offsets. One listing runs at a time; others wait for it

@@ -68,7 +68,7 @@ const (
 	CodeQueueSequenceGap                   Code = 4012  // the sequence is not the key's next one, or the key has expired
 	CodeQueueMessageNotWaiting             Code = 4013  // the message is reserved or a dead letter
 	CodeQueueMessageNotDead                Code = 4014  // the job is not a dead letter
-	CodeQueueRetryBlocked                  Code = 4015  // an unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled
+	CodeQueueRetryBlocked                  Code = 4015  // the dead letter is superseded or replaced, an unfinished job has its unique key, or a job of its step is still dead or cancelled
 	CodeQueueNoHistory                     Code = 4016  // the job has finished, and its record has no history
 	CodeQueueMessageNotFinished            Code = 4017  // the job is neither completed nor cancelled
 	CodeLeaseHeld                          Code = 5001  // another owner holds the lease, and no wait was requested
@@ -227,7 +227,7 @@ var Codes = []CodeInfo{
 	{Code: CodeQueueSequenceGap, Name: "QUEUE_SEQUENCE_GAP", Text: "queue.sequence_gap", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the sequence is not the key's next one, or the key has expired"},
 	{Code: CodeQueueMessageNotWaiting, Name: "QUEUE_MESSAGE_NOT_WAITING", Text: "queue.message_not_waiting", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the message is reserved or a dead letter"},
 	{Code: CodeQueueMessageNotDead, Name: "QUEUE_MESSAGE_NOT_DEAD", Text: "queue.message_not_dead", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job is not a dead letter"},
-	{Code: CodeQueueRetryBlocked, Name: "QUEUE_RETRY_BLOCKED", Text: "queue.retry_blocked", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "an unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled"},
+	{Code: CodeQueueRetryBlocked, Name: "QUEUE_RETRY_BLOCKED", Text: "queue.retry_blocked", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the dead letter is superseded or replaced, an unfinished job has its unique key, or a job of its step is still dead or cancelled"},
 	{Code: CodeQueueNoHistory, Name: "QUEUE_NO_HISTORY", Text: "queue.no_history", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job has finished, and its record has no history"},
 	{Code: CodeQueueMessageNotFinished, Name: "QUEUE_MESSAGE_NOT_FINISHED", Text: "queue.message_not_finished", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job is neither completed nor cancelled"},
 	{Code: CodeLeaseHeld, Name: "LEASE_HELD", Text: "lease.held", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseHeld", Doc: "another owner holds the lease, and no wait was requested"},

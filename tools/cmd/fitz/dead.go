@@ -225,11 +225,12 @@ func (*deadRetryCmd) Help() string {
 	return `A job that became a dead letter before the time that its send or "fitz queue reschedule" chose still waits for that time.
 "fitz queue run-now" with its ID ends the wait. Retrying a job in a flow also requeues the jobs that failed because of it.
 
-A dead letter is superseded if ` + supersededMeans + `. It is requeued only if its ID is given.
-Without IDs it is skipped and counted, and the exit code is 0.
+A dead letter is superseded if ` + supersededMeans + `. It is requeued only through the admin interface,
+and only if its ID is given. Without IDs it is skipped and counted, and the exit code is 0.
 
-A dead letter is also skipped while an unfinished job has its unique key, or while the step that it waits for is broken. The exit
-code is then 1 if its ID was given. To run a corrected job instead, use "fitz queue send --unique KEY --replace".
+A dead letter is also skipped while an unfinished job has its unique key, while the job that has replaced it or its flow is
+unfinished or dead, or while the step that it waits for is broken. The exit code is then 1 if its ID was given.
+To run a corrected job instead, use "fitz queue send --unique KEY --replace".
 
 ` + deadChangeHelp
 }
@@ -307,10 +308,11 @@ func countSkipped(_ *app, changed adminapi.Changed) string {
 // explainSkipped notes how to retry skipped dead letters, and returns the end of the line that counts them by cause.
 func explainSkipped(a *app, changed adminapi.Changed) (counts string) {
 	if taken := changed.Skipped - changed.SkippedBroken - changed.SkippedSuperseded; taken > 0 {
-		counts += fmt.Sprintf(", and skipped %d whose unique key an unfinished job has", taken)
-		a.note(`a dead letter needs no retry if the unfinished job with its unique key does its work; ` +
+		counts += fmt.Sprintf(", and skipped %d whose unique key another job has", taken)
+		a.note(`a dead letter needs no retry if the other job with its unique key, or with that of its flow, does its work; ` +
 			`with hold_on_dead, that job has the dead letter's place if it was sent with --replace; ` +
-			`only to run the dead letter instead, remove that job with "fitz queue cancel --unique" and retry`)
+			`only to run the dead letter instead, remove that job with "fitz queue cancel --unique", ` +
+			`or with "fitz queue dead drop" if it is a dead letter too, and retry`)
 	}
 	if changed.SkippedBroken > 0 {
 		counts += fmt.Sprintf(", and skipped %d whose step is still broken", changed.SkippedBroken)

@@ -170,7 +170,7 @@ func TestRetrySkipsADeadLetterWhoseKeyIsTaken(t *testing.T) {
 		step{line: "queue dead retry queue://r/a/k @ --json", out: `{"count":0,"skipped":1}` + "\n"},
 		step{
 			line: "queue dead retry queue://r/a/k @ 1", code: exitFailure, message: "skipped 1 of",
-			out: "returned 0 dead letters to queue://r/a/k, and skipped 1 whose unique key an unfinished job has\n",
+			out: "returned 0 dead letters to queue://r/a/k, and skipped 1 whose unique key another job has\n",
 		},
 	)
 }
@@ -185,7 +185,7 @@ func TestRetryNamesTheWayOutOfAHoldWhoseKeyIsTaken(t *testing.T) {
 		step{line: "queue send queue://r/a/k again --group g --unique u"},
 		step{
 			line: "queue dead retry queue://r/a/k @", message: "fitz queue cancel --unique",
-			out: "returned 0 dead letters to queue://r/a/k, and skipped 1 whose unique key an unfinished job has\n",
+			out: "returned 0 dead letters to queue://r/a/k, and skipped 1 whose unique key another job has\n",
 		},
 		step{line: "queue cancel queue://r/a/k --unique u", message: "cancelled 1 job"},
 		step{line: "queue dead retry queue://r/a/k @", out: "returned 1 dead letter to queue://r/a/k\n"},

@@ -129,7 +129,7 @@ export function remarks(answer: admin.Answers['changed']): string[] {
     const until = ready_at ? `${delayed > 1 ? ', the first' : ''} until ${moment(ready_at)}` : '';
     found.push(`${counted(delayed, 'job is', 'jobs are')} still delayed${until}. "Run job now" ends a delay.`);
   }
-  if (taken > 0) found.push(`Skipped ${count(taken)} whose unique key an unfinished job has.`);
+  if (taken > 0) found.push(`Skipped ${count(taken)} whose unique key another job has.`);
   if (broken > 0) found.push(`Skipped ${count(broken)} whose step is still broken: retry the flow instead.`);
   if (superseded > 0) {
     found.push(

@@ -24,7 +24,31 @@ func (b *Backlog) CorrectFlow(batch *store.Batch, dead *Job, hasSteps bool) bool
 		b.dyingRoots[dead] = b.dyingRoots[dead].Marked(mark)
 		dead.Save(batch, Dead, b.dyingRoots[dead])
 	}
-	return hasSteps || dead.Extras().Stored().CorrectionID != 0
+	return hasSteps || dead.Extras().Stored().CorrectionID == dead.ID
+}
+
+// ReplacedBy returns the job, unfinished or dead, that was sent to replace a dead letter or its dead root, or nil. To
+// requeue the dead letter as well could do the work twice. A superseded one has none.
+func (j *Job) ReplacedBy() *Job {
+	root := j.Root()
+	next := root.Correction()
+	if next == nil || root.Superseded() {
+		return nil
+	}
+	key := root.Extras().Unique
+	root.Queue.chains.deadWithKeys.Ascend(deadLetter{name: key, id: root.ID + 1}, func(x deadLetter) bool {
+		if x.name != key || x.class == supersedesOlder {
+			return false
+		}
+		if !x.job.erased {
+			next = x.job
+		}
+		return x.job.erased
+	})
+	if next.erased || next.Extras().Stored().CorrectionID == 0 {
+		return nil
+	}
+	return next
 }
 
 // NoteDying remembers the details with which a job of a flow is about to settle as a dead letter, so that a replacement
@@ -51,6 +75,9 @@ func (b *Backlog) endDying(j *Job, to State, d *rows.Details) *rows.Details {
 // EndsFlows reports whether TakeEndingFlow may be called.
 func (b *Backlog) EndsFlows() bool { return b.endingFlows.Len() > 0 }
 
+// EndsDescendants reports whether the job is a root whose unfinished descendants that chore has yet to cancel.
+func (j *Job) EndsDescendants() bool { return j.markable() && j.Extras().Stored().EndsDescendants }
+
 // TakeEndingFlow returns a root with the mark ends_descendants. FinishEndingFlow or ContinueEndingFlow must follow.
 func (b *Backlog) TakeEndingFlow() *Job {
 	_, root, _ := b.endingFlows.PopMin()
@@ -66,7 +93,7 @@ func (b *Backlog) FinishEndingFlow(batch *store.Batch, root *Job) {
 
 // ContinueEndingFlow asks for another slice of that chore, unless the root has lost its mark.
 func (b *Backlog) ContinueEndingFlow(root *Job) {
-	if root.markable() && root.Extras().Stored().EndsDescendants {
+	if root.EndsDescendants() {
 		b.endingFlows.Set(root.ID, root)
 	}
 }

@@ -31,6 +31,7 @@ type Arrival struct {
 	Replaced    *Job   // that the new job has cancelled while it had a position, or nil
 	Failed      []*Job // of which the new job takes the earliest place that it may
 	Corrects    bool   // it replaces a dead flow
+	DeadID      uint64 // of the dead letter that it replaces, or 0
 	RunAt       bool   // its delay was given as a time
 	StoresShift bool   // the data format has rows.Extras.ShiftMs, and positions of jobs that are not due yet
 }
@@ -62,6 +63,8 @@ func (q *Queue) Arrange(j *Job, a Arrival) {
 	}
 	if a.Corrects {
 		j.Details = j.Marked(func(s *wire.QueueStoredJob) { s.CorrectionID = j.ID })
+	} else if a.DeadID != 0 && q.backlog.StoresMarks() {
+		j.Details = j.Marked(func(s *wire.QueueStoredJob) { s.CorrectionID = a.DeadID })
 	}
 	q.placeDescendant(j)
 }

@@ -174,7 +174,8 @@ public static class ErrorCodes
     public const string QueueMessageNotDead = "queue.message_not_dead";
 
     /// <summary>
-    /// An unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled.
+    /// The dead letter is superseded or replaced, an unfinished job has its unique key, or a job of its step is still
+    /// dead or cancelled.
     /// </summary>
     public const string QueueRetryBlocked = "queue.retry_blocked";
 
