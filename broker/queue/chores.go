@@ -104,6 +104,23 @@ func (c *chores) cancelChildren(f *family, step *flow.Step) {
 	}
 }
 
+// awaitsCancellation reports whether a chore is going to cancel a job, because an ancestor was cancelled or its root
+// corrected.
+func (f *family) awaitsCancellation(j *backlog.Job) bool {
+	step, isChild := j.Extras().Parent.Step()
+	if !isChild {
+		return false
+	}
+	switch parent := f.Flows.Node(step.ID); {
+	case parent == nil || parent.HasOutcome():
+		return false
+	case parent.Job == nil || parent.Job.Erased():
+		return parent.Step(step.Name) != nil
+	default:
+		return parent.Job.EndsDescendants() || f.awaitsCancellation(parent.Job)
+	}
+}
+
 // endFlow cancels the unfinished descendants of a corrected root. If the root is superseded, it also releases
 // the groups of the dead ones. It changes at most limit descendants, and returns how many jobs it has changed.
 func (c *chores) endFlow(f *family, root *backlog.Job, limit int) (changed int) {

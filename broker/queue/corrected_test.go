@@ -139,6 +139,38 @@ func TestLargeFlowIsEndedAcrossACrash(t *testing.T) {
 	}
 }
 
+//
+func TestNoJobOfAnEndedFlowIsDeliveredBeforeItsCancellation(t *testing.T) {
+	for name, end := range map[string]func(stepper, delivery){
+		"dead":    func(s stepper, d delivery) { s.settle(outcome(d, reject, "declined")) },
+		"waiting": func(s stepper, d delivery) { s.await(d, "0", untimed, "suspended") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, nil)
+			s := w.stating()
+			s.send(unique("pay", "k"))
+			d := s.take(9, "pay")[0]
+			for step := range 12 {
+				s.sendBatch(batchUnder(d.MessageID, fmt.Sprint(step), plain(make([]string, bounds.StorageSliceMax/2)...)...))
+			}
+			end(s, d)
+			s.configure(settings{Paused: true, HasPaused: true})
+			parked := w.stating().request(wire.TypeQueueTake, taking(9, 30))
+			w.Stall()
+			s.request(wire.TypeQueueEnqueueBatch, batchOf("", 0, replacing("new", "k")))
+			s.request(wire.TypeQueueUnpause, &wire.QueueUnpauseRequest{Route: jobs})
+			w.Resume()
+			w.Settle()
+			var reply wire.QueueTakeReply
+			equal(t, parked.Result(&reply), 0)
+			for _, x := range reply.Deliveries {
+				equal(t, string(x.Body), "new")
+			}
+			equal(t, w.info().Ready+w.info().Running+w.info().Delayed, 1)
+		})
+	}
+}
+
 func TestChildOfACorrectionTakesThePlaceOfTheDeadChild(t *testing.T) {
 	for _, restarts := range []bool{false, true} {
 		t.Run(fmt.Sprint("restarts ", restarts), func(t *testing.T) {

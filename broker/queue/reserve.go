@@ -157,8 +157,8 @@ func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reserva
 }
 
 // setAside takes a ready job out of a request's way, if it has expired before its timer has fired,
-// must not be redelivered, is blocked by a review that has not reached it, or would be the session's
-// second suspect.
+// must not be redelivered, is about to be cancelled with its flow, is blocked by a review that has not
+// reached it, or would be the session's second suspect.
 func (f *family) setAside(r *matching.Request, j *backlog.Job, now clock.Instant) bool {
 	switch {
 	case j.Expired(now):
@@ -167,6 +167,8 @@ func (f *family) setAside(r *matching.Request, j *backlog.Job, now clock.Instant
 		f.attempts.end(j, outcome.Event{Kind: outcome.Unconfirmed})
 	case j.HasSuccessor() && !j.Overtaken(): // after a start, before cancelReplaced has reached it
 		f.attempts.end(j, outcome.Event{Kind: outcome.Released})
+	case f.awaitsCancellation(j): // to cancel it here would make dead letters of the jobs that wait for it
+		f.Jobs.Return(j, backlog.Delayed, f.Jobs.Requeued(j.Details, time.Second), now.Add(time.Second))
 	case f.Jobs.BlockEarly(j):
 	case r.Terms.Has(outcome.EndsWithSettle) && outcome.Suspect(j.Details) && r.Worker.Held.HasSuspect():
 		f.attempts.publish(f.attempts.decide(j, outcome.Event{Kind: outcome.SecondSuspect})) // not worth a write
