@@ -88,6 +88,7 @@ messages:                           # what a flow's errors say after `step "NAME
   flow_name_taken: "has the name of another step, because the second use of a name counts as NAME#2. Use a name without #"
   flow_sent_twice: "is sent again before its wait. Send all its children in one call, or put the item's ID into the name"
   flow_sent_nothing: "has no children after its function. Pass the parent to the send, and send an empty batch if there are none"
+  flow_sent_in_part: "has only the children of its function's first send, and no retry can add the others. Send them all in one batch or commit, and then send a new job or give this send another name"
   flow_waited_twice: "waits again for children that it has already waited for. Keep the first result, or send new children first"
   flow_results_too_early: "has no final results before its wait. Wait for it first"
   flow_other_kind: "has the name of another kind of call, as when a step and a wait share one. Give this call another name"

@@ -38,7 +38,8 @@
 //	         without a value, have the empty value.
 //	first    Likewise for "names". After the timeout it appends "first timed out".
 //	send     Its function sends one job with each body in "children" to queue://flows/test/children, in one batch, and with
-//	         "allow_failure" if that is set. With "forget_parent" it does nothing.
+//	         "allow_failure" if that is set. With "forget_parent" it does nothing, and with "one_by_one" each
+//	         job is a batch of its own.
 //	results  Appends "NAME=" and the children's states, joined by commas.
 //
 // With "old", step, sleep and wait use the message's deprecated calls, and values are plain UTF-8.

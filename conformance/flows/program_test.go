@@ -18,6 +18,7 @@ type Op struct {
 	Stubborn      bool     `json:"stubborn,omitempty"`
 	AllowFailure  bool     `json:"allow_failure,omitempty"`
 	ForgetParent  bool     `json:"forget_parent,omitempty"`
+	OneByOne      bool     `json:"one_by_one,omitempty"`
 	Old           bool     `json:"old,omitempty"`
 }
 

@@ -170,6 +170,17 @@ var rules = []rule{
 		j := x.start(t, nil, allowing, wait("pack"), results("pack"), send("pack"), wait("pack"), results("pack"), nap("nap"), step("end"))
 		j.completes("end", "pack=, pack=completed,dead, pack=, pack=")
 	}},
+	{"a retry does not continue with some of the children", nil, func(t *testing.T, x *site) {
+		pack := send("pack", x.child(succeed), x.child(succeed))
+		looping := pack
+		looping.OneByOne = true
+		j := x.start(t, nil, looping, wait("pack"), step("end"))
+		j.dies("already has other jobs")
+		j.retryWith(pack, wait("pack"), step("end"))
+		j.dies(`"pack"`, names.MessageFlowSentInPart)
+		j.retryWith(send("rest", pack.Children[1]), wait("rest"), step("end"))
+		j.completes("end", "rest=")
+	}},
 	{"a wait lets a running step finish", ordered, func(t *testing.T, x *site) {
 		j := x.start(t, behaviours{"mail": failTimes(1)}, all(step("mail"), nap("nap")), step("end"))
 		j.completes("mail mail end", "mail=mail2")

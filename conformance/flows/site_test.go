@@ -211,6 +211,13 @@ func (j *job) dies(reason ...string) {
 	}
 }
 
+// retryWith retries a dead letter with other ops in its scope.
+func (j *job) retryWith(body ...Op) {
+	j.t.Helper()
+	j.setProgram(scope(body...))
+	check(j.t, j.site.queue.RetryDead(j.t.Context(), orders, j.id, nil))
+}
+
 func (j *job) signal(name, value string) {
 	j.t.Helper()
 	_, err := j.site.queue.Signal(j.t.Context(), orders, j.id, name, []byte(value), nil)

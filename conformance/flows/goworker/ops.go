@@ -27,6 +27,7 @@ type op struct {
 	Rethrow, Stubborn, Old bool
 	AllowFailure           bool `json:"allow_failure"`
 	ForgetParent           bool `json:"forget_parent"`
+	OneByOne               bool `json:"one_by_one"`
 }
 
 func (o op) timeout() time.Duration { return time.Duration(o.TimeoutMs) * time.Millisecond }
@@ -209,6 +210,11 @@ func (r *run) send(ctx context.Context, o op) error {
 			entries = append(entries, fitz.QueueEntry{Body: []byte(body)})
 		}
 		options := &fitz.SendManyOptions{Parent: parent, AllowFailure: o.AllowFailure}
+		for ; o.OneByOne && len(entries) > 1; entries = entries[1:] {
+			if _, err := r.queue.SendMany(ctx, "queue://flows/test/children", entries[:1], options); err != nil {
+				return err
+			}
+		}
 		_, err := r.queue.SendMany(ctx, "queue://flows/test/children", entries, options)
 		return err
 	})

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // Send calls send, which sends jobs with parent as their option Parent. They become the children of this name, for
@@ -23,6 +24,9 @@ func (f *Flow) Send(ctx context.Context, name string, send func(ctx context.Cont
 		return err
 	}
 	defer call.finish()
+	if f.listed[incompleteMark(call.step)].HasFailure {
+		return f.reject(call.step, sdk.MessageFlowSentInPart)
+	}
 	step := _decodeQueueStep(f.listed[call.step])
 	if step.Jobs == 0 {
 		step, err = call.lookUp()
@@ -59,10 +63,29 @@ func (c *flowCall) sendChildren(send func(context.Context, *QueueParent) error) 
 	try := c.try(0, func(ctx context.Context) ([]byte, error) {
 		return nil, send(ctx, &QueueParent{Route: f.job.route, ID: f.job.id, Step: c.step})
 	})
+	if CodeOf(try.err) == sdk.CodeQueueBadRequest {
+		if err := c.markIfSentInPart(); err != nil {
+			return QueueStep{}, err
+		}
+	}
 	if try.err != nil {
 		return QueueStep{}, f.fail(c.step, try.err)
 	}
 	return c.read()
+}
+
+// incompleteMark returns the step whose failure records that a send lacks some of its children.
+func incompleteMark(step string) string { return "incomplete:" + step }
+
+// markIfSentInPart follows a rejected request of a send's function. Later runs would skip a function that has sent
+// children before that, and lose the others.
+func (c *flowCall) markIfSentInPart() error {
+	step, err := c.read()
+	if err != nil || step.Jobs == 0 {
+		return err
+	}
+	record := wire.QueueStepFailure{Reason: sdk.MessageFlowSentInPart}
+	return c.flow.storeFailure(&stepFailure{step: incompleteMark(c.step), record: record})
 }
 
 // StepJob is one of a flow's children with its decoded result.

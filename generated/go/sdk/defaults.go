@@ -126,6 +126,7 @@ const (
 	MessageFlowNameTaken       = "has the name of another step, because the second use of a name counts as NAME#2. Use a name without #"
 	MessageFlowSentTwice       = "is sent again before its wait. Send all its children in one call, or put the item's ID into the name"
 	MessageFlowSentNothing     = "has no children after its function. Pass the parent to the send, and send an empty batch if there are none"
+	MessageFlowSentInPart      = "has only the children of its function's first send, and no retry can add the others. Send them all in one batch or commit, and then send a new job or give this send another name"
 	MessageFlowWaitedTwice     = "waits again for children that it has already waited for. Keep the first result, or send new children first"
 	MessageFlowResultsTooEarly = "has no final results before its wait. Wait for it first"
 	MessageFlowOtherKind       = "has the name of another kind of call, as when a step and a wait share one. Give this call another name"

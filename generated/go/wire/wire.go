@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x689ed35002dfa616
+	SpecFingerprint uint64 = 0x6ea044eae7fbf484
 	HelloVersion           = 1
 )
 

@@ -40,6 +40,8 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
 
         public bool ForgetParent { get; init; }
 
+        public bool OneByOne { get; init; }
+
         public TimeSpan Time => TimeSpan.FromMilliseconds(TimeoutMs);
 
         public TimeSpan? Timeout => TimeoutMs == 0 ? null : Time;
@@ -173,7 +175,10 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
         if (op.ForgetParent) return;
         QueueEntry[] entries = [.. op.Children.Select(body => new QueueEntry(Encoding.UTF8.GetBytes(body)))];
         var options = new SendManyOptions { Parent = parent, AllowFailure = op.AllowFailure };
-        await client.Queue.SendManyAsync(Children, entries, options, cancellationToken);
+        foreach (QueueEntry[] batch in op.OneByOne ? entries.Chunk(1) : [entries])
+        {
+            await client.Queue.SendManyAsync(Children, batch, options, cancellationToken);
+        }
     });
 
     private async Task ResultsAsync(Op op, List<string> trace)

@@ -46,8 +46,11 @@ def received(name: str, signal: FlowSignal[str] | bytes | None) -> str:
     return f"{name}={signal.decode()}" if isinstance(signal, bytes) else f"{signal.name}={signal.value}"
 
 
-def children_of(op: Op) -> list[QueueEntry]:
-    return [QueueEntry(body) for body in op.get("children", ())]
+def batches_of(op: Op) -> list[list[QueueEntry]]:
+    if op.get("forget_parent"):
+        return []
+    children = [QueueEntry(body) for body in op.get("children", ())]
+    return [[child] for child in children] if op.get("one_by_one") else [children]
 
 
 async def ask(world: Address, question: Op) -> Op:
@@ -148,9 +151,8 @@ class AsyncRun:
 
     async def op_send(self, op: Op) -> None:
         async def function(parent: QueueParent) -> None:
-            if not op.get("forget_parent"):
-                allow = op.get("allow_failure")
-                await self.client.queue.send_many(CHILDREN, children_of(op), parent=parent, allow_failure=allow)
+            for batch in batches_of(op):
+                await self.client.queue.send_many(CHILDREN, batch, parent=parent, allow_failure=op.get("allow_failure"))
 
         await self.flow.send(op["name"], function)
 
@@ -236,9 +238,8 @@ class BlockingRun:
 
     def op_send(self, op: Op) -> None:
         def function(parent: QueueParent) -> None:
-            if not op.get("forget_parent"):
-                allow = op.get("allow_failure")
-                self.client.queue.send_many(CHILDREN, children_of(op), parent=parent, allow_failure=allow)
+            for batch in batches_of(op):
+                self.client.queue.send_many(CHILDREN, batch, parent=parent, allow_failure=op.get("allow_failure"))
 
         self.flow.send(op["name"], function)
 

@@ -19,6 +19,7 @@ interface Op {
   readonly stubborn?: boolean;
   readonly allow_failure?: boolean;
   readonly forget_parent?: boolean;
+  readonly one_by_one?: boolean;
   readonly old?: boolean;
 }
 
@@ -111,7 +112,9 @@ class Run {
           if (op.forget_parent) return;
           const entries = (op.children ?? []).map((body) => ({ body }));
           const options = { parent, allowFailure: op.allow_failure };
-          await queue(this.#client).sendMany('queue://flows/test/children', entries, options);
+          for (const batch of op.one_by_one ? entries.map((entry) => [entry]) : [entries]) {
+            await queue(this.#client).sendMany('queue://flows/test/children', batch, options);
+          }
         });
       case 'results':
         return void trace.push(`${name}=${(await this.#flow.results(name)).map(({ state }) => state).join()}`);

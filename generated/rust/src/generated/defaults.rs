@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.5.0";
-pub const SPEC_FINGERPRINT: u64 = 0x689ed35002dfa616;
+pub const SPEC_FINGERPRINT: u64 = 0x6ea044eae7fbf484;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -89,6 +89,7 @@ pub const FLOW_INSIDE_STEP_MESSAGE: &str = "is called inside the function of a s
 pub const FLOW_NAME_TAKEN_MESSAGE: &str = "has the name of another step, because the second use of a name counts as NAME#2. Use a name without #";
 pub const FLOW_SENT_TWICE_MESSAGE: &str = "is sent again before its wait. Send all its children in one call, or put the item's ID into the name";
 pub const FLOW_SENT_NOTHING_MESSAGE: &str = "has no children after its function. Pass the parent to the send, and send an empty batch if there are none";
+pub const FLOW_SENT_IN_PART_MESSAGE: &str = "has only the children of its function's first send, and no retry can add the others. Send them all in one batch or commit, and then send a new job or give this send another name";
 pub const FLOW_WAITED_TWICE_MESSAGE: &str = "waits again for children that it has already waited for. Keep the first result, or send new children first";
 pub const FLOW_RESULTS_TOO_EARLY_MESSAGE: &str = "has no final results before its wait. Wait for it first";
 pub const FLOW_OTHER_KIND_MESSAGE: &str = "has the name of another kind of call, as when a step and a wait share one. Give this call another name";

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0x689ed35002dfa616n;
+export const specFingerprint = 0x6ea044eae7fbf484n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -86,6 +86,7 @@ export const flowInsideStepMessage = 'is called inside the function of a step. C
 export const flowNameTakenMessage = 'has the name of another step, because the second use of a name counts as NAME#2. Use a name without #';
 export const flowSentTwiceMessage = 'is sent again before its wait. Send all its children in one call, or put the item\'s ID into the name';
 export const flowSentNothingMessage = 'has no children after its function. Pass the parent to the send, and send an empty batch if there are none';
+export const flowSentInPartMessage = 'has only the children of its function\'s first send, and no retry can add the others. Send them all in one batch or commit, and then send a new job or give this send another name';
 export const flowWaitedTwiceMessage = 'waits again for children that it has already waited for. Keep the first result, or send new children first';
 export const flowResultsTooEarlyMessage = 'has no final results before its wait. Wait for it first';
 export const flowOtherKindMessage = 'has the name of another kind of call, as when a step and a wait share one. Give this call another name';

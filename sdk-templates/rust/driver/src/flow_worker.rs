@@ -131,8 +131,18 @@ impl<'a> Run<'a> {
             "send" => {
                 let entries: Vec<_> = list(&op["children"]).map(text).map(QueueEntry::new).collect();
                 let options = SendManyOptions::default().allow_failure(op["allow_failure"] == true);
-                flow.send(name, |parent| self.client.queue().send_many(CHILDREN, entries, options.parent(parent)))
-                    .await;
+                let batches = match op["one_by_one"] == true {
+                    true => entries.into_iter().map(|entry| vec![entry]).collect(),
+                    false => vec![entries],
+                };
+                flow.send(name, |parent| async move {
+                    let options = options.parent(parent);
+                    for batch in batches {
+                        self.client.queue().send_many(CHILDREN, batch, options.clone()).await?;
+                    }
+                    Ok(())
+                })
+                .await;
             }
             other => return Err(format!("unknown op {other:?}").into()),
         }

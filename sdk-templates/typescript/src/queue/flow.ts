@@ -1,16 +1,18 @@
 // The calls of a flow's scope (Q-170 to Q-178).
 
-import { invalid } from '../base/failures.js';
+import { codeOf, invalid } from '../base/failures.js';
 import { stringifiable } from '../base/stringify.js';
 import { checkOptions } from '../core/unknown.js';
 import {
   flowAbandonedGraceMs,
   flowNotAbandonedMessage,
   flowOtherKindMessage,
+  flowSentInPartMessage,
   flowSentNothingMessage,
 } from '../gen/defaults.js';
 import { type QueueStep, type QueueStepFailure, QueueStepState } from '../gen/queue.js';
 import type { QueueParent, QueueStepJob } from '../gen/queue_methods.js';
+import { chainOf } from './causes.js';
 import { type StepFailed, Unreplayable } from './flow_errors.js';
 import type { NewFailure } from './flow_failures.js';
 import { FlowNames } from './flow_names.js';
@@ -175,18 +177,33 @@ export class Flow {
       if (typeof fn !== 'function')
         throw invalid('send takes a function, such as (parent) => jobs.send(job, { parent })');
       const step = this.#names.send(name);
+      if (run.store.listed.get(incompleteMark(step))?.failure) throw new Unreplayable(step, flowSentInPartMessage);
       const seen = run.failures.unstored;
       const listed = run.store.listed.get(step);
       const known = listed !== undefined && (listed.closed || listed.jobs > 0);
       if (!isSent(known ? listed : await run.store.read(step))) {
         await this.#prepareFunction(seen);
         const parent = stringifiable(run.engine, { route: run.message.route, id: run.message.id, step });
-        await run.invoke((signal) => fn(parent, signal)).catch((error: unknown) => run.fail(error, step));
+        await run.invoke((signal) => fn(parent, signal)).catch((error: unknown) => this.#failSend(step, error));
         run.checkNotEnded();
         if (!isSent(await run.store.read(step))) throw new Unreplayable(step, flowSentNothingMessage);
       }
       await this.#order.add(known ? listed.rank : unlisted, () => this.#names.returned(name));
     });
+  }
+
+  /**
+   * Ends the scope with the error of a send's function. If the broker has rejected a request after the first children,
+   * it marks the step, because later runs would skip the function and lose the others (Q-176).
+   */
+  async #failSend(step: string, error: unknown): Promise<void> {
+    const run = this.#run;
+    if (chainOf(error).some((one) => codeOf(one) === 'queue.bad_request') && (await run.store.read(step))?.jobs) {
+      const flags = { timedOut: false, stillRunning: false, abandoned: false };
+      const failure = { ...flags, errorType: '', reason: flowSentInPartMessage, ranFor: 0n };
+      await run.store.setFailure(incompleteMark(step), { failure, cause: error, final: true }, undefined);
+    }
+    run.fail(error, step);
   }
 
   /**
@@ -300,6 +317,11 @@ function resultOf(step: QueueStep | undefined): StepResult | undefined {
   if (step !== undefined && hasValue(step)) return { value: step };
   if (step === undefined || (step.jobs === 0 && step.state === QueueStepState.open)) return undefined;
   throw new Unreplayable(step.name, flowOtherKindMessage);
+}
+
+/** Returns the step whose failure records that a send lacks some of its children. */
+function incompleteMark(step: string): string {
+  return `incomplete:${step}`;
 }
 
 /** Reports whether a step has its children, which may be an empty batch. */

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x689ed35002dfa616;
+    public const ulong SpecFingerprint = 0x6ea044eae7fbf484;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -100,6 +100,7 @@ internal static class Defaults
     public const string FlowNameTakenMessage = "has the name of another step, because the second use of a name counts as NAME#2. Use a name without #";
     public const string FlowSentTwiceMessage = "is sent again before its wait. Send all its children in one call, or put the item's ID into the name";
     public const string FlowSentNothingMessage = "has no children after its function. Pass the parent to the send, and send an empty batch if there are none";
+    public const string FlowSentInPartMessage = "has only the children of its function's first send, and no retry can add the others. Send them all in one batch or commit, and then send a new job or give this send another name";
     public const string FlowWaitedTwiceMessage = "waits again for children that it has already waited for. Keep the first result, or send new children first";
     public const string FlowResultsTooEarlyMessage = "has no final results before its wait. Wait for it first";
     public const string FlowOtherKindMessage = "has the name of another kind of call, as when a step and a wait share one. Give this call another name";

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0x689ED35002DFA616
+SPEC_FINGERPRINT: Final = 0x6EA044EAE7FBF484
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -90,6 +90,7 @@ FLOW_INSIDE_STEP_MESSAGE: Final = "is called inside the function of a step. Call
 FLOW_NAME_TAKEN_MESSAGE: Final = "has the name of another step, because the second use of a name counts as NAME#2. Use a name without #"
 FLOW_SENT_TWICE_MESSAGE: Final = "is sent again before its wait. Send all its children in one call, or put the item's ID into the name"
 FLOW_SENT_NOTHING_MESSAGE: Final = "has no children after its function. Pass the parent to the send, and send an empty batch if there are none"
+FLOW_SENT_IN_PART_MESSAGE: Final = "has only the children of its function's first send, and no retry can add the others. Send them all in one batch or commit, and then send a new job or give this send another name"
 FLOW_WAITED_TWICE_MESSAGE: Final = "waits again for children that it has already waited for. Keep the first result, or send new children first"
 FLOW_RESULTS_TOO_EARLY_MESSAGE: Final = "has no final results before its wait. Wait for it first"
 FLOW_OTHER_KIND_MESSAGE: Final = "has the name of another kind of call, as when a step and a wait share one. Give this call another name"

@@ -99,6 +99,10 @@ internal sealed class FlowRequests(FlowScope scope)
         scope.BeginFunction(call);
         call.Step = _names.Send(call.Name, call.IsOrdered);
         if (function is null) throw NoFunction(call);
+        if (Journal.Listed(IncompleteMark(call)) is { Failure: not null })
+        {
+            throw FlowCall.Rejection(call.Step, Defaults.FlowSentInPartMessage);
+        }
         if (Journal.Listed(call.Step) is { } listed && (listed.Closed is true || listed.Jobs > 0))
         {
             if (!HasChildren(listed)) throw OtherKind(call);
@@ -110,7 +114,16 @@ internal sealed class FlowRequests(FlowScope scope)
         if (stored is null || IsUnused(stored))
         {
             (Task<bool> run, _) = await scope.RunFunctionAsync(SendChildrenAsync, TimeSpan.Zero);
-            await run;
+            try
+            {
+                await run;
+            }
+            catch (Exception error)
+                when (Failures.Within(error).Any(one => one is FitzException { Code: ErrorCodes.QueueBadRequest }))
+            {
+                await MarkIfSentInPartAsync(call);
+                throw;
+            }
             if (scope.Open.IsCancellationRequested) return; // the children are sent, and no call returns any more
             scope.CheckOpen();
             stored = await CheckpointOf(call).FindAsync(scope.Working);
@@ -124,6 +137,28 @@ internal sealed class FlowRequests(FlowScope scope)
             await function(new(Held.Route, Held.Id, call.Step), cancellationToken);
             return true;
         }
+    }
+
+    /// <summary>Returns the step whose failure records that a send lacks some of its children .</summary>
+    private static string IncompleteMark(FlowCall call) => $"incomplete:{call.Step}";
+
+    /// <summary>
+    /// Follows a rejected request of a send's function. Later runs would skip a function that has sent children before
+    /// that, and lose the others.
+    /// </summary>
+    private async Task MarkIfSentInPartAsync(FlowCall call)
+    {
+        if (await CheckpointOf(call).FindAsync(scope.Working) is not { Jobs: > 0 }) return;
+        var failure = new Wire.QueueStepFailure
+        {
+            ErrorType = "",
+            Reason = Defaults.FlowSentInPartMessage,
+            TimedOut = false,
+            StillRunning = false,
+            Abandoned = false,
+            RanFor = 0,
+        };
+        await new Checkpoint(Held, scope.Job, IncompleteMark(call)).FailAsync(failure, null, null, scope.Working);
     }
 
     public async Task WaitAsync(FlowCall call, TimeSpan? timeout)

@@ -1,14 +1,17 @@
 //! Sends the children of a step once, and lists their results.
 
 use super::call::Call;
+use super::failure::StepFailed;
 use super::names::Names;
-use super::scope::{Ended, Scope};
+use super::scope::{Ended, NewFailure, Scope};
 use super::step::has_value;
 use crate::base::error::Error;
-use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, FLOW_SENT_NOTHING_MESSAGE};
+use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, FLOW_SENT_IN_PART_MESSAGE, FLOW_SENT_NOTHING_MESSAGE};
+use crate::generated::errors::Code;
 use crate::generated::methods::{QueueParent, QueueStepJob, QueueStepJobsOptions};
-use crate::generated::queue::{QueueStep, QueueStepState};
+use crate::generated::queue::{QueueStep, QueueStepFailure, QueueStepState};
 use crate::queue::step_call::StepCall;
+use crate::queue::traces::Traces;
 
 impl Scope {
     pub async fn send<R, F: Future<Output = Result<R, Error>>>(
@@ -17,17 +20,36 @@ impl Scope {
         run: impl FnOnce(QueueParent) -> F,
     ) -> Result<(), Ended> {
         let mut call = Call::begin(self, name, Names::begin_send)?;
+        if self.listed.get(&incomplete_mark(&call.step)).is_some_and(|(_, mark)| mark.failure.is_some()) {
+            return Err(self.reject(Some(&call.step), FLOW_SENT_IN_PART_MESSAGE));
+        }
         if self.replay_send(&mut call).await? {
             return Ok(());
         }
         call.act().await?;
         let parent = QueueParent::new(self.route(), self.job.reservation.id, &call.step);
         let sent = self.function(Box::pin(async { run(parent).await.map(drop) })).await?;
+        if sent.as_ref().is_err_and(|error| error.code() == Code::QueueBadRequest) {
+            self.mark_if_sent_in_part(&call.step).await?;
+        }
         sent.map_err(|error| self.fail(Some(&call.step), error))?;
         if !self.read(&call.step).await?.as_ref().is_some_and(has_children) {
             return Err(self.reject(Some(&call.step), FLOW_SENT_NOTHING_MESSAGE));
         }
         call.take_turn(None).await
+    }
+
+    /// Follows a rejected request of a send's function. Later runs would skip a function that has sent children before
+    /// that, and lose the others.
+    async fn mark_if_sent_in_part(&self, step: &str) -> Result<(), Ended> {
+        if !self.read(step).await?.as_ref().is_some_and(has_children) {
+            return Ok(());
+        }
+        let failure = QueueStepFailure { reason: FLOW_SENT_IN_PART_MESSAGE.to_owned(), ..Default::default() };
+        let error = StepFailed::new(&incomplete_mark(step), failure);
+        let mark = NewFailure { error, follows: None, source: None, traces: Traces::NONE, is_permanent: false };
+        self.update(|state| state.failures.push(mark));
+        self.act_on(self.view(|state| state.failures.len())).await
     }
 
     /// Returns in its turn if the step has its children. False: the function has to run.
@@ -62,6 +84,11 @@ impl Scope {
         }
         self.check().map(|()| jobs)
     }
+}
+
+/// Returns the step whose failure records that a send lacks some of its children.
+fn incomplete_mark(step: &str) -> String {
+    format!("incomplete:{step}")
 }
 
 /// Whether a send has made this step. Without a value or a timeout, only an empty batch makes a step done.

@@ -8,19 +8,21 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from ..._base.clock import Seconds
+from ..._base.error import FitzError
 from ..._core.method import SECOND_MS
 from ..._gen.defaults import (
     FLOW_ABANDONED_GRACE,
     FLOW_NOT_ABANDONED_MESSAGE,
     FLOW_OTHER_KIND_MESSAGE,
+    FLOW_SENT_IN_PART_MESSAGE,
     FLOW_SENT_NOTHING_MESSAGE,
 )
 from ..._gen.queue import QueueStep, QueueStepState
 from ..._gen.queue_methods import QueueParent
 from ..._transfer.values import value_limit
 from ..flow import has_value
-from .errors import Rejected, Stopped
-from .failures import Failure, abandoned
+from .errors import Rejected, Stopped, wrapped
+from .failures import Failure, abandoned, details
 from .order import Arrival
 from .tries import Function, Limits
 from .values import Values
@@ -107,8 +109,8 @@ class StepCall:
         if not run.life.is_live() or self._stop_timer is not None or lost_race:
             return
         self._function.abandon()
-        details = abandoned(run.life.clock.now() - self._began)
-        run.failures.add(Failure(self._step, details, unwinding=self._worker), run.order.last)
+        cancelled = abandoned(run.life.clock.now() - self._began)
+        run.failures.add(Failure(self._step, cancelled, unwinding=self._worker), run.order.last)
 
     def _answer(self, stored: QueueStep, position: int | None) -> bool:
         """Offers a step's stored result. Returns false if it has none."""
@@ -171,23 +173,32 @@ def has_children(step: QueueStep | None) -> bool:
     return True
 
 
+def is_bad_request(error: BaseException | None) -> bool:
+    return error is not None and any(one.code == "queue.bad_request" for one in wrapped(error, FitzError))
+
+
 SENT: Final = b""
 
 
 async def send(run: Run, step: str, fn: Callable[[QueueParent], Any]) -> None:
     """Sends children unless the step has them. A cancelled send continues, because its name counts as sent."""
     result, failures_before = Result(), run.failures.count
+    mark = f"incomplete:{step}"  # its failure records that the send lacks some of its children (Q-176)
+    if mark in run.listed and run.listed[mark].failure is not None:
+        raise Rejected(step, FLOW_SENT_IN_PART_MESSAGE)
 
     async def work() -> None:
         run.life.check_live()
         if not has_children(await run.requests.read_step(step)):
             await run.failures.store(failures_before)
             sent = await Function(run.life, step, partial(fn, run.requests.parent(step))).try_once(None)
+            if is_bad_request(sent.error) and has_children(await run.requests.read_step(step)):
+                await run.requests.fail_step(mark, details("", FLOW_SENT_IN_PART_MESSAGE, 0), None, sent.error)
             if isinstance(sent.error, Exception):
                 raise sent.error
             run.life.check_live()
             if sent.error is not None:
-                raise RuntimeError(f'the function of step "{step}" was cancelled') from sent.error
+                raise RuntimeError(f'the function of step "{step}" raised {sent.error!r}') from sent.error
             if not has_children(await run.requests.read_step(step)):
                 raise Rejected(step, FLOW_SENT_NOTHING_MESSAGE)
         run.order.offer(result, SENT)
