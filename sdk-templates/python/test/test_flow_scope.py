@@ -9,9 +9,11 @@ import pickle
 import threading
 import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any
 
 import pytest
@@ -490,6 +492,77 @@ async def test_a_step_that_fails_after_the_code_has_returned_is_reported(site: S
     assert errors(site.faults, "handler_failed") == ['step "a" failed: OSError: no rooms']
 
 
+@pytest.mark.asyncio
+async def test_a_call_that_begins_after_the_code_has_returned_is_reported(site: Site) -> None:
+    tasks: list[asyncio.Task[None]] = []
+
+    async def deliver(flow: Flow) -> None:
+        await flow.step("charge", lambda: None)
+        await flow.step("ship", lambda: None)
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        tasks.append(asyncio.create_task(deliver(flow)))
+
+    assert (await site.finish(scoped(body))).state == "completed"
+    (error,) = errors(site.faults, "handler_failed")
+    assert error == 'step "ship" has not run, because the flow\'s code returned without awaiting it'
+
+
+@pytest.mark.asyncio
+async def test_a_base_exception_of_a_function_fails_its_step(site: Site) -> None:
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        await flow.step("ship", lambda: pytest.fail("not now"), attempts=1)
+
+    assert (await site.finish(scoped(body))).last_error == 'step "ship" failed: Failed: not now'
+
+
+# Functions that capture variables.
+
+CHANGED = 'step "ann" has a function that uses the variable "person", which has changed since the call'
+
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize("how", ["gather", "one of them", "send", "slow loop"])
+async def test_a_function_that_would_see_a_later_item_of_its_loop_is_rejected(site: Site, how: str) -> None:
+    mailed: list[str] = []
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        calls: list[Awaitable[None]] = []
+        for person in ["ann", "bob"]:
+            if how == "send":
+                calls.append(flow.send(person, lambda _: mailed.append(person)))  # noqa: B023
+            elif how != "one of them" or person == "ann":
+                calls.append(asyncio.create_task(flow.step(person, lambda: mailed.append(person))))  # noqa: B023
+            if how == "slow loop":
+                await asyncio.sleep(0)
+        await asyncio.gather(*calls)
+
+    record = await site.finish(scoped(body))
+    assert (record.state, record.last_error[: len(CHANGED)], mailed) == ("dead", CHANGED, [])
+
+
+@pytest.mark.asyncio
+async def test_functions_may_bind_their_items_and_share_a_counter(site: Site) -> None:
+    mailed: list[str] = []
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        people, count = ["ann", "bob"], 0
+
+        async def mail(person: str) -> None:
+            nonlocal count
+            await flow.step(f"own {person}", lambda: mailed.append(person) or count)
+            count += 1
+
+        for person in people:
+            await flow.step("in turn", lambda: mailed.append(person))  # noqa: B023
+        await asyncio.gather(*[flow.step(f"partial {p}", partial(mailed.append, p)) for p in people])
+        await asyncio.gather(*[flow.step(f"default {p}", lambda p=p: mailed.append(p)) for p in people])
+        await asyncio.gather(*map(mail, people))
+
+    assert (await site.finish(scoped(body))).state == "completed"
+    assert sorted(mailed) == ["ann"] * 4 + ["bob"] * 4
+
+
 # Values.
 
 
@@ -594,11 +667,31 @@ def test_a_blocking_suspension_runs_finally_but_no_except_block(broker: dict[str
                     seen.append("except")
                 finally:
                     seen.append("finally")
-        except fitzwire.JobSuspended:
-            seen.append("suspended")
+        except Exception:
+            seen.append("outer except")
+        finally:
+            seen.append("outer finally")
 
     assert finish_blocking(broker, handle).state == "completed"
-    assert seen == ["finally", "suspended", "finally"]
+    assert seen == ["finally", "outer finally"] * 2
+
+
+def test_a_blocking_function_that_would_see_a_later_item_of_its_loop_is_rejected(broker: dict[str, str]) -> None:
+    def handle(job: sync.QueueMessage) -> None:
+        began, returned = threading.Event(), threading.Event()
+
+        def mail(_: str) -> None:
+            began.set()
+            returned.wait(60)
+
+        with job.flow() as flow, ThreadPoolExecutor() as pool:
+            for person in ["ann", "bob"]:
+                call = pool.submit(flow.step, person, lambda: mail(person))  # noqa: B023
+                if person == "bob":
+                    call.add_done_callback(lambda _: returned.set())
+                began.wait(60)
+
+    assert finish_blocking(broker, handle).last_error.startswith(CHANGED)
 
 
 def test_a_blocking_function_runs_in_its_callers_thread_unless_it_has_a_timeout(broker: dict[str, str]) -> None:

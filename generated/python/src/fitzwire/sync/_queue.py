@@ -119,7 +119,7 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
     def flow(self) -> AbstractContextManager[Flow, None]:
         """Opens the job's steps and waits, for `with job.flow() as flow`: see `fitzwire.QueueMessage.flow`.
 
-        A suspension leaves the block as `fitzwire.JobSuspended`, which a handler should let pass.
+        A suspension leaves the block as a `BaseException`, which `except Exception` does not catch.
         """
         return FlowBlock(self._loop, lambda: open_scope(self._inner, blocking=True), self.cancelled)
 

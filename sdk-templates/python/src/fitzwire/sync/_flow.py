@@ -12,8 +12,10 @@ from functools import partial
 from typing import Any, Final, TypeAlias, TypeVar, overload
 
 from .._base.clock import Seconds
+from .._base.error import FitzError
 from .._base.threads import Work, in_thread, work_for
 from .._gen.queue_methods import QueueParent
+from .._queue.scope.closures import Closure
 from .._queue.scope.run import Run
 from .._queue.scope.values import FlowSignal, StepJob
 from .._values.codec import Kind
@@ -96,17 +98,19 @@ class Flow(Handle[Run]):
 
         fn runs in this thread. With a timeout it runs in another one, and should check `cancelled`.
         """
+        closure = Closure(name, fn)
 
         def call(here: Start, ordered: bool) -> Awaitable[T]:
             return self._inner.step(
-                name, awaiting(in_thread if timeout else here, fn), type, attempts, timeout, ordered
+                name, awaiting(in_thread if timeout else here, fn), closure, type, attempts, timeout, ordered
             )
 
         return self._serve(call)
 
     def send(self, name: str, fn: Callable[[QueueParent], object]) -> None:
         """Calls fn in this thread to send children, unless an earlier run has: see `fitzwire.Flow.send`."""
-        self._serve(lambda here, ordered: self._inner.send(name, awaiting(here, fn), ordered))
+        closure = Closure(name, fn)
+        self._serve(lambda here, ordered: self._inner.send(name, awaiting(here, fn), closure, ordered))
 
     @overload
     def wait(
@@ -191,4 +195,9 @@ class FlowBlock:
         return Flow(self._run, self._cancelled)
 
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
-        self._loop.end(lambda: self._run.close(error))
+        try:
+            self._loop.end(lambda: self._run.close(error))
+        except FitzError as cause:
+            if cause.code == "job.suspended":  # an `except Exception` around the block must not take it for a failure
+                raise FlowEnded from cause
+            raise

@@ -4,13 +4,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from datetime import timedelta
 from typing import Any, TypeAlias, TypeVar, overload
 
 from ..._base.clock import Seconds
 from ..._gen.queue_methods import QueueParent
 from ..._values.codec import Kind
+from .closures import Closure
 from .run import Run
 from .values import FlowSignal, StepJob
 
@@ -37,9 +38,10 @@ class Flow:
     def __init__(self, run: Run) -> None:
         self._run = run
 
+    # `step` and `send` are plain functions, so that they see their function's variables when they are called.
     # mypy cannot infer T from the union in FlowFunction, so each of its members has an overload.
     @overload
-    async def step(
+    def step(
         self,
         name: str,
         fn: Callable[[], Awaitable[T]],
@@ -47,10 +49,10 @@ class Flow:
         *,
         attempts: int | None = None,
         timeout: Seconds | timedelta | None = None,
-    ) -> T: ...
+    ) -> Coroutine[Any, Any, T]: ...
 
     @overload
-    async def step(
+    def step(
         self,
         name: str,
         fn: Callable[[], T],
@@ -58,9 +60,9 @@ class Flow:
         *,
         attempts: int | None = None,
         timeout: Seconds | timedelta | None = None,
-    ) -> T: ...
+    ) -> Coroutine[Any, Any, T]: ...
 
-    async def step(
+    def step(
         self,
         name: str,
         fn: FlowFunction[T],
@@ -68,7 +70,7 @@ class Flow:
         *,
         attempts: int | None = None,
         timeout: Seconds | timedelta | None = None,
-    ) -> T:
+    ) -> Coroutine[Any, Any, T]:
         """Returns a step's stored value. If there is none, it first calls fn and stores what that returns.
 
         fn runs at least once: a crash before its value is stored repeats it. A plain function runs on the event loop,
@@ -79,6 +81,9 @@ class Flow:
         too. If it escapes the handler before that, the job is retried, or becomes a dead letter if the error was a
         `FinalError` or `attempts` was set and is used up. A stored failure that escapes makes a dead letter.
 
+        For concurrent steps, bind a loop's variable with `functools.partial`. A lambda would see its last value, and is
+        rejected.
+
         A step that the handler cancels, as `asyncio.timeout` does, must be cancelled in every later run too.
 
         attempts: How often fn is tried, with exponential backoff. The default is 3, or the job's `max_attempts` if that
@@ -87,15 +92,15 @@ class Flow:
         it still runs then, no try follows. A function in `asyncio.to_thread` is cancelled only after those 5 s, because
         its thread cannot be stopped. None or zero sets no limit.
         """
-        return await self._run.step(name, fn, type, attempts, timeout)
+        return self._run.step(name, fn, Closure(name, fn), type, attempts, timeout)
 
-    async def send(self, name: str, fn: Callable[[QueueParent], object]) -> None:
+    def send(self, name: str, fn: Callable[[QueueParent], object]) -> Coroutine[Any, Any, None]:
         """Calls fn to send children, unless an earlier run has. Use `wait` or `first` with the name to wait for them.
 
         fn passes its argument as `parent` to one send, batch or commit. A batch may be empty. fn is not tried again:
         its error ends the flow and leaves the block.
         """
-        await self._run.send(name, fn)
+        return self._run.send(name, fn, Closure(name, fn))
 
     @overload
     async def wait(

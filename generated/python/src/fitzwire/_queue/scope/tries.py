@@ -78,7 +78,9 @@ class Function:
             self.check_wanted()
             value = self._fn()
             return Try(value=await value if isawaitable(value) else value)
-        except (Exception, asyncio.CancelledError) as error:
+        except (SystemExit, KeyboardInterrupt, GeneratorExit):
+            raise
+        except BaseException as error:
             return Try(error=error)
 
     async def try_once(self, timeout: Seconds | None) -> Try:

@@ -20,6 +20,7 @@ from ..._gen.queue import QUEUE_STEPS, QueueStep
 from ..._gen.queue_methods import QueueMethods, QueueParent
 from ..._gen.session import Capability
 from ..flow import StepRequests, check_function, timeout_ms
+from .closures import Closure, Closures
 from .errors import Rejected, Stopped
 from .failures import Failures
 from .lifetime import Lifetime
@@ -90,6 +91,8 @@ class Run:
         self._message = message
         self._job = job
         self._blocking = blocking
+        self._closures = Closures(blocking)
+        self._unbegun: list[str] = []  # the names of the calls that were made after the code had returned
 
     def reject_other_use(self) -> FitzError:
         """Rejects a second scope or a deprecated call, and returns the error."""
@@ -104,6 +107,7 @@ class Run:
             if life.current_step() is not None:
                 raise Rejected(name, defaults.FLOW_INSIDE_STEP_MESSAGE)
             if life.returned:
+                self._unbegun.append(str(name))
                 raise Stopped
             if self.waiting is not None:
                 raise Rejected(name, defaults.FLOW_DURING_WAIT_MESSAGE)
@@ -117,6 +121,7 @@ class Run:
         self,
         name: str,
         fn: Callable[[], Any],
+        closure: Closure,
         kind: object,
         attempts: int | None,
         timeout: Seconds | timedelta | None,
@@ -132,16 +137,18 @@ class Run:
                 timeout=None if timeout is None else check_span("timeout", timeout) or None,
             )
             values = Values(kind, self._message.route)
-            return await StepCall(self, name, self.names.begin_step(name, ordered), fn, values, limits).result()
+            with self._closures.using(closure):
+                return await StepCall(self, name, self.names.begin_step(name, ordered), fn, values, limits).result()
 
-    async def send(self, name: str, fn: Callable[[QueueParent], Any], ordered: bool = True) -> None:
+    async def send(self, name: str, fn: Callable[[QueueParent], Any], closure: Closure, ordered: bool = True) -> None:
         async with self._calling(name, ordered):
             check_name(name)
             if not callable(fn):
                 raise invalid(f"send takes a function that takes the parent, not {type(fn).__name__}")
             step = self.names.begin_send(name, ordered)
             try:
-                await send(self, step, fn)
+                with self._closures.using(closure):
+                    await send(self, step, fn)
             finally:
                 self.names.end(name)
 
@@ -212,6 +219,9 @@ class Run:
                 return self.failures.attach_originals(error)
             for unseen in self.failures.unseen_errors():
                 self._job.report_error(unseen)
+            for name in self._unbegun:
+                text = f'step "{name}" has not run, because the flow\'s code returned without awaiting it'
+                self._job.report_error(RuntimeError(text))
             return None
         if self._blocking or not life.handler_cancelled:
             raise life.cause from life.cause.__cause__
