@@ -286,6 +286,27 @@ test('a step that is not awaited runs, and its failure is no unhandled rejection
   assert.deepEqual([outcome, stored], [QueueOutcome.complete, ['audit']]);
 });
 
+test('a call that begins after the code has returned is reported', async (t) => {
+  const { resultOf, reports } = await shop(t);
+  await resultOf(async (flow) => {
+    const charge = flow.step('charge', () => {});
+    charge.then(() => flow.step('ship', () => {})).catch(() => {});
+  });
+  assert.deepEqual(
+    reports.map(({ name, error }) => [name, (error as Error).message]),
+    [['fitz.queue.handler_failed', `step "ship" has not run, because the flow's code returned without awaiting it`]],
+  );
+});
+
+test('a handler that does not await its flow makes a dead letter', async (t) => {
+  const { handle } = await shop(t);
+  const { outcome, reason } = await handle((job) => {
+    void job.flow((flow) => flow.step('ship', () => {}));
+  });
+  assert.equal(outcome, QueueOutcome.reject);
+  assert.match(reason ?? '', /the handler has returned before its flow/);
+});
+
 test('a step that another SDK has abandoned never returns, and is rejected after its time', async (t) => {
   const { route, id, run, pass } = await shop(t);
   const [job] = await jobs.receive(route);

@@ -58,6 +58,7 @@ export class FlowRun {
   readonly #handling: Handling;
   readonly #calls: Set<Promise<void>> = new Set(); // the ends of the calls in flight
   readonly #failedSteps: Map<CallResult<unknown>, StepFailed> = new Map();
+  readonly #unbegun: Set<string> = new Set(); // the names of the calls that were made after the code had returned
   readonly #invocations: Set<Invocation> = new Set();
   readonly #over: Deferred<void> = new Deferred(); // resolves when the scope has ended, or its code has
   readonly #unwound: Deferred<void> = new Deferred(); // resolves when the code has ended, or is stuck in a call
@@ -65,6 +66,7 @@ export class FlowRun {
   /** While it is `returning`, calls that have begun may still store failures and make their first try. */
   #code: 'running' | 'returning' | 'closed' = 'running';
   #finished = false; // the code has returned, and its failures are stored
+  #left = false; // `perform` has settled
   #end: { readonly cause: unknown } | undefined;
   #closedError: FitzError | undefined;
   #waiting: string | undefined;
@@ -103,6 +105,7 @@ export class FlowRun {
     if (this.#code === 'returning') await this.#finish();
     await this.#join();
     stopListening();
+    this.#left = true;
     if (this.#end !== undefined) throw this.#end.cause;
     if (result !== undefined && 'value' in result) {
       this.#reportUnseenFailures();
@@ -116,6 +119,17 @@ export class FlowRun {
   #reportUnseenFailures(): void {
     const ignored = [...this.#failedSteps].filter(([result]) => !result.observed).map(([, error]) => error);
     for (const error of [...ignored, ...this.failures.unseenErrors()]) reportHandler(this.engine, this.message, error);
+    for (const name of this.#unbegun) {
+      const text = `step ${quote(name)} has not run, because the flow's code returned without awaiting it`;
+      reportHandler(this.engine, this.message, new Error(text));
+    }
+  }
+
+  /** Follows the handler's return. If the flow still runs, it rejects the job and returns true. */
+  rejectIfUnfinished(): boolean {
+    if (this.#left || this.#end !== undefined || this.#settled) return false;
+    this.#reject('flow: the handler has returned before its flow. Await or return the promise of flow');
+    return true;
   }
 
   /** Lists the steps, and returns whether the code may run. */
@@ -289,6 +303,7 @@ export class FlowRun {
   }
 
   #admit(name: string): void {
+    if (this.#code === 'returning') this.#unbegun.add(name);
     this.check();
     if ([...this.#invocations].some((invocation) => isInScope(invocation))) {
       this.distrustCaller();

@@ -170,6 +170,7 @@ export class QueueMessage {
   #result: Uint8Array | undefined;
   #fatal: Fatal | undefined;
   #flow: Steps | undefined; // made on first use
+  #flowResult: Promise<unknown> | undefined;
   #run: FlowRun | undefined; // once `flow` has opened its scope
 
   /** @internal */
@@ -225,6 +226,11 @@ export class QueueMessage {
   /** Resolves when the calls of `wait` and `sleep` so far have ended. @internal */
   get waits(): Promise<unknown> | undefined {
     return this.#flow?.waits;
+  }
+
+  /** Notes that the handler has returned, which its flow must have done before. @internal */
+  noteHandlerReturned(): void {
+    if (this.#run?.rejectIfUnfinished()) this.#flowResult?.catch(() => {}); // the worker reports that error
   }
 
   /** Resolves when the running steps of a failed handler have ended. @internal */
@@ -491,7 +497,9 @@ export class QueueMessage {
       this.#run = run;
       return await run.perform(() => body(new Flow(run)));
     };
-    return quietly(open());
+    const result = quietly(open());
+    this.#flowResult ??= result;
+    return result;
   }
 
   /**

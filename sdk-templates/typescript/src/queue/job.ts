@@ -137,6 +137,7 @@ export class Job implements Handling {
     try {
       await this.#call();
       if (this.#commit !== undefined) await this.#commit; // a completion that overtook it would make it fail
+      this.message.noteHandlerReturned();
       if (this.message.waits !== undefined) await this.message.waits; // a completion would remove a suspended job
       if (this.#postponed !== undefined && !this.cancelled) await this.message.finishSteps();
       this.#detectStall(engine.clock.now());
