@@ -28,7 +28,8 @@ type FlowSignal[T any] struct {
 
 // Wait returns the next signal of a name, which QueueClient.Signal sends, or nil after the timeout. The timeout counts
 // from the first run that gets here, is rounded up to milliseconds, and is at most a year. Zero means no timeout, and a
-// negative one has passed. A deadline of ctx is no substitute, because no code runs while the job waits.
+// negative one has passed. A deadline of ctx is no substitute, because no code runs while the job waits: a wait
+// without a timeout is rejected if the flow's code has set one.
 //
 // The value is read as JSON, and a []byte as it is. A string or an any also takes text that is not JSON. An empty value
 // is the empty string, or else null.
@@ -163,6 +164,10 @@ func (f *Flow) beginWait(
 	const longest = bounds.QueueRetryDelayMsMax * time.Millisecond
 	if w.timeout > longest {
 		return f.reject(w.name, fmt.Sprintf("waits at most %v, not %v", longest, w.timeout))
+	}
+	deadline, _ := ctx.Deadline()
+	if ofRun, _ := f.ctx.Deadline(); !w.timed && !deadline.IsZero() && !deadline.Equal(ofRun) {
+		return f.reject(w.name, "has a context with a deadline, which cannot end a wait. Give the wait a timeout instead")
 	}
 	holdsBack := false
 	_, err = f.admit(ctx, w.name, func(inOpener bool) (sentence string) {

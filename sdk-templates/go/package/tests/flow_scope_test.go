@@ -107,6 +107,26 @@ func TestSuspensionLeavesTheScopeWhateverItsCodeDoes(t *testing.T) {
 	})
 }
 
+// Q-176
+func TestDeadlineInPlaceOfAWaitsTimeoutIsRejected(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		r := x.handle(func(ctx context.Context, m *fitz.QueueMessage) error {
+			ctx, cancel := context.WithTimeout(ctx, 2*time.Hour) // limits one run
+			defer cancel()
+			return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
+				_, err := x.client.Queue().Signal(ctx, jobs, x.id, "paid", nil, nil)
+				_, waitErr := flow.Wait(ctx, "paid", 0)
+				limited, cancel := context.WithTimeout(ctx, time.Hour)
+				defer cancel()
+				x.note(err, waitErr, flow.Sleep(limited, "nap", 0))
+				_, err = flow.Wait(limited, "approval", 0)
+				return err
+			})
+		})
+		x.want(r, "dead 1", `"approval" has a context with a deadline`, "<nil> <nil> <nil>")
+	})
+}
+
 // Q-178: the loops run in the goroutine of the scope and in another.
 func TestLoopThatIgnoresErrorsDoesNotSpin(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
