@@ -9,6 +9,19 @@ public sealed partial class InterruptedStepTests
     private Task<string[]> StepsAsync(ulong id) =>
         _sender.Queue.StepsAsync(Jobs, id).Select(step => step.Name).ToArrayAsync().AsTask();
 
+    /// <summary>
+    /// Lets whole seconds pass, with a request after each. The manual clock would otherwise reach the peer timeout
+    /// before the broker has answered a heartbeat.
+    /// </summary>
+    private async Task PassInPartsAsync(TimeSpan time)
+    {
+        for (TimeSpan second = TimeSpan.FromSeconds(1); time > TimeSpan.Zero; time -= second)
+        {
+            await _time.PassAsync(second);
+            await _worker.Queue.InfoAsync(Jobs).WaitAsync(Patience);
+        }
+    }
+
     [Fact]
     public async Task AFlowsValueIsResentThroughAnOutage()
     {
@@ -70,7 +83,7 @@ public sealed partial class InterruptedStepTests
         var options = new ConsumeOptions { Timeout = timesOut ? TimeSpan.FromSeconds(1) : default };
         Task<QueueJobRecord> delivered = DeliverAsync((job, _) => job.FlowAsync(RunAsync), options: options);
         await ready.Task.WaitAsync(Patience);
-        await _time.PassAsync(timesOut ? options.Timeout : Defaults.QueueFailureJoinMax);
+        await PassInPartsAsync(timesOut ? options.Timeout : Defaults.QueueFailureJoinMax);
         QueueJobRecord record = await delivered;
         Assert.Equal((QueueJobState.Dead, reason), (record.State, record.LastError));
         Assert.Empty(await StepsAsync(record.Id));
@@ -122,7 +135,7 @@ public sealed partial class InterruptedStepTests
             }),
             id);
         Task step = await awaited.Task.WaitAsync(Patience);
-        await _time.PassAsync(Defaults.FlowAbandonedGrace);
+        await PassInPartsAsync(Defaults.FlowAbandonedGrace);
         Assert.False(step.IsCompleted);
         await _time.PassAsync(TimeSpan.FromSeconds(2));
         Assert.EndsWith($"step \"ship\" {Defaults.FlowNotAbandonedMessage}", (await delivered).LastError);

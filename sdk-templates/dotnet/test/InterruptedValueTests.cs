@@ -75,7 +75,7 @@ public sealed partial class InterruptedStepTests
         Deferred begun = new(), late = new(), raced = new(), later = new();
         Task<QueueJobRecord> delivered = DeliverAsync((job, _) => job.FlowAsync(RaceAsync), id);
         await begun.Task.WaitAsync(Patience);
-        await PassAsync(limit - second);
+        await PassInPartsAsync(limit - second);
         OnReply(Operations.AttachmentRead, reply =>
         {
             _time.Advance(second); // the abandoned step's time runs out
@@ -83,20 +83,11 @@ public sealed partial class InterruptedStepTests
         });
         late.SetResult();
         await raced.Task.WaitAsync(Patience);
-        await PassAsync(staysAwaited ? 2 * limit : second);
+        await PassInPartsAsync(staysAwaited ? 2 * limit : second);
         later.SetResult();
         QueueJobRecord record = await delivered;
         if (staysAwaited) Assert.EndsWith($"step \"ship\" {Defaults.FlowNotAbandonedMessage}", record.LastError);
         else Assert.Equal((QueueJobState.Completed, ""), (record.State, record.LastError));
-
-        async Task PassAsync(TimeSpan time) // in parts, so that the broker can answer heartbeats in between
-        {
-            for (; time > TimeSpan.Zero; time -= second)
-            {
-                await _time.PassAsync(second);
-                await _worker.Queue.InfoAsync(Jobs).WaitAsync(Patience);
-            }
-        }
 
         async Task RaceAsync(Flow flow)
         {
