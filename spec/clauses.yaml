@@ -260,6 +260,8 @@ clauses:
   Q-163: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestSuspensionResetsAttemptsOnRequest}]}
   Q-164: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestEndWaitEndsOnlyADeadline}]}
   Q-165: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestFailureIsListedWhereTheHandlerGotIt}]}
+  Q-166: {proof: [{scenario: queue/FLOW-OLD-HANDLER}, {test: broker/queue TestOldHandlerHandsBackAJobOfTheScope}, {test: broker/queue TestOldWorkerHandsBackAJobWithALargeValue}]}
+  Q-167: {proof: [{scenario: queue/FLOW-OLD-HANDLER}, {test: broker/queue TestUntakenSignalIsLogged}]}
   Q-135: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-SDK-SENDS}]}
   Q-136: {proof: [{scenario: queue/FLOW-AFTER}, {scenario: queue/FLOW-SDK-SENDS}, {test: broker/queue TestCommitWithAnInvalidStepStoresNothing}]}
   Q-137: {proof: [{scenario: queue/FLOW-TIMEOUT}, {scenario: queue/FLOW-AFTER}, {test: broker/queue TestParentSeesTheSameFailuresInEveryRun}]}

@@ -23,6 +23,7 @@ type attempts struct {
 	family         *family
 	deadLetters    int // in that second
 	failedSteps    int // likewise
+	untakenSignals int // likewise the jobs that have completed without taking a signal
 }
 
 // fate is an outcome with its times. It is first written and then published.
@@ -228,6 +229,18 @@ func (a *attempts) reportFailedStep(j *backlog.Job, reason string) {
 	}
 }
 
+// reportUntakenSignals logs the signals that a completed job leaves behind. Their senders were told that they are stored.
+func (a *attempts) reportUntakenSignals(j *backlog.Job) {
+	f := a.family
+	if steps := f.Flows.Untaken(j.ID); len(steps) > 0 && a.countLine(&a.untakenSignals) {
+		first, count := steps[0], len(steps)
+		f.Then(func() {
+			f.Log.Warn("a job has completed without taking a signal", "family", f.Number, "route", j.Queue.Route.Text(),
+				"id", strconv.FormatUint(j.ID, 10), "step", first, "count", count)
+		})
+	}
+}
+
 // countLine counts an event of this second, and reports whether it gets a log line of its own.
 func (a *attempts) countLine(count *int) bool {
 	if !a.Links().Filed() {
@@ -237,7 +250,7 @@ func (a *attempts) countLine(count *int) bool {
 	return *count <= bounds.QueueDeadLoggedMax
 }
 
-// Expire logs how many dead letters and failed steps got no log line of their own.
+// Expire logs how many of those events got no log line of their own.
 func (a *attempts) Expire() {
 	if f, count := a.family, a.deadLetters-bounds.QueueDeadLoggedMax; count > 0 {
 		f.Then(func() { f.Log.Warn("more dead letters", "family", f.Number, "count", count) })
@@ -245,7 +258,10 @@ func (a *attempts) Expire() {
 	if f, count := a.family, a.failedSteps-bounds.QueueDeadLoggedMax; count > 0 {
 		f.Then(func() { f.Log.Warn("more failed steps", "family", f.Number, "count", count) })
 	}
-	a.deadLetters, a.failedSteps = 0, 0
+	if f, count := a.family, a.untakenSignals-bounds.QueueDeadLoggedMax; count > 0 {
+		f.Then(func() { f.Log.Warn("more jobs have not taken a signal", "family", f.Number, "count", count) })
+	}
+	a.deadLetters, a.failedSteps, a.untakenSignals = 0, 0, 0
 }
 
 // FlushLog logs the counts of dead letters that are still held back. It is for the end of the broker.

@@ -36,6 +36,8 @@ func (d *Domain) AwaitStep(s peer.Session, call peer.Call, r pattern.Route, req 
 		}
 		if !j.HeldBy(j.Holder(), req.Token, now) {
 			f.answerStaleAwait(s, call, j, name)
+		} else if unfit := checkReader(s, j, f.Flows.Node(j.ID).Step(name), req.ResetAttempts); unfit != nil {
+			f.ReplyError(s, call, unfit.Code, unfit.Text)
 		} else if rejection := cmp.Or(badAny, f.checkWait(j, name, anyOf)); rejection != nil {
 			noteFatal(j, rejection)
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
@@ -99,6 +101,7 @@ func (f *family) await(
 	s peer.Session, call peer.Call, j *backlog.Job, name string, anyOf []string, req *wire.QueueAwaitStepRequestView,
 ) {
 	f.skipOccurrence(j)
+	f.Flows.Take(j.ID, name)
 	changes := &settlements{}
 	if replacesAny(f.Flows.Node(j.ID).Step(name), anyOf) {
 		changes.steps = append(changes.steps, f.Flows.SetAny(&changes.batch, j, name, anyOf))

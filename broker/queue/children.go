@@ -83,6 +83,9 @@ func (p *parentStep) check(f *family, planned int) *domain.Rejection {
 	if p.job == nil || p.job.Erased() {
 		return reject(wire.CodeQueueMessageNotFound, fmt.Sprintf("the parent job %d has ended, or is not in that queue", p.ID))
 	}
+	if unfit := rejectUnfit(p.job); unfit != nil {
+		return unfit
+	}
 	return noteFatal(p.job, p.checkStep(f, planned))
 }
 

@@ -52,6 +52,7 @@ type family struct {
 	pauseWarning   timer.Reminder
 	historyWarning timer.Reminder
 	resultWarning  timer.Reminder
+	unfitWarning   timer.Reminder
 }
 
 // Init is part of domain.Initialized.

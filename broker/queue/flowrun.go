@@ -36,7 +36,7 @@ func (f *family) mayComplete(j *backlog.Job, token uint64) bool {
 	if after := n.Step(flow.After); n.StepCount() == 1 && after != nil && after.HasJobs() && !after.Children {
 		return true // that step suspends no delivery
 	}
-	return token != 0 && token == j.Token() && !j.WasSuspended()
+	return token != 0 && token == j.Token() && !j.WasSuspended() && j.Run().Unfit == ""
 }
 
 // hasBegunFlow reports whether replacing the job would abandon a flow that is partly done.

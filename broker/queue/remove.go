@@ -97,6 +97,7 @@ func (f *family) remove(batch *store.Batch, j *backlog.Job, e ending) removal {
 	if x.completed {
 		f.Flows.Complete(batch, j, e.result.Value) // first, so that a mirror never takes the job for cancelled
 		f.Jobs.Supersede(batch, j)
+		f.attempts.reportUntakenSignals(j)
 	} else {
 		f.Jobs.PassPlace(batch, j)
 	}

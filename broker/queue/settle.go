@@ -71,6 +71,11 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 			if x.Pause > 0 && j != nil && j.HeldBy(session, x.Token, now) {
 				f.pauseForHandler(j, &x, now)
 			}
+			if j != nil && j.Run().Unfit != "" && !x.Unstarted && j.HeldBy(session, x.Token, now) {
+				changes.handBack(f, j)
+				counts[wire.QueueOutcomeSnooze]++
+				continue
+			}
 			accepted := accepts(j, session, &x, now) && f.mayComplete(j, x.Token)
 			if accepted && (!changes.losesResult(f, j, &x) || j.HeldBy(j.Holder(), x.Token, now)) {
 				changes.write(f, j, &x, reportedFailure(s, &x, changes.noRoom))

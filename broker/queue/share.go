@@ -117,6 +117,9 @@ func (s *Share) Check() *domain.Rejection {
 			})
 			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueMessageNotFound, Text: "the message is already completed or removed"}
 		}
+		if unfit := rejectUnfit(p.job); unfit != nil {
+			return &domain.Rejection{Part: p.index, Code: unfit.Code, Text: unfit.Text}
+		}
 		if !f.mayComplete(p.job, p.settlement.Token) {
 			const text = "this delivery of the job was suspended, or is not its latest"
 			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueMessageNotFound, Text: text}

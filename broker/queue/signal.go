@@ -49,6 +49,9 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 			return
 		}
 		f.skipOccurrence(j)
+		if j.Awaits() != next {
+			f.Flows.NoteUntaken(j.ID, next)
+		}
 		var c change
 		step := f.Flows.SetSignal(&c.batch, j, next, key, value)
 		c.publish = func() { f.Flows.Publish(step) }

@@ -34,13 +34,20 @@ func (d *Domain) StepJobs(s peer.Session, call peer.Call, r pattern.Route, req w
 			f.keptStepJobs(s, call, r, req.Owned())
 			return
 		}
-		if f.present(s, call, r, req.MessageID) == nil {
+		j := f.present(s, call, r, req.MessageID)
+		if j == nil {
 			return
 		}
 		step := f.Flows.Node(req.MessageID).Step(name)
 		if step == nil {
 			f.ReplyError(s, call, wire.CodeQueueBadRequest, fmt.Sprintf("the job has no step %q", name))
 			return
+		}
+		if runsJob(s, j) {
+			if unfit := checkResultsReader(s, j, step); unfit != nil {
+				f.ReplyError(s, call, unfit.Code, unfit.Text)
+				return
+			}
 		}
 		jobs, reply := pageOfStepJobs(step, req.Start)
 		f.whenDurable(s, call, step.Writing(), func(call peer.Call) { f.answerStepJobs(s, call, step, jobs, reply) })

@@ -6,6 +6,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
@@ -56,8 +57,12 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 			return
 		}
 		steps, rejection := selectSteps(f.Flows.Node(req.MessageID), &req)
+		opensScope := req.HasScopeToken && j.HeldBy(j.Holder(), req.ScopeToken, now)
+		if opensScope {
+			j.Note(func(run *backlog.Run) { run.InScope, run.Unfit = true, "" })
+		}
 		if rejection == nil && req.HasName && !req.Finished { // with that option, no handler asks
-			rejection = f.beginStep(j, string(req.Name))
+			rejection = f.readBeforeFunction(s, j, string(req.Name), req.OmitValues)
 		}
 		if rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
@@ -65,10 +70,24 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 		}
 		reply, omitValues := pageOfSteps(steps, now), req.OmitValues
 		steps = steps[:len(reply.Steps)]
+		if opensScope {
+			listAsNotClosed(reply.Steps, f.Flows.Untaken(j.ID))
+		}
 		f.whenDurable(s, call, slices.ContainsFunc(steps, (*flow.Step).Writing), func(call peer.Call) {
 			f.answerSteps(s, call, steps, reply, omitValues)
 		})
 	})
+}
+
+// readBeforeFunction returns why a step cannot be read by its name, as a handler does before the step's function.
+func (f *family) readBeforeFunction(s peer.Session, j *backlog.Job, name string, omitValues bool) *domain.Rejection {
+	if runsJob(s, j) && !omitValues {
+		if unfit := checkReader(s, j, f.Flows.Node(j.ID).Step(name), false); unfit != nil {
+			return unfit
+		}
+		f.Flows.Take(j.ID, name)
+	}
+	return f.beginStep(j, name)
 }
 
 // selectSteps returns the steps that a request asks for. n may be nil.
@@ -112,6 +131,15 @@ func pageOfSteps(steps []*flow.Step, now clock.Instant) *wire.QueueStepsReply {
 		reply.Steps = append(reply.Steps, described)
 	}
 	return reply
+}
+
+// listAsNotClosed makes the scope ask for the signals that it takes. It would answer a wait from the listing otherwise.
+func listAsNotClosed(listed []wire.QueueStep, untaken []string) {
+	for i := range listed {
+		if step := &listed[i]; slices.Contains(untaken, step.Name) {
+			step.Closed, step.HasClosed = false, false
+		}
+	}
 }
 
 // answerSteps reads the values and failures of a page and replies, without the lock.

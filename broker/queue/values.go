@@ -42,13 +42,16 @@ func (f *family) holdValue(v rows.Value) (*store.Hold, *domain.Rejection) {
 	return hold, nil
 }
 
+// readsFiles reports whether a session can fetch a large value.
+func readsFiles(s peer.Session) bool { return s.Wants(wire.CapJobHistory) && s.Wants(wire.CapTransfer) }
+
 // offerOrReject keeps the file of a value readable, so that a reply may name it. The file may be absent. If the client
 // cannot fetch it, and would take the value for an empty one, it answers the request and returns false.
 func (f *family) offerOrReject(s peer.Session, call peer.Call, file store.File) bool {
 	if !file.Present() {
 		return true
 	}
-	if !s.Wants(wire.CapJobHistory) || !s.Wants(wire.CapTransfer) {
+	if !readsFiles(s) {
 		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, fmt.Sprintf(
 			"a step's value or a completed job's result has %d bytes, and this client reads at most %d; upgrade its SDK",
 			file.Size, bounds.QueueResultBytesMax))

@@ -2109,6 +2109,8 @@ layouts["queue.steps.request"] = {
     doc = "Also find a completed or cancelled job, if its queue has keep_history."},
   {name = "omit_values", kind = "bool", presence = "tail_flag",
     doc = "List the steps without their values, which may be large."},
+  {name = "scope_token", kind = "number", size = 8, presence = "tail_flag",
+    doc = "The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it stores."},
 }
 layouts["queue.steps.reply"] = {
   {name = "next", kind = "string", presence = "flag",

@@ -1598,7 +1598,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x6ea044eae7fbf484n;
+var specFingerprint = 0x8a95ff0a125e7ac8n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -829,6 +829,7 @@ var All = []httpshape.Endpoint{
 		{Name: "after", Kind: "string", Path: "After?", Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "finished", Kind: "bool", Path: "Finished?"},
 		{Name: "omit_values", Kind: "bool", Path: "OmitValues?"},
+		{Name: "scope_token", Kind: "long", Path: "ScopeToken?", Max: 18446744073709551615},
 		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "next", Kind: "string", Path: "Next?"},

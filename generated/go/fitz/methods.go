@@ -2530,8 +2530,8 @@ type QueueRetryNowOptions struct {
 }
 
 // RetryNow makes every job that waits out a backoff or snooze due now, and returns their number once that is
-// durable. Jobs that still wait for the delay of their sending stay as they are, and so do dead letters. It fails
-// with conn.unsupported if the broker lacks the capability job_steering.
+// durable. Jobs that wait for the time of their send or of a reschedule stay as they are, and so do dead letters.
+// It fails with conn.unsupported if the broker lacks the capability job_steering.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2682,6 +2682,10 @@ type QueueStepsOptions struct {
 	// List the steps without their values, which may be large. The default is false. Setting it fails with
 	// conn.unsupported if the broker lacks the capability job_history.
 	OmitValues bool
+	// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
+	// stores. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+	// flow_scope.
+	ScopeToken *uint64
 }
 
 // Steps yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
@@ -2708,6 +2712,9 @@ func (c *QueueClient) Steps(ctx context.Context, route string, messageID uint64,
 	}
 	if o.OmitValues {
 		request.OmitValues, request.HasOmitValues = o.OmitValues, true
+	}
+	if o.ScopeToken != nil {
+		request.ScopeToken, request.HasScopeToken = *o.ScopeToken, true
 	}
 	listing := paged(&e, func(cursor string, resumed bool) (listingPage[wire.QueueStep, string], error) {
 		request := request // each loop over the result starts from the first page
@@ -2822,7 +2829,8 @@ type QueueRetryDeadOptions struct {
 
 // RetryDead requeues a dead letter at its place in its group, with all its attempts, and returns once that is
 // durable. If it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It
-// fails with conn.unsupported if the broker lacks the capability job_states.
+// rejects a superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability
+// job_states.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.message_not_dead, queue.retry_blocked, queue.backend_error.

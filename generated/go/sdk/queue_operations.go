@@ -836,6 +836,9 @@ var QueueStepsOperation = Operation{
 		if m.(*wire.QueueStepsRequest).HasOmitValues {
 			needs |= wire.CapJobHistory
 		}
+		if m.(*wire.QueueStepsRequest).HasScopeToken {
+			needs |= wire.CapFlowScope
+		}
 		return needs
 	},
 	ReadOnly: true,
@@ -844,7 +847,7 @@ var QueueStepsOperation = Operation{
 
 // QueueSteps: read one page of a job's steps. The broker may reject it with queue.bad_request, queue.unauthorized,
 // queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
-//
+//
 func QueueSteps(ctx context.Context, c Caller, request *wire.QueueStepsRequest) (reply wire.QueueStepsReply, err error) {
 	err = c.Exchange(ctx, &QueueStepsOperation, request.Route, request, &reply)
 	return reply, err

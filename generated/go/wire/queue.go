@@ -10881,7 +10881,7 @@ func (v *QueueAwaitStepReplyView) read(r *codec.Reader) {
 
 // QueueStepsRequest asks for queue.steps (message 237). Read one page of a job's steps.
 //
-// Rules.
+// Rules.
 type QueueStepsRequest struct {
 	// The job's queue; at most route_bytes_max bytes.
 	Route string
@@ -10900,12 +10900,16 @@ type QueueStepsRequest struct {
 	// List the steps without their values, which may be large; on the wire only with HasOmitValues.
 	OmitValues    bool
 	HasOmitValues bool
+	// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it stores;
+	// on the wire only with HasScopeToken.
+	ScopeToken    uint64
+	HasScopeToken bool
 }
 
 // Sizes of a QueueStepsRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStepsRequestMinSize = 14
-	QueueStepsRequestMaxSize = 4378
+	QueueStepsRequestMaxSize = 4387
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10936,17 +10940,23 @@ func (m *QueueStepsRequest) write(w *codec.Writer) {
 	if m.HasAfter {
 		w.String(&fieldQueueStepsRequest_After, m.After, bounds.QueueStepNameBytesMax)
 	}
-	if m.HasFinished || m.HasOmitValues {
+	if m.HasFinished || m.HasOmitValues || m.HasScopeToken {
 		w.Bool(m.HasFinished)
 	}
 	if m.HasFinished {
 		w.Bool(m.Finished)
 	}
-	if m.HasOmitValues {
+	if m.HasOmitValues || m.HasScopeToken {
 		w.Bool(m.HasOmitValues)
 	}
 	if m.HasOmitValues {
 		w.Bool(m.OmitValues)
+	}
+	if m.HasScopeToken {
+		w.Bool(m.HasScopeToken)
+	}
+	if m.HasScopeToken {
+		w.U64(m.ScopeToken)
 	}
 }
 
@@ -10962,6 +10972,8 @@ type QueueStepsRequestView struct {
 	HasFinished   bool
 	OmitValues    bool
 	HasOmitValues bool
+	ScopeToken    uint64
+	HasScopeToken bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10986,6 +10998,8 @@ func (v *QueueStepsRequestView) Owned() QueueStepsRequest {
 		HasFinished:   v.HasFinished,
 		OmitValues:    v.OmitValues,
 		HasOmitValues: v.HasOmitValues,
+		ScopeToken:    v.ScopeToken,
+		HasScopeToken: v.HasScopeToken,
 	}
 }
 
@@ -11010,11 +11024,17 @@ func (v *QueueStepsRequestView) read(r *codec.Reader) {
 	if v.HasOmitValues {
 		v.OmitValues = r.Bool(&fieldQueueStepsRequest_OmitValues)
 	}
+	if r.More() {
+		v.HasScopeToken = r.Bool(&fieldQueueStepsRequest_ScopeToken)
+	}
+	if v.HasScopeToken {
+		v.ScopeToken = r.U64(&fieldQueueStepsRequest_ScopeToken)
+	}
 }
 
 // QueueStepsReply is the success of queue.steps (message 237).
 //
-// Rules.
+// Rules.
 type QueueStepsReply struct {
 	// Where the next page starts, if there is one; at most queue_step_name_bytes_max bytes, on the wire only with HasNext.
 	Next    string
@@ -12674,8 +12694,8 @@ type QueueStoredJob struct {
 	// A count of its stored failures, from which their rows follow; on the wire only with HasFailures.
 	Failures    uint32
 	HasFailures bool
-	// Its own ID if it replaces a dead flow, or that job's ID if it is a descendant that has taken a place; on the wire
-	// only with HasCorrectionID.
+	// Its own ID if it replaces a dead flow, or that job's ID if it is a descendant that has taken a place. Otherwise the
+	// ID of the dead letter that it replaces; on the wire only with HasCorrectionID.
 	CorrectionID    uint64
 	HasCorrectionID bool
 	// Whether it is the dead root of a flow that a newer job has replaced; on the wire only with HasCorrected.

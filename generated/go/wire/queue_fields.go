@@ -1088,7 +1088,7 @@ var (
 	fieldQueueAwaitStepReply_ValueFile = codec.Field{Name: "queue.await_step.reply.value_file", Clause: rulesQueueAwaitStepReply}
 )
 
-const rulesQueueStepsRequest = "Q-130, Q-134, Q-165, Q-208, Q-210"
+const rulesQueueStepsRequest = "Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210"
 
 // Fields of QueueStepsRequest as errors name them.
 var (
@@ -1099,9 +1099,10 @@ var (
 	fieldQueueStepsRequest_After      = codec.Field{Name: "queue.steps.after", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsRequest}
 	fieldQueueStepsRequest_Finished   = codec.Field{Name: "queue.steps.finished", Clause: rulesQueueStepsRequest}
 	fieldQueueStepsRequest_OmitValues = codec.Field{Name: "queue.steps.omit_values", Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_ScopeToken = codec.Field{Name: "queue.steps.scope_token", Clause: rulesQueueStepsRequest}
 )
 
-const rulesQueueStepsReply = "Q-130, Q-134, Q-165, Q-208, Q-210"
+const rulesQueueStepsReply = "Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210"
 
 // Fields of QueueStepsReply as errors name them.
 var (

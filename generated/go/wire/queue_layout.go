@@ -4198,6 +4198,13 @@ var layoutQueueStepsRequest = codec.Layout{
 			Doc:      "List the steps without their values, which may be large.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "scope_token",
+			Field:    &fieldQueueStepsRequest_ScopeToken,
+			Type:     codec.TypeU64,
+			Doc:      "The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it stores.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 

@@ -865,7 +865,7 @@ func FuzzQueueAwaitStepReply(f *testing.F) {
 }
 
 func FuzzQueueStepsRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueStepsRequest, newValue[QueueStepsRequest], newView[QueueStepsRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000501000000046e616d650100000005616674657201010101")
+	fuzzValue(f, &layoutQueueStepsRequest, newValue[QueueStepsRequest], newView[QueueStepsRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000501000000046e616d650100000005616674657201010101010000000000000005")
 }
 
 func FuzzQueueStepsReply(f *testing.F) {

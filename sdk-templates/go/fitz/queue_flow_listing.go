@@ -11,7 +11,9 @@ import (
 func (f *Flow) listSteps() error {
 	e := encoder{op: &sdk.QueueStepsOperation, route: f.job.route}
 	steps := paged(&e, func(cursor string, resumed bool) (listingPage[wire.QueueStep, string], error) {
-		request := wire.QueueStepsRequest{Route: f.job.route, MessageID: f.job.id, After: cursor, HasAfter: resumed}
+		request := wire.QueueStepsRequest{
+			Route: f.job.route, MessageID: f.job.id, After: cursor, HasAfter: resumed, ScopeToken: f.job.token, HasScopeToken: true,
+		}
 		var r wire.QueueStepsReply
 		err := f.queue.ask(f.ctx, &e, &request, &r)
 		return listingPage[wire.QueueStep, string]{items: r.Steps, more: r.HasNext, next: r.Next, hasNext: r.HasNext}, err

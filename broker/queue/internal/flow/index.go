@@ -29,6 +29,8 @@ type Index struct {
 	queues map[string]*usage        // by path, of those with a node
 	chores btree.Map[uint64, *Node] // that had a chore when they last changed
 
+	untaken map[uint64][]string // by job; see NoteUntaken
+
 	steps, outcomes, bytes int64
 	storedBytes            int64 // of all values and results
 	fileBytes              int64
@@ -37,7 +39,7 @@ type Index struct {
 
 // New returns an index without steps for the jobs of a backlog.
 func New(family uint32, jobs *backlog.Backlog) *Index {
-	x := &Index{family: family, jobs: jobs, nodes: map[uint64]*Node{}, queues: map[string]*usage{}}
+	x := &Index{family: family, jobs: jobs, nodes: map[uint64]*Node{}, queues: map[string]*usage{}, untaken: map[uint64][]string{}}
 	jobs.OnSuspend = func(j *backlog.Job) {
 		if n := x.nodes[j.ID]; n != nil {
 			x.countWait(n)

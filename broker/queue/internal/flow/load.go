@@ -73,7 +73,7 @@ func (x *Index) put(row *rows.Step) *Step {
 	s.CreatedMs, s.doneMs, s.DeadlineMs, s.timeoutMs = row.CreatedMs, row.DoneMs, row.DeadlineMs, row.TimeoutMs
 	s.HasValue, s.ValueBytes = row.HasValue, uint32(row.Content().Size())
 	s.Children, s.AllowFailure, s.Closed, s.TimedOut = row.Children, row.AllowFailure, row.Closed, row.TimedOut
-	s.Failed, s.signal, s.placed, s.links = row.Failed, row.Signal, row.Placed, nil
+	s.Failed, s.Scoped, s.signal, s.placed, s.links = row.Failed, row.Scoped, row.Signal, row.Placed, nil
 	if !row.Links.Empty() {
 		s.links = new(row.Links)
 	}
@@ -88,6 +88,7 @@ func (x *Index) ForgetStep(ref rows.StepRef) {
 		return
 	}
 	s.deleted = true
+	x.Take(ref.ID, ref.Name)
 	s.Owner.detach(s)
 	x.charge(s, -1)
 	x.chargeOwner(s.Owner, -1)

@@ -26,8 +26,8 @@ func (s *Step) packable() bool {
 }
 
 // packedFlags returns the flags that a packed step can have, in the order of their bits.
-func (s *Step) packedFlags() [6]*bool {
-	return [...]*bool{&s.HasValue, &s.Closed, &s.TimedOut, &s.Failed, &s.signal, &s.placed}
+func (s *Step) packedFlags() [7]*bool {
+	return [...]*bool{&s.HasValue, &s.Closed, &s.TimedOut, &s.Failed, &s.signal, &s.placed, &s.Scoped}
 }
 
 // all yields the entries with their offsets.

@@ -21,7 +21,7 @@ type Step struct {
 	Digest                uint64 // of the request that has sent its children; it is not stored, so 0 is unknown
 	ValueBytes            uint32 // of its value, even a large one, or its failure
 
-	HasValue, Children, AllowFailure, Closed, TimedOut, Failed bool
+	HasValue, Children, AllowFailure, Closed, TimedOut, Failed, Scoped bool
 
 	signal, placed    bool
 	deleted           bool            // see Publish; Deleted also knows about packed steps
@@ -162,7 +162,7 @@ func (s *Step) row() rows.Step {
 	row := rows.Step{
 		StepRef: s.Ref(), Ordinal: s.ordinal, CreatedMs: s.CreatedMs, DeadlineMs: s.DeadlineMs, TimeoutMs: s.timeoutMs,
 		Children: s.Children, AllowFailure: s.AllowFailure, Jobs: make([]rows.StepJob, len(s.jobs)),
-		DoneMs: s.doneMs, Signal: s.signal, Placed: s.placed, Links: *s.Links(),
+		DoneMs: s.doneMs, Signal: s.signal, Placed: s.placed, Scoped: s.Scoped, Links: *s.Links(),
 	}
 	for i, n := range s.jobs {
 		row.Jobs[i] = rows.StepJob{Path: n.Path(), ID: n.ID}

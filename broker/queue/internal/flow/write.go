@@ -90,6 +90,7 @@ func (x *Index) rowOf(j *backlog.Job, name string) rows.Step {
 	}
 	row := rows.Step{
 		StepRef: rows.StepRef{Path: j.Queue.Route.Path(), ID: j.ID, Name: name}, CreatedMs: x.clock().Wall().UnixMilli(),
+		Scoped: j.Run().InScope && x.jobs.StoresMarks(),
 	}
 	if newest := n.newestStep(); newest != nil {
 		row.Ordinal = newest.ordinal + 1

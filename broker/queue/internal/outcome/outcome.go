@@ -117,6 +117,7 @@ const (
 	StepBroken                     // a job of the step for which it waits is dead or cancelled
 	StepLost                       // the step for which it waits has no row
 	ResultLost                     // its handler has succeeded, but storage has no room for the result that a step needs
+	HandlerUnfit                   // its handler cannot read one of its steps, which is not the job's failure
 )
 
 // Event is a Kind with its circumstances.
@@ -178,6 +179,11 @@ func Decide(j Job, o Options, e Event) Outcome {
 		x.buryForStep(e)
 	case ResultLost:
 		x.bury(DeadOfStorage, rows.ResultNotStored)
+	case HandlerUnfit:
+		x.Requeue, x.Delay = true, e.Delay
+		if !e.NoRoom {
+			x.Reason, x.Details.Cause, x.Details.ReasonBytes = e.Reason, rows.NoCause, uint16(len(e.Reason))
+		}
 	case SecondSuspect:
 		x.Requeue, x.Delay, x.Jitter = true, domain.Ms(bounds.QueueSuspectDelayMs), true
 	}

@@ -64,6 +64,7 @@ type Step struct {
 	Failed       bool // Value is an encoded wire.QueueStepFailure, and HasValue is false
 	Signal       bool // SIGNAL has given it its value
 	Placed       bool // it is listed after Links.Follows, or else first
+	Scoped       bool // a handler in the scope has written it
 	Links        StepLinks
 }
 
@@ -134,10 +135,10 @@ type StepJob struct {
 }
 
 // flags returns the fields in the order of their bits.
-func (s *Step) flags(hasLinks, hasDone, large *bool) [11]*bool {
+func (s *Step) flags(hasLinks, hasDone, large *bool) [12]*bool {
 	return [...]*bool{
 		&s.HasValue, &s.Children, &s.AllowFailure, &s.Closed, &s.TimedOut, &s.Failed, &s.Signal, hasLinks, &s.Placed,
-		hasDone, large,
+		hasDone, large, &s.Scoped,
 	}
 }
 

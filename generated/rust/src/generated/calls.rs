@@ -305,6 +305,7 @@ async fn method_queue_steps(client: &crate::Client, v: &NamedValue) -> Result<Na
     let out = match v.get("name") { Some(x) => out.name(x.parse::<String>()?), None => out };
     let out = match v.get("finished") { Some(x) => out.finished(x.parse::<bool>()?), None => out };
     let out = match v.get("omit_values") { Some(x) => out.omit_values(x.parse::<bool>()?), None => out };
+    let out = match v.get("scope_token") { Some(x) => out.scope_token(x.parse::<u64>()?), None => out };
     let (mut items, mut all) = (client.queue().steps(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out), Vec::new());
     while let Some(one) = items.next().await.transpose()? {
         all.push(show_queue_step(one));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.5.0";
-pub const SPEC_FINGERPRINT: u64 = 0x6ea044eae7fbf484;
+pub const SPEC_FINGERPRINT: u64 = 0x8a95ff0a125e7ac8;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

@@ -3638,7 +3638,7 @@ impl QueueRetryNowOptions {
 
 impl crate::QueueClient {
     /// Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable. Jobs
-    /// that still wait for the delay of their sending stay as they are, and so do dead letters. It fails with
+    /// that wait for the time of their send or of a reschedule stay as they are, and so do dead letters. It fails with
     /// conn.unsupported if the broker lacks the capability job_steering.
     ///
     /// route: The queue.
@@ -3834,6 +3834,7 @@ pub struct QueueStepsOptions {
     pub(crate) name: String,
     pub(crate) finished: bool,
     pub(crate) omit_values: bool,
+    pub(crate) scope_token: Option<u64>,
 }
 
 impl QueueStepsOptions {
@@ -3858,6 +3859,15 @@ impl QueueStepsOptions {
     #[must_use]
     pub fn omit_values(mut self, omit_values: bool) -> Self {
         self.omit_values = omit_values;
+        self
+    }
+
+    /// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
+    /// stores. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// flow_scope.
+    #[must_use]
+    pub fn scope_token(mut self, scope_token: u64) -> Self {
+        self.scope_token = Some(scope_token);
         self
     }
 }
@@ -3885,6 +3895,7 @@ impl crate::QueueClient {
                 name: crate::core::method::unless_zero(options.name),
                 finished: crate::core::method::unless_zero(options.finished),
                 omit_values: crate::core::method::unless_zero(options.omit_values),
+                scope_token: options.scope_token,
                 ..Default::default()
             })
         });
@@ -4012,8 +4023,9 @@ pub struct QueueRetryDeadOptions {
 
 impl crate::QueueClient {
     /// Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
-    /// became a dead letter before a time that a send or a reschedule chose, it waits for that time. It fails with
-    /// conn.unsupported if the broker lacks the capability job_states.
+    /// became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
+    /// superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability
+    /// job_states.
     ///
     /// route: The queue.
     ///

@@ -4564,7 +4564,7 @@ impl Record for QueueAwaitStepReply {
 }
 
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueStepsRequest {
     /// The job's queue; at most route_bytes_max bytes.
@@ -4579,6 +4579,9 @@ pub struct QueueStepsRequest {
     pub finished: Option<bool>,
     /// List the steps without their values, which may be large.
     pub omit_values: Option<bool>,
+    /// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
+    /// stores.
+    pub scope_token: Option<u64>,
     pub _extensible: (),
 }
 
@@ -4594,17 +4597,23 @@ impl Record for QueueStepsRequest {
         if let Some(v) = &self.after {
             w.field("after", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
-        if self.finished.is_some() || self.omit_values.is_some() {
+        if self.finished.is_some() || self.omit_values.is_some() || self.scope_token.is_some() {
             w.flag(self.finished.is_some());
         }
         if let Some(v) = &self.finished {
             w.flag(*v);
         }
-        if self.omit_values.is_some() {
+        if self.omit_values.is_some() || self.scope_token.is_some() {
             w.flag(self.omit_values.is_some());
         }
         if let Some(v) = &self.omit_values {
             w.flag(*v);
+        }
+        if self.scope_token.is_some() {
+            w.flag(self.scope_token.is_some());
+        }
+        if let Some(v) = &self.scope_token {
+            w.field("scope_token", "").u64(*v);
         }
     }
 
@@ -4615,12 +4624,13 @@ impl Record for QueueStepsRequest {
         let after = if r.flag()? { Some(r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?) } else { None };
         let finished = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let omit_values = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { route, message_id, name, after, finished, omit_values, _extensible: () })
+        let scope_token = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { route, message_id, name, after, finished, omit_values, scope_token, _extensible: () })
     }
 }
 
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueStepsReply {
     /// Where the next page starts, if there is one; at most queue_step_name_bytes_max bytes.
@@ -6668,6 +6678,7 @@ impl Request for QueueStepsRequest {
         super::session::capability::FLOWS
             | (if self.finished.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
             | (if self.omit_values.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
+            | (if self.scope_token.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
     }
 }
 

@@ -151,7 +151,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   }
   if (name === 'queue.steps') {
     const all: unknown[] = [];
-    for await (const one of $queue(client).steps(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'name') ? { name: v['name'] as string } : {}), ...(Object.hasOwn(v, 'finished') ? { finished: v['finished'] === 'true' } : {}), ...(Object.hasOwn(v, 'omit_values') ? { omitValues: v['omit_values'] === 'true' } : {}), signal })) all.push(showQueueStep(one));
+    for await (const one of $queue(client).steps(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'name') ? { name: v['name'] as string } : {}), ...(Object.hasOwn(v, 'finished') ? { finished: v['finished'] === 'true' } : {}), ...(Object.hasOwn(v, 'omit_values') ? { omitValues: v['omit_values'] === 'true' } : {}), ...(Object.hasOwn(v, 'scope_token') ? { scopeToken: BigInt(String(v['scope_token'])) } : {}), signal })) all.push(showQueueStep(one));
     return all;
   }
   if (name === 'queue.step_jobs') {

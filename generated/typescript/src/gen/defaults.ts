@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0x6ea044eae7fbf484n;
+export const specFingerprint = 0x8a95ff0a125e7ac8n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -4212,7 +4212,7 @@ function readQueueAwaitStepReply(r: Reader): QueueAwaitStepReply {
 
 /**
  * Read one page of a job's steps.
- * Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
+ * Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
  */
 export interface QueueStepsRequest {
   /** The job's queue; at most route_bytes_max bytes. */
@@ -4227,6 +4227,10 @@ export interface QueueStepsRequest {
   readonly finished?: boolean | undefined;
   /** List the steps without their values, which may be large. */
   readonly omitValues?: boolean | undefined;
+  /**
+   * The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it stores.
+   */
+  readonly scopeToken?: bigint | undefined;
 }
 
 function writeQueueStepsRequest(w: Writer, v: QueueStepsRequest): void {
@@ -4238,14 +4242,19 @@ function writeQueueStepsRequest(w: Writer, v: QueueStepsRequest): void {
   if (w.flag(v.after)) {
     w.field('after', 'queue_step_name_bytes_max').text(v.after, queueStepNameBytesMax);
   }
-  if (v.finished !== undefined || v.omitValues !== undefined) {
+  if (v.finished !== undefined || v.omitValues !== undefined || v.scopeToken !== undefined) {
     if (w.flag(v.finished)) {
       w.bool(v.finished);
     }
   }
-  if (v.omitValues !== undefined) {
+  if (v.omitValues !== undefined || v.scopeToken !== undefined) {
     if (w.flag(v.omitValues)) {
       w.bool(v.omitValues);
+    }
+  }
+  if (v.scopeToken !== undefined) {
+    if (w.flag(v.scopeToken)) {
+      w.field('scope_token').u64(v.scopeToken);
     }
   }
 }
@@ -4257,12 +4266,13 @@ function readQueueStepsRequest(r: Reader): QueueStepsRequest {
   const $after = r.bool() ? r.text(queueStepNameBytesMax) : undefined;
   const $finished = r.more && r.bool() ? r.bool() : undefined;
   const $omitValues = r.more && r.bool() ? r.bool() : undefined;
-  return { route: $route, messageId: $messageId, name: $name, after: $after, finished: $finished, omitValues: $omitValues };
+  const $scopeToken = r.more && r.bool() ? r.u64() : undefined;
+  return { route: $route, messageId: $messageId, name: $name, after: $after, finished: $finished, omitValues: $omitValues, scopeToken: $scopeToken };
 }
 
 /**
  * Read one page of a job's steps.
- * Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
+ * Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
  */
 export interface QueueStepsReply {
   /** Where the next page starts, if there is one; at most queue_step_name_bytes_max bytes. */
@@ -5463,7 +5473,7 @@ export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepRepl
  * Read one page of a job's steps.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
- * Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
+ * Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
  */
 export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
   name: 'queue.steps',
@@ -5472,7 +5482,7 @@ export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
   readOnly: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.flows | (request.finished !== undefined || request.omitValues !== undefined ? Capability.jobHistory : 0n),
+  needs: (request) => Capability.flows | (request.finished !== undefined || request.omitValues !== undefined ? Capability.jobHistory : 0n) | (request.scopeToken !== undefined ? Capability.flowScope : 0n),
   request: /* @__PURE__ */ codec(writeQueueStepsRequest, readQueueStepsRequest),
   reply: /* @__PURE__ */ codec(writeQueueStepsReply, readQueueStepsReply),
 };

@@ -1701,6 +1701,11 @@ export interface QueueStepsOptions extends CallOptions {
    * conn.unsupported if the broker lacks the capability job_history.
    */
   readonly omitValues?: boolean | undefined;
+  /**
+   * The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it stores.
+   * The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_scope.
+   */
+  readonly scopeToken?: bigint | string | undefined;
 }
 
 /** The options of queue.step_jobs. */
@@ -2187,7 +2192,7 @@ export class QueueMethods {
 
   /**
    * Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable. Jobs
-   * that still wait for the delay of their sending stay as they are, and so do dead letters. It fails with
+   * that wait for the time of their send or of a reschedule stay as they are, and so do dead letters. It fails with
    * conn.unsupported if the broker lacks the capability job_steering.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
@@ -2284,13 +2289,14 @@ export class QueueMethods {
    * messageId: The ID of the job.
    */
   steps(route: string, messageId: bigint | string, options: QueueStepsOptions = {}): AsyncIterableIterator<Required<QueueStep<Uint8Array>>> {
-    checkOptions(options, ['name', 'finished', 'omitValues', 'signal'], this.#engine);
+    checkOptions(options, ['name', 'finished', 'omitValues', 'scopeToken', 'signal'], this.#engine);
     const $request = (): QueueStepsRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
       name: options.name === undefined ? undefined : unlessZero(options.name),
       finished: options.finished === undefined ? undefined : unlessZero(options.finished),
       omitValues: options.omitValues === undefined ? undefined : unlessZero(options.omitValues),
+      scopeToken: options.scopeToken === undefined ? undefined : encodeId('scopeToken', options.scopeToken),
     });
     return paged(this.#engine, queueSteps, route, $request, options.signal, {
       items: ($r, $signal) => withValues(this.#engine, route, $r.steps, 'value', $signal, (one) => decodeQueueStep(this.#engine, one)),
@@ -2353,8 +2359,8 @@ export class QueueMethods {
 
   /**
    * Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
-   * became a dead letter before a time that a send or a reschedule chose, it waits for that time. It fails with
-   * conn.unsupported if the broker lacks the capability job_states.
+   * became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
+   * superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability job_states.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.message_not_dead, queue.retry_blocked, queue.backend_error.
    * route: The queue.

@@ -49,9 +49,9 @@ export class FlowStore {
     this.#job = { route: message.route, messageId: message.id };
   }
 
-  /** Fills `listed`. */
+  /** Fills `listed`, and tells the broker that this delivery has opened the scope (Q-166). */
   async list(): Promise<void> {
-    const first = (): QueueStepsRequest => this.#job;
+    const first = (): QueueStepsRequest => ({ ...this.#job, scopeToken: this.#message.delivery.token });
     const steps = paged(this.#engine, queueSteps, this.#job.route, first, this.#handling.cancellation, {
       items: (reply) => reply.steps,
       more: ({ next }) => next !== undefined,

@@ -141,7 +141,7 @@ public static partial class Methods
         if (name == "queue.steps")
         {
             List<JsonNode?> all = [];
-            await foreach (var item in client.Queue.StepsAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueStepsOptions { Name = v["name"] is { } _someName ? Parse<string>(_someName) : "", Finished = v["finished"] is { } _someFinished ? Parse<bool>(_someFinished) : default(bool), OmitValues = v["omit_values"] is { } _someOmitValues ? Parse<bool>(_someOmitValues) : default(bool) }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
+            await foreach (var item in client.Queue.StepsAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueStepsOptions { Name = v["name"] is { } _someName ? Parse<string>(_someName) : "", Finished = v["finished"] is { } _someFinished ? Parse<bool>(_someFinished) : default(bool), OmitValues = v["omit_values"] is { } _someOmitValues ? Parse<bool>(_someOmitValues) : default(bool), ScopeToken = v["scope_token"] is { } _someScopeToken ? Parse<ulong>(_someScopeToken) : default(ulong?) }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
             return ShowList(all);
         }
         if (name == "queue.step_jobs")

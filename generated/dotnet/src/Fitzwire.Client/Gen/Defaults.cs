@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x6ea044eae7fbf484;
+    public const ulong SpecFingerprint = 0x8a95ff0a125e7ac8;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

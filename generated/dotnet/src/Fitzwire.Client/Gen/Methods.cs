@@ -2344,7 +2344,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable. Jobs
-    /// that still wait for the delay of their sending stay as they are, and so do dead letters. It fails with
+    /// that wait for the time of their send or of a reschedule stay as they are, and so do dead letters. It fails with
     /// conn.unsupported if the broker lacks the capability job_steering.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
@@ -2560,6 +2560,13 @@ public sealed record QueueStepsOptions
     /// conn.unsupported if the broker lacks the capability job_history.
     /// </summary>
     public bool OmitValues { get; init; }
+
+    /// <summary>
+    /// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
+    /// stores. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// flow_scope.
+    /// </summary>
+    public ulong? ScopeToken { get; init; }
 }
 
 public partial class QueueClient
@@ -2587,6 +2594,7 @@ public partial class QueueClient
                 Name = Conversions.UnlessEmpty(options.Name),
                 Finished = Conversions.UnlessZero(options.Finished),
                 OmitValues = Conversions.UnlessZero(options.OmitValues),
+                ScopeToken = options.ScopeToken is { } _someScopeToken ? _someScopeToken : null,
             };
         });
         var _listed = Pages.Walk(
@@ -2734,8 +2742,9 @@ public partial class QueueClient
 {
     /// <summary>
     /// Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
-    /// became a dead letter before a time that a send or a reschedule chose, it waits for that time. It fails with
-    /// conn.unsupported if the broker lacks the capability job_states.
+    /// became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
+    /// superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability
+    /// job_states.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_dead, queue.retry_blocked, queue.backend_error.
     /// </summary>

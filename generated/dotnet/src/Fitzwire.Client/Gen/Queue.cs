@@ -5507,7 +5507,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueStepsRequest
 {
@@ -5528,6 +5528,12 @@ internal sealed record QueueStepsRequest
 
     /// <summary>List the steps without their values, which may be large.</summary>
     public bool? OmitValues { get; init; }
+
+    /// <summary>
+    /// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
+    /// stores.
+    /// </summary>
+    public ulong? ScopeToken { get; init; }
 }
 
 internal static partial class Codecs
@@ -5546,15 +5552,20 @@ internal static partial class Codecs
         {
             w.Field("after", "queue_step_name_bytes_max").Text(_after, Bounds.QueueStepNameBytesMax);
         }
-        if (v.Finished is not null || v.OmitValues is not null) w.Flag(v.Finished is not null);
+        if (v.Finished is not null || v.OmitValues is not null || v.ScopeToken is not null) w.Flag(v.Finished is not null);
         if (v.Finished is { } _finished)
         {
             w.Flag(_finished);
         }
-        if (v.OmitValues is not null) w.Flag(v.OmitValues is not null);
+        if (v.OmitValues is not null || v.ScopeToken is not null) w.Flag(v.OmitValues is not null);
         if (v.OmitValues is { } _omitValues)
         {
             w.Flag(_omitValues);
+        }
+        if (v.ScopeToken is not null) w.Flag(v.ScopeToken is not null);
+        if (v.ScopeToken is { } _scopeToken)
+        {
+            w.Field("scope_token", "").U64(_scopeToken);
         }
     }
 
@@ -5566,13 +5577,14 @@ internal static partial class Codecs
         string? _after = r.Flag() ? r.Text(Bounds.QueueStepNameBytesMax) : null;
         bool? _finished = r.More && r.Flag() ? r.Flag() : null;
         bool? _omitValues = r.More && r.Flag() ? r.Flag() : null;
-        return new() { Route = _route, MessageId = _messageId, Name = _name, After = _after, Finished = _finished, OmitValues = _omitValues };
+        ulong? _scopeToken = r.More && r.Flag() ? r.U64() : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, After = _after, Finished = _finished, OmitValues = _omitValues, ScopeToken = _scopeToken };
     }
 }
 
 /// <summary>
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueStepsReply
 {
@@ -7024,7 +7036,7 @@ internal static partial class Operations
     /// Read one page of a job's steps.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueStepsRequest, QueueStepsReply> QueueSteps = new()
     {
@@ -7034,7 +7046,7 @@ internal static partial class Operations
         ReadOnly = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows | (request.Finished is null ? 0 : Capability.JobHistory) | (request.OmitValues is null ? 0 : Capability.JobHistory),
+        Needs = request => Capability.Flows | (request.Finished is null ? 0 : Capability.JobHistory) | (request.OmitValues is null ? 0 : Capability.JobHistory) | (request.ScopeToken is null ? 0 : Capability.FlowScope),
         Request = new(Codecs.WriteQueueStepsRequest, Codecs.ReadQueueStepsRequest),
         Reply = new(Codecs.WriteQueueStepsReply, Codecs.ReadQueueStepsReply),
     };

@@ -877,6 +877,8 @@ async def call_Queue_steps(client: Client, v: dict[str, Any]) -> Any:
         given["finished"] = v["finished"] == "true"
     if "omit_values" in v:
         given["omit_values"] = v["omit_values"] == "true"
+    if "scope_token" in v:
+        given["scope_token"] = int(v["scope_token"])
     return [show_queue_step(one) async for one in client.queue.steps(**given)]
 
 

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0x6EA044EAE7FBF484
+SPEC_FINGERPRINT: Final = 0x8A95FF0A125E7AC8
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191

@@ -4443,7 +4443,7 @@ def read_queue_await_step_reply(r: Reader) -> QueueAwaitStepReply:
 @dataclass(slots=True, kw_only=True)
 class QueueStepsRequest:
     """Read one page of a job's steps.
-    Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
+    Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
     """
 
     route: str
@@ -4458,6 +4458,10 @@ class QueueStepsRequest:
     """Also find a completed or cancelled job, if its queue has keep_history."""
     omit_values: bool | None = None
     """List the steps without their values, which may be large."""
+    scope_token: int | None = None
+    """The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
+    stores.
+    """
 
 
 def write_queue_steps_request(w: Writer, v: QueueStepsRequest) -> None:
@@ -4472,11 +4476,16 @@ def write_queue_steps_request(w: Writer, v: QueueStepsRequest) -> None:
     if v.finished is not None:
         w.flag(True)
         w.flag(v.finished)
-    elif v.omit_values is not None:
+    elif v.omit_values is not None or v.scope_token is not None:
         w.flag(False)
     if v.omit_values is not None:
         w.flag(True)
         w.flag(v.omit_values)
+    elif v.scope_token is not None:
+        w.flag(False)
+    if v.scope_token is not None:
+        w.flag(True)
+        w.field("scope_token", "").u64(v.scope_token)
 
 
 def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
@@ -4486,6 +4495,7 @@ def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
     _after = r.text(QUEUE_STEP_NAME_BYTES_MAX) if r.flag() else None
     _finished = r.flag() if r.more and r.flag() else None
     _omit_values = r.flag() if r.more and r.flag() else None
+    _scope_token = r.u64() if r.more and r.flag() else None
     return QueueStepsRequest(
         route=_route,
         message_id=_message_id,
@@ -4493,13 +4503,14 @@ def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
         after=_after,
         finished=_finished,
         omit_values=_omit_values,
+        scope_token=_scope_token,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueStepsReply:
     """Read one page of a job's steps.
-    Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
+    Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
     """
 
     next: str | None = None
@@ -5700,14 +5711,14 @@ QUEUE_STEPS: Final[Operation[QueueStepsRequest, QueueStepsReply]] = Operation(
     read_only=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS | (0 if request.finished is None else Capability.JOB_HISTORY) | (0 if request.omit_values is None else Capability.JOB_HISTORY),
+    needs=lambda request: Capability.FLOWS | (0 if request.finished is None else Capability.JOB_HISTORY) | (0 if request.omit_values is None else Capability.JOB_HISTORY) | (0 if request.scope_token is None else Capability.FLOW_SCOPE),
     request=Codec(write=write_queue_steps_request, read=read_queue_steps_request),
     reply=Codec(write=write_queue_steps_reply, read=read_queue_steps_reply),
 )
 """Read one page of a job's steps.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
-Rules: Q-130, Q-134, Q-165, Q-208, Q-210.
+Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
 """
 
 QUEUE_STEP_JOBS: Final[Operation[QueueStepJobsRequest, QueueStepJobsReply]] = Operation(

@@ -469,8 +469,8 @@ class BlockingQueueMethods(Domain):
 
     def retry_now(self, route: str, *, group: str | None = "") -> int:
         """Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable.
-        Jobs that still wait for the delay of their sending stay as they are, and so do dead letters. It fails with
-        conn.unsupported if the broker lacks the capability job_steering.
+        Jobs that wait for the time of their send or of a reschedule stay as they are, and so do dead letters. It
+        fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         group: Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
@@ -525,7 +525,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value))
 
-    def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False) -> Items[QueueStep]:
+    def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None) -> Items[QueueStep]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
@@ -540,8 +540,11 @@ class BlockingQueueMethods(Domain):
         Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         omit_values: List the steps without their values, which may be large. The default is false. Setting it fails
         with conn.unsupported if the broker lacks the capability job_history.
+        scope_token: The reservation token of a handler that opens the scope flow. Only such handlers then get the
+        steps that it stores. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+        capability flow_scope.
         """
-        return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name, finished=finished, omit_values=omit_values))
+        return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name, finished=finished, omit_values=omit_values, scope_token=scope_token))
 
     def step_jobs(self, route: str, message_id: int | str, name: str, *, finished: bool | None = False) -> Items[QueueStepJob]:
         """Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no
@@ -576,8 +579,9 @@ class BlockingQueueMethods(Domain):
 
     def retry_dead(self, route: str, message_id: int | str) -> None:
         """Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If
-        it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It fails
-        with conn.unsupported if the broker lacks the capability job_states.
+        it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
+        superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability
+        job_states.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_dead, queue.retry_blocked, queue.backend_error.
         route: The queue.

@@ -1868,8 +1868,8 @@ class QueueMethods:
 
     async def retry_now(self, route: str, *, group: str | None = "") -> int:
         """Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable.
-        Jobs that still wait for the delay of their sending stay as they are, and so do dead letters. It fails with
-        conn.unsupported if the broker lacks the capability job_steering.
+        Jobs that wait for the time of their send or of a reschedule stay as they are, and so do dead letters. It
+        fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         group: Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
@@ -1953,7 +1953,7 @@ class QueueMethods:
             )
         return _queue_step_value_decode(await _fetched(self._engine, QUEUE_SET_STEP.subject(_request), await _ask_uploading(self._engine, QUEUE_SET_STEP, _request, "value", WireQueueValueFile, lambda _request: _ask_resending(self._engine, QUEUE_SET_STEP, _request)), "value"))
 
-    async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False) -> AsyncGenerator[QueueStep, None]:
+    async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None) -> AsyncGenerator[QueueStep, None]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
@@ -1968,6 +1968,9 @@ class QueueMethods:
         Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         omit_values: List the steps without their values, which may be large. The default is false. Setting it fails
         with conn.unsupported if the broker lacks the capability job_history.
+        scope_token: The reservation token of a handler that opens the scope flow. Only such handlers then get the
+        steps that it stores. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+        capability flow_scope.
         """
         with _naming(QUEUE_STEPS, route):
             _request = WireQueueStepsRequest(
@@ -1976,6 +1979,7 @@ class QueueMethods:
                 name=name or None,
                 finished=finished or None,
                 omit_values=omit_values or None,
+                scope_token=None if scope_token is None else _encode_id("scope_token", scope_token),
             )
         async for _page in Pages(
             self._engine,
@@ -2047,8 +2051,9 @@ class QueueMethods:
 
     async def retry_dead(self, route: str, message_id: int | str) -> None:
         """Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If
-        it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It fails
-        with conn.unsupported if the broker lacks the capability job_states.
+        it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
+        superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability
+        job_states.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_dead, queue.retry_blocked, queue.backend_error.
         route: The queue.

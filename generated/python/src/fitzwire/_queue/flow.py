@@ -200,10 +200,11 @@ class StepRequests:
         return next(iter((await self._engine.ask(wire.QUEUE_STEPS, request)).steps), None)
 
     async def list_steps(self) -> list[wire.QueueStep]:
+        """Lists the steps, and tells the broker that this delivery has opened the scope (Q-166)."""
         pages = Pages(
             self._engine,
             wire.QUEUE_STEPS,
-            wire.QueueStepsRequest(route=self._route, message_id=self._id),
+            wire.QueueStepsRequest(route=self._route, message_id=self._id, scope_token=self._message.delivery.token),
             cursor="after",
             more=lambda page: page.next is not None,
             following=lambda page: page.next,

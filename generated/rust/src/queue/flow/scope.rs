@@ -150,7 +150,8 @@ impl Scope {
 
     async fn ask_steps(&self, name: Option<String>, after: Option<String>) -> Result<QueueStepsReply, Error> {
         let (route, message_id) = (self.route().to_owned(), self.job.reservation.id);
-        let request = QueueStepsRequest { route, message_id, name, after, ..Default::default() };
+        let scope_token = Some(self.job.reservation.token);
+        let request = QueueStepsRequest { route, message_id, name, after, scope_token, ..Default::default() };
         Box::pin(self.engine().ask(&request)).await
     }
 

@@ -33,7 +33,7 @@ internal sealed class FlowJournal(Job job)
         IAsyncEnumerable<Wire.QueueStep> steps = Pages.Walk(
             Held.Session.Engine,
             Operations.QueueSteps,
-            () => new QueueStepsRequest { Route = Held.Route, MessageId = Held.Id },
+            () => new QueueStepsRequest { Route = Held.Route, MessageId = Held.Id, ScopeToken = Held.Token },
             items: page => page.Steps,
             more: page => page.Next is not null,
             resume: (request, page) => request with { After = page.Next },

@@ -539,6 +539,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["omit_values"]; ok {
 			o.OmitValues = scan[bool](p, x)
 		}
+		if x, ok := v["scope_token"]; ok {
+			o.ScopeToken = pointer(scan[uint64](p, x))
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
