@@ -131,9 +131,10 @@ impl<'a> Run<'a> {
             "send" => {
                 let entries: Vec<_> = list(&op["children"]).map(text).map(QueueEntry::new).collect();
                 let options = SendManyOptions::default().allow_failure(op["allow_failure"] == true);
-                let batches = match op["one_by_one"] == true {
-                    true => entries.into_iter().map(|entry| vec![entry]).collect(),
-                    false => vec![entries],
+                let batches = if op["one_by_one"] == true {
+                    entries.into_iter().map(|entry| vec![entry]).collect()
+                } else {
+                    vec![entries]
                 };
                 flow.send(name, |parent| async move {
                     let options = options.parent(parent);
