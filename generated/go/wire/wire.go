@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x8a95ff0a125e7ac8
+	SpecFingerprint uint64 = 0x272f7a26b8a7d9fc
 	HelloVersion           = 1
 )
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.5.0";
-pub const SPEC_FINGERPRINT: u64 = 0x8a95ff0a125e7ac8;
+pub const SPEC_FINGERPRINT: u64 = 0x272f7a26b8a7d9fc;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -83,6 +83,7 @@ pub const REDIAL_MIN: Duration = Duration::from_millis(100); // K-39
 pub const OBSERVER_PAGE: u32 = 500; // OB-12
 pub const FLOW_DURING_WAIT_MESSAGE: &str = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait";
 pub const FLOW_UNFINISHED_WAIT_MESSAGE: &str = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several";
+pub const FLOW_AFTER_SUSPENSION_MESSAGE: &str = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout";
 pub const FLOW_RUNNING_TWICE_MESSAGE: &str = "is already running. Put the item's ID into the names of concurrent steps";
 pub const FLOW_UNORDERED_REPEAT_MESSAGE: &str = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name";
 pub const FLOW_INSIDE_STEP_MESSAGE: &str = "is called inside the function of a step. Call it from the flow's own code";

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x8a95ff0a125e7ac8;
+    public const ulong SpecFingerprint = 0x272f7a26b8a7d9fc;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -94,6 +94,7 @@ internal static class Defaults
     public const int ObserverPage = 500; // OB-12
     public const string FlowDuringWaitMessage = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait";
     public const string FlowUnfinishedWaitMessage = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several";
+    public const string FlowAfterSuspensionMessage = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout";
     public const string FlowRunningTwiceMessage = "is already running. Put the item's ID into the names of concurrent steps";
     public const string FlowUnorderedRepeatMessage = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name";
     public const string FlowInsideStepMessage = "is called inside the function of a step. Call it from the flow's own code";

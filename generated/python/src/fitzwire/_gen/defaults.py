@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0x8A95FF0A125E7AC8
+SPEC_FINGERPRINT: Final = 0x272F7A26B8A7D9FC
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -84,6 +84,7 @@ REDIAL_MIN: Final = 0.1  # K-39
 OBSERVER_PAGE: Final = 500  # OB-12
 FLOW_DURING_WAIT_MESSAGE: Final = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait"
 FLOW_UNFINISHED_WAIT_MESSAGE: Final = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several"
+FLOW_AFTER_SUSPENSION_MESSAGE: Final = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout"
 FLOW_RUNNING_TWICE_MESSAGE: Final = "is already running. Put the item's ID into the names of concurrent steps"
 FLOW_UNORDERED_REPEAT_MESSAGE: Final = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
 FLOW_INSIDE_STEP_MESSAGE: Final = "is called inside the function of a step. Call it from the flow's own code"
