@@ -57,6 +57,14 @@ func hang(c call) answer {
 	return fail(c)
 }
 
+// hangOnce makes a step slow: it succeeds only after its first try has timed out.
+func hangOnce(c call) answer {
+	if c.number == 1 {
+		return hang(c)
+	}
+	return succeed(c)
+}
+
 // gate holds a function back until it is opened.
 func gate(t *testing.T) (behave func(call) answer, open func()) {
 	opened, open := context.WithCancel(t.Context())
@@ -72,6 +80,23 @@ var rules = []rule{
 		j.dies(`"ship"`, "503", names.MessageFlowStoredFailure)
 		equal(t, j.effects(), "charge ship ship ship refund")
 		equal(t, j.steps(), `charge="charge1" ship!503 refund="refund1"`)
+	}},
+	{"a refund waits for a charge that still runs", nil, func(t *testing.T, x *site) {
+		ship, open := gate(t)
+		b := behaviours{
+			"charge": func(c call) answer {
+				open()
+				return hangOnce(c)
+			},
+			"ship": func(c call) answer {
+				ship(c)
+				return failForGood(c)
+			},
+		}
+		charge := step("charge").tries(2).within(3 * time.Second)
+		j := x.start(t, b, all(charge, try(step("ship")).catch(step("refund"))), nap("nap"), step("end"))
+		equal(t, j.end().State, fitz.QueueJobStateCompleted)
+		equal(t, strings.Replace(j.effects(), "ship ", "", 1), "charge charge refund end")
 	}},
 	{"a fallback is taken in every run", nil, func(t *testing.T, x *site) {
 		j := x.start(t, behaviours{"a": failTimes(1)}, try(step("a").tries(1)).catch(step("b")), nap("nap"), step("end"))
@@ -200,13 +225,9 @@ var rules = []rule{
 		equal(t, j.lastTrace(), "won 1, b=b1, book=book1")
 	}},
 	{"a race keeps a winner that has failed", ordered, func(t *testing.T, x *site) {
-		slow, open := gate(t)
-		book := func(c call) answer {
-			open()
-			return succeed(c)
-		}
-		b := behaviours{"a": slow, "b": failForGood, "book": book}
-		j := x.start(t, b, step("start"), try(race(step("a"), step("b"))), step("book"), nap("nap"), step("end"))
+		slow := step("a").tries(2).within(3 * time.Second)
+		b := behaviours{"a": hangOnce, "b": failForGood}
+		j := x.start(t, b, step("start"), try(race(slow, step("b"))), step("book"), nap("nap"), step("end"))
 		equal(t, j.end().State, fitz.QueueJobStateCompleted)
 		equal(t, j.lastTrace(), "start=start1, caught b: no such address, book=book1")
 	}},
