@@ -110,6 +110,9 @@ func writeScopeLayouts(t *testing.T, session *storetest.Session) {
 		r.Route, r.MessageID, r.Token = parentQueue, m.MessageID, m.Token
 		s.call(wire.TypeQueueFailStep, &r, nil)
 	}
+	s.call(wire.TypeQueueSteps, &wire.QueueStepsRequest{ // marks the later steps as the scope's
+		Route: parentQueue, MessageID: m.MessageID, ScopeToken: m.Token, HasScopeToken: true,
+	}, nil)
 	s.call(wire.TypeQueueAwaitStep, &wire.QueueAwaitStepRequest{
 		Route: parentQueue, MessageID: m.MessageID, Token: m.Token, Name: "first", Any: []string{"yes", "no"}, HasAny: true,
 	}, nil)
