@@ -298,8 +298,11 @@ func TestBoundsOfQueues(t *testing.T) {
 			s, stranger := w.session(), w.session()
 			s.enqueue(jobs, "a", "b")
 			equal(t, s.try(jobs, "c", 100), 0)
-			m := s.reserve(jobs, 1, 0).gets("a")[0]
 			equal(t, s.try(jobs, "", 0), wire.CodeQueueFull)
+			m := s.reserve(jobs, 1, 0).gets("a")[0]
+			if name != "index" { // which keeps room for the sends of a running job
+				equal(t, s.try(jobs, "", 0), wire.CodeQueueFull)
+			}
 			stranger.FamilyNumber = 2
 			stranger.enqueue(jobs, "x")
 
