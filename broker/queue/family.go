@@ -49,10 +49,11 @@ type family struct {
 	measuring   atomic.Bool                 // see hasRoomForHistory
 	choreSlices int                         // that are not done yet
 
-	pauseWarning   timer.Reminder
-	historyWarning timer.Reminder
-	resultWarning  timer.Reminder
-	unfitWarning   timer.Reminder
+	pauseWarning     timer.Reminder
+	historyWarning   timer.Reminder
+	resultWarning    timer.Reminder
+	unfitWarning     timer.Reminder
+	duplicateWarning timer.Reminder
 }
 
 // Init is part of domain.Initialized.

@@ -147,6 +147,7 @@ func (d *Domain) sendValid(
 		defer hold.Release()
 		batch := make(store.Batch, 0, 2*len(jobs))
 		sent, w, request := f.writeSend(&batch, r, jobs, key), f.Matcher.Worker(s), f.Hold(s, call)
+		f.reportOwnDuplicate(s, r, sent.running)
 		w.BeginSend(sent.last)
 		f.Submit(batch, within, func() {
 			answerSend(request, sent.Receipt, false)
@@ -155,6 +156,15 @@ func (d *Domain) sendValid(
 			w.EndSend(sent.last)
 		})
 	})
+}
+
+// reportOwnDuplicate warns at most once a minute of a send that has met a job which its own client runs. A handler that
+// sends its successor with its own unique key stores nothing, so the series would end unnoticed. original may be nil.
+func (f *family) reportOwnDuplicate(s peer.Session, r pattern.Route, original *backlog.Job) {
+	if original != nil && runsJob(s, original) && f.duplicateWarning.Take(f.Clock.Now()) {
+		f.Log.Warn("a send is a duplicate of a job that its client is running", "family", f.Number, "route", r.Text(), "id", original.ID,
+			"remedy", "if a handler sends its successor with its own unique key, send with replace")
+	}
 }
 
 // sending returns the action that stores one job, and fills in s. Its idempotency key may be empty. The caller asks the
@@ -271,6 +281,7 @@ func (f *family) planSend(p *plan, r pattern.Route, jobs []Job, v dedup.Verdict)
 type sent struct {
 	rows.Receipt
 	last     *backlog.Job // nil if all jobs were duplicates
+	running  *backlog.Job // the last running job that has made one a duplicate, or nil
 	stored   uint64
 	replaced []removal
 }
@@ -288,6 +299,9 @@ func (f *family) writeSend(batch *store.Batch, r pattern.Route, jobs []Job, key 
 		original, arrival := s.makeWay(f, batch, q, job)
 		if original != nil {
 			s.Duplicates = append(s.Duplicates, wire.QueueDuplicate{Entry: uint32(i), MessageID: original.ID})
+			if original.State() == backlog.Reserved {
+				s.running = original
+			}
 			continue
 		}
 		j, first := job.instance(s.FirstID+uint64(i), f.Clock, now, wall), backlog.Ready

@@ -1,0 +1,30 @@
+package queue_test
+
+import (
+	"bytes"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/fitzwire/fitz/broker/store/storetest"
+)
+
+func TestSuccessorWithItsSendersKeyNeedsReplace(t *testing.T) {
+	var log bytes.Buffer
+	w := world{storetest.New(t, storetest.Options{Memory: true, Log: slog.New(slog.NewTextHandler(&log, nil))}), t}
+	const line = `msg="a send is a duplicate of a job that its client is running" family=1 route=` + jobs + " id=1 "
+	s := w.stepper()
+	s.send(unique("January", "ada"))
+	s.send(unique("January", "ada"))
+	d := s.next()
+	w.stepper().send(unique("January", "ada"))
+	equal(t, strings.Count(log.String(), line), 0)
+
+	s.send(unique("February", "ada"))
+	s.send(unique("February", "ada"))
+	equal(t, strings.Count(log.String(), line), 1)
+
+	successor := s.send(replacing("February", "ada"))
+	s.settle(outcome(d, complete, ""))
+	equal(t, s.next().MessageID, successor)
+}
