@@ -17,12 +17,15 @@ import type { Engine } from '../src/core/engine.js';
 import { queueValueBytesMax } from '../src/gen/bounds.js';
 import {
   flowAbandonedGraceMs,
+  flowAfterSuspensionMessage,
+  flowDuringWaitMessage,
   flowNotAbandonedMessage,
   flowStoredFailureMessage,
   flowSwallowedErrorsMax,
   queueFailureJoinMaxMs,
   queueStepPauseMs,
   queueTimeoutGraceMs,
+  queueWaitJoinMaxMs,
 } from '../src/gen/defaults.js';
 import {
   QueueOutcome,
@@ -158,6 +161,132 @@ test('a rejected call makes a dead letter, whatever the handler does', async (t)
   });
   assert.equal(outcome, QueueOutcome.reject);
   assert.match(reason ?? '', /step "approval" .*\{ timeoutMs \}/);
+});
+
+for (const [call, advice, code] of [
+  ['step', 'Valid options: type, attempts, timeoutMs', (flow, options) => flow.step('x', () => {}, options)],
+  ['wait', 'Valid options: timeoutMs, type', (flow, options) => flow.wait('x', options)],
+  ['first', 'Valid options: timeoutMs, type', (flow, options) => flow.first(['x'], options)],
+  ['results', 'Valid options: type', (flow, options) => flow.results('x', options)],
+  ['sleep', 'This call takes no options', (flow, options) => Reflect.apply(flow.sleep, flow, ['x', 0, options])],
+  ['send', 'This call takes no options', (flow, options) => Reflect.apply(flow.send, flow, ['x', () => {}, options])],
+] satisfies [string, string, (flow: Flow, options: object) => unknown][]) {
+  test(`an unknown option of ${call} is rejected`, async (t) => {
+    const { run } = await shop(t);
+    const { outcome, reason } = await run((flow) => code(flow, { timeout: 5 }));
+    assert.equal(outcome, QueueOutcome.reject);
+    assert(reason?.endsWith(`x" is invalid: unknown option "timeout". ${advice}`), reason);
+  });
+}
+
+test('callbacks of a wait that is not awaited are no unhandled rejection when the job is rejected', async (t) => {
+  const { run } = await shop(t);
+  const { outcome, reason } = await run(async (flow) => {
+    void flow
+      .wait('cancel')
+      .then(assert.fail as never)
+      .finally(() => {});
+    await flow.step('ship', () => {});
+  });
+  assert.deepEqual([outcome, reason], [QueueOutcome.reject, `config.invalid: step "ship" ${flowDuringWaitMessage}`]);
+});
+
+test('calls after a suspension are reported once', async (t) => {
+  const { consume, reports } = await shop(t);
+  const called = new Deferred<void>();
+  await consume((job, signal) =>
+    job.flow(async (flow) => {
+      void flow.wait('cancel');
+      await once(signal, 'abort');
+      for (const name of ['pack', 'ship']) void flow.step(name, assert.fail as never);
+      called.resolve();
+    }),
+  );
+  await called.promise;
+  assert.deepEqual(
+    reports.map(({ name, error }) => [name, (error as Error).message]),
+    [['fitz.queue.handler_failed', `step "pack" ${flowAfterSuspensionMessage}`]],
+  );
+});
+
+/** Resolves when the broker has answered the read of a step, and the worker has had the time to act on that. */
+async function afterReadOf(step: string, { wire, client, route, id }: Awaited<ReturnType<typeof shop>>): Promise<void> {
+  const read = new Deferred<void>();
+  wire.on(queueSteps, ({ name }) => {
+    if (name === step) read.resolve();
+    return 'pass';
+  });
+  await read.promise;
+  for (let i = 0; i < 3; i++) await queue(client).get(route, id);
+}
+
+for (const undo of ['step', 'send']) {
+  test(`a ${undo} that follows a failed Promise.all waits for the other steps, and stores their failures`, async (t) => {
+    const site = await shop(t);
+    const [seen, slow] = [[] as string[], afterReadOf('refund', site)];
+    await site.resultOf(async (flow) => {
+      const charge = flow.step('charge', () => slow).then(() => seen.push('charged'));
+      const mail = flow.step('mail', () => slow.then(failForGood));
+      const refund = async (): Promise<unknown> => seen.push('refund', ...(await site.steps()).sort());
+      try {
+        await Promise.all([charge, mail, flow.step('reserve', failForGood)]);
+      } catch {
+        if (undo === 'step') await flow.step('refund', refund);
+        else await flow.send('refund', (parent) => refund().then(() => jobs.send(newRoute(), '', { parent })));
+      }
+    });
+    assert.deepEqual([seen, site.reports], [['charged', 'refund', 'charge', 'mail', 'reserve'], []]);
+  });
+}
+
+test('a step that follows a stored failure waits for a step that runs again', async (t) => {
+  const site = await shop(t);
+  await site.run(async (flow) => {
+    await flow.step('reserve', failForGood).catch(() => flow.step('log', () => {}));
+    throw new Error('503');
+  });
+  await jobs.reschedule(site.route, site.id);
+  const [seen, slow] = [[] as string[], afterReadOf('refund', site)];
+  await site.resultOf(async (flow) => {
+    const charge = flow.step('charge', () => slow).then(() => seen.push('charged'));
+    const all = [charge, flow.step('reserve', assert.fail as never), flow.step('log', assert.fail as never)];
+    await Promise.all(all).catch(() => flow.step('refund', () => seen.push('refund')));
+  });
+  assert.deepEqual(seen, ['charged', 'refund']);
+});
+
+test('an undo waits even if the code has returned without awaiting it', async (t) => {
+  const site = await shop(t);
+  const [seen, slow] = [[] as string[], afterReadOf('refund', site)];
+  await site.resultOf(async (flow) => {
+    const charge = flow.step('charge', () => slow.then(() => seen.push('charged')));
+    await Promise.all([charge, flow.step('reserve', failForGood)]).catch(() => {
+      void flow.step('refund', () => seen.push('refund'));
+    });
+  });
+  assert.deepEqual(seen, ['charged', 'refund']);
+});
+
+test('the steps after a failure wait only once for a step that hangs', async (t) => {
+  const site = await shop(t);
+  const [held, charged] = [afterReadOf('refund', site), new Deferred<void>()];
+  let refunded = false;
+  const result = site.resultOf(async (flow) => {
+    await Promise.all([flow.step('charge', () => charged.promise), flow.step('reserve', failForGood)]).catch(() => {});
+    await flow.step('refund', () => {
+      refunded = true;
+    });
+    await flow.step('mail', () => charged.resolve());
+  });
+  await held;
+  await site.pass(queueWaitJoinMaxMs - 1);
+  assert(!refunded);
+  await site.pass(1);
+  await result;
+  assert.deepEqual(
+    site.reports.map(({ name }) => name),
+    ['fitz.queue.step_overdue'],
+  );
 });
 
 test('a failure that meets a value interrupts the delivery', async (t) => {
@@ -401,6 +530,19 @@ test('a value that does not decode ends the scope and fails the attempt', async 
   assert.deepEqual([outcome, await steps()], [QueueOutcome.retry, ['amount']]);
   assert.match(reason ?? '', /payload\.invalid: step "amount"/);
 });
+
+for (const [what, type] of [
+  ['no type', undefined],
+  ['a schema of strings', z.string()],
+] as const) {
+  test(`a value that is not UTF-8 ends the scope of a call with ${what}`, async (t) => {
+    const { route, id, run } = await shop(t);
+    await jobs.signal(route, id, 'name', Uint8Array.of(0x61, 0xff));
+    const { outcome, reason } = await run((flow) => flow.wait('name', { type }).catch(() => {}));
+    assert.equal(outcome, QueueOutcome.retry);
+    assert.match(reason ?? '', /payload\.invalid: step "name"/);
+  });
+}
 
 for (const [what, value, expected] of [
   ['is too large', 'x'.repeat(queueValueBytesMax), /queue_value_bytes_max/],

@@ -3,8 +3,8 @@
 // The calls of a flow's scope (Q-170 to Q-178).
 
 import { codeOf, invalid } from '../base/failures.js';
+import { quote } from '../base/logging.js';
 import { stringifiable } from '../base/stringify.js';
-import { checkOptions } from '../core/unknown.js';
 import {
   flowAbandonedGraceMs,
   flowNotAbandonedMessage,
@@ -15,7 +15,7 @@ import {
 import { type QueueStep, type QueueStepFailure, QueueStepState } from '../gen/queue.js';
 import type { QueueParent, QueueStepJob } from '../gen/queue_methods.js';
 import { chainOf } from './causes.js';
-import { type StepFailed, Unreplayable } from './flow_errors.js';
+import { Unreplayable } from './flow_errors.js';
 import type { NewFailure } from './flow_failures.js';
 import { FlowNames } from './flow_names.js';
 import { ResultOrder, unlisted } from './flow_order.js';
@@ -28,7 +28,8 @@ import { checkFunction, checkWaitOptions, hasValue, type StoredValue, waitOf } f
 export interface FlowValueOptions<T> {
   /**
    * The value's schema or codec, as for a typed handle. The default is unchecked JSON. Without a type, or with a schema
-   * of strings, a stored value that is not JSON is returned as text, and an empty one as null or the empty string.
+   * of strings, a stored value that is UTF-8 but not JSON is returned as text, and an empty one as null or the empty
+   * string.
    */
   readonly type?: PayloadType<T> | undefined;
 }
@@ -72,8 +73,9 @@ type StepResult = { readonly value: StoredValue } | { readonly failure: QueueSte
  * so the second use of `mail` is the step `mail#2`. Concurrent branches need names of their own, such as `mail-${id}`.
  *
  * A call that could not be replayed makes the job a dead letter whose reason says what to write, and ends the flow with
- * `config.invalid`. Examples are a call during a wait, a race of waits, and a call inside a step's function. A browser
- * cannot detect the last. A stored value that does not fit its type ends the flow with `payload.invalid`.
+ * `config.invalid`. Examples are an unknown option, a call during a wait, a race of waits, and a call inside a step's
+ * function. A browser cannot detect the last. A stored value that does not fit its type ends the flow with
+ * `payload.invalid`.
  */
 export class Flow {
   readonly #run: FlowRun;
@@ -96,6 +98,9 @@ export class Flow {
    * rejects with `StepFailed`. If the flow continues after that, the failure is stored, and later runs get it too. If
    * it escapes the handler first, the job's retry runs the step again.
    *
+   * After a failure, the function of a later step or send first waits for those that were still running, for at most an
+   * hour (queue_wait_join_max). So an undo does not overtake the work that it undoes.
+   *
    * The signal aborts at `timeoutMs`, when the handler is cancelled, and when the flow stops waiting for the function.
    */
   step<T>(
@@ -113,17 +118,16 @@ export class Flow {
     const run = this.#run;
     return run.call(String(name), async (detach) => {
       checkFunction(fn);
-      checkObject(options);
-      checkOptions(options, ['type', 'attempts', 'timeoutMs'], run.engine);
+      checkFlowOptions(options, ['type', 'attempts', 'timeoutMs']);
       checkTryOptions(options);
       const values = new FlowValues(options.type);
       const step = this.#names.step(name);
-      const seen = run.failures.unstored;
+      const prepare = run.preparation();
       const listed = run.store.listed.get(step);
       const rank = listed?.closed ? listed.rank : unlisted;
       let result = resultOf(listed?.closed ? listed : await run.store.read(step));
       if (result === undefined) {
-        await this.#prepareFunction(seen);
+        await prepare();
         const tried = await tryStep(run, step, fn, options);
         if ('failure' in tried) result = tried;
         else result = { value: await run.store.setValue(step, await values.encode(step, tried.value)) };
@@ -137,13 +141,6 @@ export class Flow {
     });
   }
 
-  /** Stores the failures on which a function may be acting, and checks that it may still begin. */
-  async #prepareFunction(seen: readonly StepFailed[]): Promise<void> {
-    const run = this.#run;
-    await run.failures.store(seen, () => run.checkBegun());
-    run.checkBegun();
-  }
-
   /** Returns a step's value or throws its failure, when that is next in order. */
   #return<T>(name: string, step: string, rank: number, result: StepResult, values: FlowValues<T>): Promise<T> {
     const run = this.#run;
@@ -151,6 +148,7 @@ export class Flow {
       if ('failure' in result) {
         run.check();
         this.#names.returned(name);
+        run.noteFailure();
         throw run.failures.returnFailure(step, result.failure, 'cause' in result ? result : undefined);
       }
       const value = await values.decode(step, await this.#read(result.value));
@@ -173,18 +171,20 @@ export class Flow {
    *
    * `wait` with the same name waits for the children, and `results` then lists them.
    */
-  send(name: string, fn: (parent: QueueParent, signal: AbortSignal) => unknown): Promise<void> {
+  send(name: string, fn: (parent: QueueParent, signal: AbortSignal) => unknown): Promise<void>;
+  send(name: string, fn: (parent: QueueParent, signal: AbortSignal) => unknown, options = {}): Promise<void> {
     const run = this.#run;
     return run.call(String(name), async () => {
       if (typeof fn !== 'function')
         throw invalid('send takes a function, such as (parent) => jobs.send(job, { parent })');
+      checkFlowOptions(options, []);
       const step = this.#names.send(name);
       if (run.store.listed.get(incompleteMark(step))?.failure) throw new Unreplayable(step, flowSentInPartMessage);
-      const seen = run.failures.unstored;
+      const prepare = run.preparation();
       const listed = run.store.listed.get(step);
       const known = listed !== undefined && (listed.closed || listed.jobs > 0);
       if (!isSent(known ? listed : await run.store.read(step))) {
-        await this.#prepareFunction(seen);
+        await prepare();
         const parent = stringifiable(run.engine, { route: run.message.route, id: run.message.id, step });
         await run.invoke((signal) => fn(parent, signal)).catch((error: unknown) => this.#failSend(step, error));
         run.checkNotEnded();
@@ -229,10 +229,12 @@ export class Flow {
   }
 
   /** Suspends the job like `wait`, until a duration of at most a year has passed or a signal with that name arrives. */
-  sleep(name: string, durationMs: number): Promise<void> {
+  sleep(name: string, durationMs: number): Promise<void>;
+  sleep(name: string, durationMs: number, options = {}): Promise<void> {
     const run = this.#run;
     return run.call(String(name), async () => {
       const timeout = waitOf(durationMs, 'durationMs');
+      checkFlowOptions(options, []);
       const step = this.#names.wait(name);
       await run.wait(step, () => this.#await(step, timeout));
     });
@@ -264,8 +266,7 @@ export class Flow {
 
   #readWaitOptions<T>(options: FlowWaitOptions<T>): [bigint | undefined, FlowValues<T>] {
     checkWaitOptions(options);
-    checkObject(options);
-    checkOptions(options, ['timeoutMs', 'type'], this.#run.engine);
+    checkFlowOptions(options, ['timeoutMs', 'type']);
     const { timeoutMs, type } = options;
     return [timeoutMs === undefined ? undefined : waitOf(timeoutMs, 'timeoutMs'), new FlowValues(type)];
   }
@@ -290,8 +291,7 @@ export class Flow {
   results<T = unknown>(name: string, options: FlowValueOptions<T> = {}): Promise<QueueStepJob<T | undefined>[]> {
     const run = this.#run;
     return run.call(String(name), async () => {
-      checkObject(options);
-      checkOptions(options, ['type'], run.engine);
+      checkFlowOptions(options, ['type']);
       const values = new FlowValues(options.type);
       const step = this.#names.results(name);
       // Every run makes this request, so stored results must not overtake it.
@@ -307,10 +307,18 @@ export class Flow {
   }
 }
 
-/** Rejects a bare number or schema, which would be ignored. */
-function checkObject(options: object): void {
+/** Rejects a bare number or schema, and an unknown option (Q-176). It compiles only if `known` lists every name. */
+function checkFlowOptions<T extends object, K extends keyof T & string>(
+  options: T,
+  known: readonly K[] & (keyof T extends NoInfer<K> ? unknown : never),
+): void {
   const plain = typeof options === 'object' && options !== null && !('~standard' in options || 'decode' in options);
-  if (!plain) throw invalid('options must be an object, such as { type }');
+  const names: readonly string[] = known;
+  const advice = names.length > 0 ? `Valid options: ${names.join(', ')}` : 'This call takes no options';
+  if (!plain) throw invalid(names.length > 0 ? 'options must be an object, such as { type }' : advice);
+  for (const name in options) {
+    if (!names.includes(name) && options[name] !== undefined) throw invalid(`unknown option ${quote(name)}. ${advice}`);
+  }
 }
 
 /** Returns the result of a step that a `step` meets, or undefined if its function is to run. */

@@ -9,6 +9,7 @@ import { quote } from '../base/logging.js';
 import { isInScope, isOutsideScope, runInScope } from '../base/scope.js';
 import type { Engine } from '../core/engine.js';
 import {
+  flowAfterSuspensionMessage,
   flowDuringWaitMessage,
   flowInsideStepMessage,
   flowOpenedTwiceMessage,
@@ -31,9 +32,21 @@ interface Invocation {
   distrusted: boolean;
 }
 
-/** The promise of a call. It notes whether the code has awaited it, or has given it a callback. */
+/**
+ * The promise of a call, or one that is chained to it. It notes whether the code has awaited it, or has given it a
+ * callback. The scope's end is never an unhandled rejection in the chain, because that would end a Node process.
+ */
 class CallResult<T> extends Promise<T> {
   observed = false;
+  readonly #isEnd: (error: unknown) => boolean;
+
+  constructor(source: Promise<T>, isEnd: (error: unknown) => boolean) {
+    super((resolve, reject) => void source.then(resolve, reject));
+    this.#isEnd = isEnd;
+    source.catch((error: unknown) => {
+      if (isEnd(error)) super.then(undefined, () => {});
+    });
+  }
 
   static override get [Symbol.species](): PromiseConstructor {
     return Promise;
@@ -45,7 +58,7 @@ class CallResult<T> extends Promise<T> {
     onError?: ((error: unknown) => B | PromiseLike<B>) | null,
   ): Promise<A | B> {
     this.observed = true;
-    return super.then(onValue, onError);
+    return new CallResult(super.then(onValue, onError), this.#isEnd);
   }
 }
 
@@ -57,16 +70,19 @@ export class FlowRun {
   readonly failures: FlowFailures;
   readonly #handling: Handling;
   readonly #calls: Set<Promise<void>> = new Set(); // the ends of the calls in flight
+  readonly #unfinishedAtFailure: Set<Promise<void>> = new Set(); // those that ran when a failure was returned
   readonly #failedSteps: Map<CallResult<unknown>, StepFailed> = new Map();
   readonly #unbegun: Set<string> = new Set(); // the names of the calls that were made after the code had returned
   readonly #invocations: Set<Invocation> = new Set();
   readonly #over: Deferred<void> = new Deferred(); // resolves when the scope has ended, or its code has
+  readonly #stopped: Deferred<void> = new Deferred(); // resolves when the scope has ended, or waits for no more calls
   readonly #unwound: Deferred<void> = new Deferred(); // resolves when the code has ended, or is stuck in a call
   readonly #cancellation: AbortController = new AbortController(); // of the functions
   /** While it is `returning`, calls that have begun may still store failures and make their first try. */
   #code: 'running' | 'returning' | 'closed' = 'running';
   #finished = false; // the code has returned, and its failures are stored
   #left = false; // `perform` has settled
+  #lateCallReported = false; // a call has followed the suspension
   #end: { readonly cause: unknown } | undefined;
   #closedError: FitzError | undefined;
   #waiting: string | undefined;
@@ -169,6 +185,7 @@ export class FlowRun {
     await atMost(this.engine.clock, queueFailureJoinMaxMs, all);
     if (this.#calls.size > 0) this.#warnOfOverdueStep('queue_failure_join_max');
     this.#code = 'closed';
+    this.#stopped.resolve();
     if (this.#invocations.size > 0) this.#cancellation.abort(new DOMException('the flow has ended', 'AbortError'));
   }
 
@@ -191,6 +208,7 @@ export class FlowRun {
     this.#end = { cause };
     this.#handling.flowEnded(cause);
     this.#over.resolve();
+    this.#stopped.resolve();
   }
 
   /** Ends the scope with the error of a request or a send's function, or rejects an invalid call. */
@@ -272,6 +290,7 @@ export class FlowRun {
     const done = new Deferred<void>();
     const detach = (): void => {
       this.#calls.delete(done.promise);
+      this.#unfinishedAtFailure.delete(done.promise);
       done.resolve();
     };
     const run = async (): Promise<T> => {
@@ -295,14 +314,23 @@ export class FlowRun {
 
   /** Returns a call's promise. No closure of `call` may hold it, or a suspended scope would not be collected. */
   #watch<T>(call: Promise<T>): Promise<T> {
-    const result = new CallResult<T>((resolve, reject) => void call.then(resolve, reject));
+    const result = new CallResult(call, (error) => this.#isEnd(error));
     // Code that starts two calls and awaits each may never reach the second, so this is no unhandled rejection.
     result.catch((error: unknown) => error instanceof StepFailed && this.#failedSteps.set(result, error));
     result.observed = false;
     return result;
   }
 
+  /** Whether an error is or wraps the one with which calls fail after the scope or its code has ended. */
+  #isEnd(error: unknown): boolean {
+    return chainOf(error).some((one) => one !== undefined && (one === this.#end?.cause || one === this.#closedError));
+  }
+
   #admit(name: string): void {
+    if (this.#suspended && !this.#lateCallReported) {
+      this.#lateCallReported = true;
+      reportHandler(this.engine, this.message, new Error(`step ${quote(name)} ${flowAfterSuspensionMessage}`));
+    }
     if (this.#code === 'returning') this.#unbegun.add(name);
     this.check();
     if ([...this.#invocations].some((invocation) => isInScope(invocation))) {
@@ -326,18 +354,42 @@ export class FlowRun {
   async wait<T>(step: string, requests: () => Promise<T>): Promise<T> {
     this.#waiting = step;
     try {
-      if (this.#calls.size > 0) {
-        const others = [...this.#calls];
-        await atMost(this.engine.clock, queueWaitJoinMaxMs, Promise.race([Promise.all(others), this.#over.promise]));
-        this.check();
-        if (others.some((call) => this.#calls.has(call))) this.#warnOfOverdueStep('queue_wait_join_max');
-      }
-      await new Promise<void>(nextTurn);
-      this.check();
+      await this.#holdBack([...this.#calls], () => this.check());
       return await requests();
     } finally {
       this.#waiting = undefined;
     }
+  }
+
+  /** Waits until these calls have returned or are overdue, and the code has reacted to them (Q-157). */
+  async #holdBack(calls: readonly Promise<void>[], check: () => void): Promise<void> {
+    if (calls.length > 0) {
+      await atMost(this.engine.clock, queueWaitJoinMaxMs, Promise.race([Promise.all(calls), this.#stopped.promise]));
+      check();
+      if (calls.some((call) => this.#calls.has(call))) this.#warnOfOverdueStep('queue_wait_join_max');
+      for (const call of calls) this.#unfinishedAtFailure.delete(call); // or each later function would wait as long
+    }
+    await new Promise<void>(nextTurn);
+    check();
+  }
+
+  /** Notes that a failure is returned, so that the functions of later calls wait for the calls in flight (Q-172). */
+  noteFailure(): void {
+    for (const call of this.#calls) this.#unfinishedAtFailure.add(call);
+  }
+
+  /**
+   * Returns what a call that begins now must run before its function (Q-172). It waits for the work that the
+   * function may undo, stores the failures on which it may be acting, and checks that it may still begin.
+   */
+  preparation(): () => Promise<void> {
+    const [seen, unfinished] = [this.failures.unstored, [...this.#unfinishedAtFailure]];
+    const check = (): void => this.checkBegun();
+    return async () => {
+      if (unfinished.length > 0) await this.#holdBack(unfinished, check);
+      await this.failures.store(unfinished.length > 0 ? this.failures.unstored : seen, check);
+      check();
+    };
   }
 
   /** Calls the function of a step or a send. `life` is aborted when the scope cancels its functions. */

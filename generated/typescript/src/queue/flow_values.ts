@@ -62,7 +62,8 @@ export class FlowValues<T> {
       return await asPayload(() => this.#codec.decode(stored), { item: `step ${quote(step)}`, isValue: true });
     } catch (error) {
       // The shell and the deprecated calls store plain text.
-      const text = new TextDecoder().decode(stored);
+      const text = utf8Of(stored);
+      if (text === undefined) throw error;
       if (type === undefined) return text as T;
       if (!isSchema(type) || isJson(text)) throw error;
       try {
@@ -77,6 +78,15 @@ export class FlowValues<T> {
   async decodeResult(step: string, stored: Uint8Array): Promise<T | undefined> {
     const decoded = this.decode(step, stored);
     return stored.length > 0 ? decoded : decoded.catch(() => undefined);
+  }
+}
+
+/** Returns bytes as a string, or undefined if they are not UTF-8. */
+function utf8Of(stored: Uint8Array): string | undefined {
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(stored);
+  } catch {
+    return undefined;
   }
 }
 
