@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import json
+import operator
 import pickle
 import threading
 import weakref
@@ -516,6 +517,190 @@ async def test_a_base_exception_of_a_function_fails_its_step(site: Site) -> None
     assert (await site.finish(scoped(body))).last_error == 'step "ship" failed: Failed: not now'
 
 
+@pytest.mark.asyncio
+async def test_an_error_whose_str_raises_fails_its_step(site: Site) -> None:
+    class Unprintable(FinalError):
+        def __str__(self) -> str:
+            raise AttributeError("message")
+
+    def ship() -> None:
+        raise Unprintable
+
+    async def body(flow: Flow, job: QueueMessage) -> None:
+        try:
+            await flow.step("ship", ship)
+        except StepFailed as error:
+            job.set_result(f"{error.error_type}: {error.reason}")
+
+    assert (await site.finish(scoped(body))).result == b"Unprintable: <exception str() failed>"
+    record = await site.finish(scoped(lambda flow, _: flow.step("ship", ship)))
+    assert record.last_error == 'step "ship" failed: Unprintable: <exception str() failed>'
+
+
+# An undo after running work.
+
+
+async def after_requests(site: Site) -> None:
+    """Takes more round trips than a call needs to begin its function."""
+    for _ in range(10):
+        await site.client.queue.get(route("queue"), 1)
+
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize("how", ["step", "failing step", "send", "cancelled send", "sent refund", "abandoned"])
+async def test_a_refund_after_gather_waits_for_the_charge(site: Site, how: str) -> None:
+    seen, caught = list[object](), asyncio.Event()
+
+    async def charge(parent: fitzwire.QueueParent | None = None) -> None:
+        await caught.wait()
+        await after_requests(site)
+        seen.append("charge")
+        if how == "failing step":
+            decline()
+        if parent is not None:
+            await site.client.queue.send_many(route("queue"), [], parent=parent)
+
+    async def refund(parent: fitzwire.QueueParent | None = None) -> None:
+        seen.append([request.name for request in site.faults.tap.requests(QUEUE_FAIL_STEP)])
+        if parent is not None:
+            await site.client.queue.send_many(route("queue"), [], parent=parent)
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        async def reserve() -> None:
+            async with asyncio.timeout(0 if how == "abandoned" else None):
+                await flow.step("reserve", decline)
+
+        charging = asyncio.create_task(flow.send("charge", charge) if "send" in how else flow.step("charge", charge))
+        try:
+            await asyncio.gather(charging, reserve())
+        except (StepFailed, TimeoutError):
+            caught.set()
+            if how == "cancelled send":
+                charging.cancel()
+            await (flow.send("refund", refund) if how == "sent refund" else flow.step("refund", refund))
+        await flow.sleep("nap", 60)
+
+    assert (await site.finish(scoped(body))).state == "completed"
+    assert seen == ["charge", ["reserve", "charge"] if how == "failing step" else ["reserve"]]
+
+
+@pytest.mark.asyncio
+async def test_a_refund_after_a_stored_failure_waits_for_the_charge(site: Site) -> None:
+    seen, caught = list[str](), asyncio.Event()
+
+    async def charge() -> None:
+        await caught.wait()
+        await after_requests(site)
+        seen.append("charge")
+
+    async def body(flow: Flow, job: QueueMessage) -> None:
+        if job.attempt == 1:
+            with suppress(StepFailed):
+                await flow.step("reserve", decline)
+            await flow.step("note", lambda: None)
+            raise ConnectionError
+        try:
+            await asyncio.gather(flow.step("charge", charge), flow.step("reserve", lambda: seen.append("reserve")))
+        except StepFailed:
+            caught.set()
+            await flow.step("refund", lambda: seen.append("refund"))
+
+    assert ((await site.finish(scoped(body))).state, seen) == ("completed", ["charge", "refund"])
+
+
+@pytest.mark.asyncio
+async def test_a_refund_does_not_wait_for_a_step_that_an_earlier_run_has_abandoned(site: Site) -> None:
+    async def body(flow: Flow, job: QueueMessage) -> None:
+        shipping = asyncio.create_task(flow.step("ship", hang))
+        with suppress(StepFailed):
+            await flow.step("reserve", decline)
+        if job.attempt == 1:
+            shipping.cancel()
+            await flow.step("note", lambda: None)
+            raise ConnectionError
+        await flow.step("refund", lambda: None)
+        shipping.cancel()
+
+    assert (await site.finish(scoped(body))).state == "completed"
+
+
+@pytest.mark.asyncio
+async def test_calls_wait_only_once_for_an_overdue_step(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("fitzwire._queue.scope.steps.QUEUE_WAIT_JOIN_MAX", 2)
+    caught, noted = asyncio.Event(), asyncio.Event()
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        try:
+            await asyncio.gather(flow.step("charge", noted.wait), flow.step("reserve", decline))
+        except StepFailed:
+            caught.set()
+            await flow.step("refund", lambda: None)
+            await flow.step("note", noted.set)
+
+    finishing = asyncio.create_task(site.finish(scoped(body)))
+    await caught.wait()
+    await after_requests(site)
+    await site.pass_time(2)
+    assert ((await finishing).state, len(errors(site.faults, "step_overdue"))) == ("completed", 1)
+
+
+@pytest.mark.asyncio
+async def test_a_refund_that_is_left_behind_while_it_waits_is_reported(site: Site) -> None:
+    tasks, returned = list[asyncio.Task[None]](), asyncio.Event()
+
+    async def charge() -> None:
+        await returned.wait()
+        await after_requests(site)
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        try:
+            await asyncio.gather(flow.step("charge", charge), flow.step("reserve", decline))
+        except StepFailed:
+            tasks.append(asyncio.create_task(flow.step("refund", lambda: None)))
+        returned.set()
+
+    assert (await site.finish(scoped(body))).state == "completed"
+    (error,) = errors(site.faults, "handler_failed")
+    assert error == 'step "refund" has not run, because the flow\'s code returned without awaiting it'
+
+
+# Waits in tasks.
+
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize("name", ["cancel", "nap", "first:cancel"])
+async def test_a_wait_in_a_task_that_nothing_awaits_is_rejected(site: Site, name: str) -> None:
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        async def watch() -> object:
+            if name == "nap":
+                return await flow.sleep(name, 60)
+            return await (flow.wait(name) if name == "cancel" else flow.first(["cancel", "stop"]))
+
+        watching = asyncio.create_task(watch())
+        await hang()
+        await watching
+
+    record, steps = await site.deliver_once(scoped(body))
+    assert (record.state, steps) == ("dead", [])
+    assert record.last_error == f'step "{name}" {defaults.FLOW_UNFINISHED_WAIT_MESSAGE}'
+
+
+@pytest.mark.asyncio
+async def test_a_wait_in_an_awaited_task_suspends(site: Site) -> None:
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        await asyncio.gather(flow.wait("go", 60))
+        async with asyncio.TaskGroup() as group:
+            group.create_task(flow.wait("go", 60))
+        await asyncio.wait_for(flow.wait("go", 60), 60)
+        await asyncio.wait([asyncio.create_task(flow.wait("go", 60))])
+        await asyncio.create_task(flow.wait("go", 60))
+        waiting = asyncio.create_task(flow.wait("go", 60))
+        await flow.step("mail", lambda: None)
+        await waiting
+
+    assert ((await site.finish(scoped(body))).state, errors(site.faults, "handler_failed")) == ("completed", [])
+
+
 # Functions that capture variables.
 
 CHANGED = 'step "ann" has a function that uses the variable "person", which has changed since the call'
@@ -647,6 +832,32 @@ async def test_a_value_that_does_not_decode_ends_the_scope_and_fails_the_attempt
     assert 'payload.invalid: step "paid" does not decode: field id' in record.last_error
 
 
+@pytest.mark.asyncio
+@pytest.mark.parametrize("kind", [None, str, list[str]])
+@pytest.mark.parametrize("value", [b"caf\xe9", b'["\xed\xa0\x80"]', '["a"]'.encode("utf-16")])
+async def test_a_value_that_is_not_utf8_ends_the_scope(site: Site, kind: Any, value: bytes) -> None:
+    async with running(site.client, scoped(lambda flow, _: flow.wait("go", type=kind))) as run:
+        await run.suspended_at()
+        await site.client.queue.signal(run.route, run.id, "go", value)
+        record = await run_flow(site.client, run.route, run.id, timeout=120)
+    assert record.state == "dead"
+    assert 'payload.invalid: step "go" does not decode: UnicodeDecodeError' in record.last_error
+
+
+@pytest.mark.parametrize("other", ["yes", b"yes", True, 1, 1.5, {"ok": True}])
+def test_comparing_a_signal_with_a_plain_value_raises(other: object) -> None:
+    signal = fitzwire.FlowSignal("go", other)
+    for compare in operator.eq, operator.ne:
+        for pair in (signal, other), (other, signal):
+            with pytest.raises(TypeError, match=r"compare its \.value"):
+                compare(*pair)
+
+
+def test_signals_compare_with_each_other_and_with_none() -> None:
+    yes, same, no = (fitzwire.FlowSignal("go", value) for value in ("yes", "yes", "no"))
+    assert (yes == same, yes == no, yes in [None], len({yes, same, no})) == (True, False, False, 2)
+
+
 # The blocking client.
 
 
@@ -702,6 +913,30 @@ def test_a_blocking_function_runs_in_its_callers_thread_unless_it_has_a_timeout(
             job.set_result(f"{here} {cancelled} {flow.cancelled is job.cancelled}")
 
     assert finish_blocking(broker, handle).result == b"True True True"
+
+
+def test_a_blocking_refund_waits_for_the_charge_in_another_thread(broker: dict[str, str]) -> None:
+    seen, began, caught = list[str](), threading.Event(), threading.Event()
+
+    def charge() -> None:
+        began.set()
+        caught.wait(60)
+        with sync.connect(broker["tcp"]) as client:
+            for _ in range(10):  # more round trips than the refund needs to begin
+                client.queue.get(route("queue"), 1)
+        seen.append("charge")
+
+    def handle(job: sync.QueueMessage) -> None:
+        with job.flow() as flow, ThreadPoolExecutor() as pool:
+            pool.submit(flow.step, "charge", charge)
+            began.wait(60)
+            try:
+                flow.step("reserve", decline)
+            except StepFailed:
+                caught.set()
+                flow.step("refund", lambda: seen.append("refund"))
+
+    assert (finish_blocking(broker, handle).state, seen) == ("completed", ["charge", "refund"])
 
 
 def test_a_blocking_step_rejects_an_async_function(broker: dict[str, str]) -> None:

@@ -95,13 +95,17 @@ def contract_codec(kind: object) -> Codec[Any] | None:
     return vars(kind).get("__fitz_codec__") if isinstance(kind, type) else None
 
 
+def is_codec(kind: object) -> bool:
+    """Whether a kind is a codec rather than a type."""
+    return hasattr(kind, "decode") and not isinstance(kind, type) and get_origin(kind) is None
+
+
 class Payload(Generic[T]):
     """The codec of a handle. It fails with `payload.invalid`, which names the operation, the route and the item."""
 
     def __init__(self, kind: Kind[T], route: str) -> None:
         given: Any = kind
-        is_codec = hasattr(given, "decode") and not isinstance(kind, type) and get_origin(given) is None
-        self._codec: Codec[T] = given if is_codec else JsonCodec[T](given)
+        self._codec: Codec[T] = given if is_codec(given) else JsonCodec[T](given)
         self._route = route
 
     def encode(self, value: T, operation: OperationName, item: str = "the value") -> bytes:

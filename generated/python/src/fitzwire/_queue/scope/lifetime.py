@@ -183,6 +183,14 @@ class Lifetime:
         inside = INSIDE.get()
         return inside[1] if inside is not None and inside[0] is self else None
 
+    def is_detached(self, task: asyncio.Task[Any] | None) -> bool:
+        """Whether a task of the scope's code runs in the background, with nothing that awaits it.
+
+        `await`, `gather`, `wait` and `TaskGroup` all add a done-callback, which asyncio has no public way to list. A
+        task without the private attribute counts as awaited.
+        """
+        return self._owner is not None and task is not self._owner and not getattr(task, "_callbacks", True)
+
     def spawn(self, step: str | None, work: Callable[[], Awaitable[None]]) -> asyncio.Task[None]:
         """Starts the work of a call. Its error ends the scope."""
 

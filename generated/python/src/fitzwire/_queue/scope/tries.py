@@ -67,6 +67,11 @@ class Function:
         """Cancels the running try, and prevents further ones."""
         self._abandoned.set_result(None)
 
+    async def hold_back(self, limit: Seconds, until: asyncio.Future[None]) -> None:
+        """Waits for a future, unless the limit passes, the call is abandoned or the scope winds down first."""
+        await first(self._life.clock, limit, until, self._abandoned, self._life.winding_down)
+        self.check_wanted()
+
     def check_wanted(self) -> None:
         self._life.check_live()
         if self.abandoned:

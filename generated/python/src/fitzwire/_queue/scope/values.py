@@ -7,27 +7,43 @@ from __future__ import annotations
 import json
 from dataclasses import dataclass, fields
 from inspect import iscoroutine
-from typing import Any, Final, Generic, TypeVar
+from numbers import Number
+from typing import Any, Final, Generic, TypeVar, cast
 
 from ..._base.error import FitzError
 from ..._gen.names import OperationName
 from ..._gen.queue_methods import QueueStepJob
 from ..._transfer.values import ValueLimit
-from ..._values.codec import JsonCodec, Payload, reject_constant
+from ..._values.codec import JsonCodec, Payload, is_codec, reject_constant
 from ..._values.scalars import expect
 from .errors import Rejected
 
 T = TypeVar("T")
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class FlowSignal(Generic[T]):
-    """What `Flow.wait` or `Flow.first` has received."""
+    """What `Flow.wait` or `Flow.first` has received.
+
+    Comparing it with a string, bytes, a bool, a number or a dict raises TypeError. Compare its `value` instead.
+    """
 
     name: str
     """The name as the call has given it."""
     value: T
     """The decoded value. Children, and a signal without a value, have None unless the call names a type."""
+
+    def __eq__(self, other: object) -> bool:
+        kind = type(other)
+        if issubclass(kind, str | bytes | bytearray | Number | dict):
+            raise TypeError(f"a FlowSignal cannot be compared with {kind.__name__}: compare its .value")
+        if kind is not type(self):
+            return NotImplemented
+        signal = cast("FlowSignal[object]", other)
+        return (self.name, self.value) == (signal.name, signal.value)
+
+    def __hash__(self) -> int:
+        return hash((self.name, self.value))
 
 
 @dataclass(frozen=True)
@@ -46,21 +62,33 @@ class RawBytes:
         return body
 
 
-class JsonOrText:
-    """Writes JSON, and also reads the plain text that the shell and the deprecated calls store."""
+class Utf8Json:
+    """Reads JSON only as UTF-8. From bytes, `json.loads` also takes UTF-16, UTF-32 and encoded surrogates."""
 
-    def __init__(self, kind: object, empty: str | None) -> None:
+    def __init__(self, kind: object) -> None:
         self._json = JsonCodec[Any](kind)
-        self._empty = empty
 
     def encode(self, value: Any, /) -> bytes:
         return self._json.encode(value)
 
     def decode(self, body: bytes, /) -> Any:
+        body.decode()
+        return self._json.decode(body)
+
+
+class JsonOrText(Utf8Json):
+    """Writes JSON, and also reads the plain text that the shell and the deprecated calls store."""
+
+    def __init__(self, kind: object, empty: str | None) -> None:
+        super().__init__(kind)
+        self._empty = empty
+
+    def decode(self, body: bytes, /) -> Any:
+        text = body.decode()
         try:
-            json.loads(body, parse_constant=reject_constant)
+            json.loads(text, parse_constant=reject_constant)
         except ValueError:
-            return body.decode() or self._empty
+            return text or self._empty
         return self._json.decode(body)
 
 
@@ -70,9 +98,8 @@ STRINGS: Final = JsonOrText(str, "")
 
 def flow_payload(kind: Any, route: str) -> Payload[Any]:
     """Returns the codec for what a call names as its type."""
-    return Payload[Any](
-        UNTYPED if kind is None else STRINGS if kind is str else RawBytes() if kind is bytes else kind, route
-    )
+    codec = UNTYPED if kind is None else STRINGS if kind is str else RawBytes() if kind is bytes else kind
+    return Payload[Any](codec if is_codec(codec) else Utf8Json(codec), route)
 
 
 def encode_signal(value: object, kind: Any, route: str) -> bytes:

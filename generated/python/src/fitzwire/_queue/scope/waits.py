@@ -7,7 +7,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, NamedTuple
 
-from ..._gen.defaults import FLOW_OTHER_KIND_MESSAGE, QUEUE_WAIT_JOIN_MAX
+from ..._gen.defaults import FLOW_OTHER_KIND_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE, QUEUE_WAIT_JOIN_MAX
 from ..._gen.queue import QueueAwaitState
 from .errors import Rejected, Stopped
 
@@ -29,6 +29,7 @@ class WaitCall:
         self._run = run
         self._step = step
         self._timeout = timeout
+        self._caller = asyncio.current_task()
         self._result: asyncio.Future[Received] = asyncio.get_running_loop().create_future()
 
     async def one(self, name: str) -> Received:
@@ -87,6 +88,8 @@ class WaitCall:
             return None if listed.timed_out else await run.requests.value_of(listed)
         await run.failures.store(run.failures.count)
         self._check_wanted()
+        if run.life.is_detached(self._caller):  # a suspension would silently cancel the code that runs meanwhile
+            raise Rejected(self._step, FLOW_UNFINISHED_WAIT_MESSAGE)
         reply = await run.requests.await_in_scope(step, timeout, any_of)
         run.life.check_live()
         return None if reply.state is QueueAwaitState.TIMED_OUT else await run.requests.value_of(reply)

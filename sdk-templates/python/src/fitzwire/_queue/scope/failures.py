@@ -38,7 +38,11 @@ def raised(error: BaseException, ran_for: Seconds) -> QueueStepFailure:
         error = cast("BaseExceptionGroup[BaseException]", error).exceptions[0]
     if type(error) is FinalError and not error.args and error.__cause__ is not None:  # raise FinalError from error
         error = error.__cause__
-    return details(type(error).__name__, str(error), ran_for)
+    try:
+        reason = str(error)
+    except Exception:
+        reason = "<exception str() failed>"  # as in a traceback
+    return details(type(error).__name__, reason, ran_for)
 
 
 def timed_out(timeout: Seconds, still_running: bool, ran_for: Seconds) -> QueueStepFailure:
@@ -58,6 +62,8 @@ class Failure:
     hopeless: bool = False
     """Whether it is final or has used the step's own attempts."""
     follows: str | None = None
+    call: int = 0
+    """The number that `Running` has given its call."""
     unwinding: asyncio.Task[None] | None = None
     """The work of an abandoned step, whose function should end before the handler acts."""
 
@@ -84,10 +90,14 @@ class Failures:
     def all_stored(self) -> bool:
         return self._stored == len(self._new)
 
-    def add(self, one: Failure, follows: str | None) -> None:
+    def count_through(self, below: int, at_least: int) -> int:
+        """Returns how many failures must be stored to include those of all calls with a number below the given one."""
+        return next((n for n in range(self.count, at_least, -1) if self._new[n - 1].call < below), at_least)
+
+    def add(self, one: Failure, call: int, follows: str | None) -> None:
         self.unseen.pop(one.step, None)
         if not one.stored:
-            one.follows = follows
+            one.call, one.follows = call, follows
             self._new.append(one)
 
     def error_of(self, one: Failure) -> StepFailed:

@@ -79,6 +79,9 @@ class Flow:
         too. If it escapes the handler before that, the job is retried, or becomes a dead letter if the error was a
         `FinalError` or `attempts` was set and is used up. A stored failure that escapes makes a dead letter.
 
+        After a failure, fn first waits for the steps and sends that were running then, so that an undo cannot overtake
+        the work that it undoes.
+
         For concurrent steps, bind a loop's variable with `functools.partial`. A lambda would see its last value, and is
         rejected.
 
@@ -116,7 +119,8 @@ class Flow:
         """Waits for the next signal from `QueueClient.signal`, or for the children of `send`. None means a timeout.
 
         Until then the job is suspended, and gets back its used attempts. Running steps finish first, and no other call
-        may begin during a wait. Do not race or cancel it: use the timeout, or `first`.
+        may begin during a wait. Do not race or cancel it: use the timeout, or `first`. A wait in a task that nothing
+        awaits is rejected.
 
         The timeout counts from the first run that reaches this wait, is rounded up to milliseconds, and is at most a
         year.

@@ -26,6 +26,7 @@ from .failures import Failures
 from .lifetime import Lifetime
 from .names import Names
 from .order import REACTION_TURNS, Order
+from .running import Running
 from .steps import StepCall, send
 from .tries import Limits
 from .turns import turns_of
@@ -82,17 +83,19 @@ class Run:
         reaction_turns = 0 if blocking else REACTION_TURNS  # threads do not react in turns
         self.order: Order = Order(turns_of(self.engine), reaction_turns)
         self.failures: Failures = Failures(self.life, requests)
+        self.running: Running = Running()
         self.storing: asyncio.Lock = asyncio.Lock()
         """Makes the broker list new values in the order in which the handler gets them."""
         self.listed: dict[str, QueueStep] = {}
         self.positions: dict[str, int] = {}
         self.waiting: str | None = None
         """The step of the wait that has not returned."""
+        self.unbegun: list[str] = []
+        """The calls whose functions could not begin, because the code had returned."""
         self._message = message
         self._job = job
         self._blocking = blocking
         self._closures = Closures(blocking)
-        self._unbegun: list[str] = []  # the names of the calls that were made after the code had returned
 
     def reject_other_use(self) -> FitzError:
         """Rejects a second scope or a deprecated call, and returns the error."""
@@ -107,7 +110,7 @@ class Run:
             if life.current_step() is not None:
                 raise Rejected(name, defaults.FLOW_INSIDE_STEP_MESSAGE)
             if life.returned:
-                self._unbegun.append(str(name))
+                self.unbegun.append(str(name))
                 raise Stopped
             if self.waiting is not None:
                 raise Rejected(name, defaults.FLOW_DURING_WAIT_MESSAGE)
@@ -219,7 +222,7 @@ class Run:
                 return self.failures.attach_originals(error)
             for unseen in self.failures.unseen_errors():
                 self._job.report_error(unseen)
-            for name in self._unbegun:
+            for name in self.unbegun:
                 text = f'step "{name}" has not run, because the flow\'s code returned without awaiting it'
                 self._job.report_error(RuntimeError(text))
             return None

@@ -16,6 +16,7 @@ from ..._gen.defaults import (
     FLOW_OTHER_KIND_MESSAGE,
     FLOW_SENT_IN_PART_MESSAGE,
     FLOW_SENT_NOTHING_MESSAGE,
+    QUEUE_WAIT_JOIN_MAX,
 )
 from ..._gen.queue import QueueStep, QueueStepState
 from ..._gen.queue_methods import QueueParent
@@ -52,6 +53,36 @@ def stored_result(step: QueueStep) -> bytes | Failure | None:
     return step.value
 
 
+class Admission:
+    """Decides when the function of a step or send may begin, from the failures that precede its call (Q-172)."""
+
+    def __init__(self, run: Run, step: str) -> None:
+        self._run = run
+        self._step = step
+        self._failures_before = run.failures.count
+        self.number, self._barrier = run.running.begin()
+
+    async def wait(self, function: Function) -> None:
+        """Waits for the calls that were running at those failures, and stores the failures of both."""
+        run, count = self._run, self._failures_before
+        if (barrier := self._barrier) is not None:
+            await function.hold_back(QUEUE_WAIT_JOIN_MAX, barrier.cleared)
+            if not barrier.cleared.done():
+                if run.life.returned:
+                    run.unbegun.append(self._step)
+                    raise Stopped
+                run.requests.history.outlasted("queue_wait_join_max")
+                run.running.skip(barrier)
+            await run.order.idle()  # the handler may react to their results by failing, or by cancelling this call
+            function.check_wanted()
+            count = run.failures.count_through(barrier.below, count)
+        await run.failures.store(count)
+
+    def end(self) -> None:
+        """Lets the calls proceed that wait for this one."""
+        self._run.running.end(self.number)
+
+
 class StepCall:
     """One call of `step`."""
 
@@ -63,7 +94,7 @@ class StepCall:
         self._values = values
         self._limits = limits
         self._began = run.life.clock.now()
-        self._failures_before = run.failures.count
+        self._admission = Admission(run, step)
         self._results_before = run.order.returned
         self._result = Result()
         self._worker: asyncio.Task[None] | None = None  # a step that is answered from the listing has none
@@ -88,11 +119,13 @@ class StepCall:
             return self._values.decode(step, result, "queue.steps")
         if run.life.returned:  # the failure could no longer be stored
             raise Stopped
-        run.failures.add(result, run.order.last)
+        run.running.note_failure()
+        run.failures.add(result, self._admission.number, run.order.last)
         run.order.note_returned(step)
         raise run.failures.error_of(result)
 
     def _finish(self) -> None:
+        self._admission.end()
         if self._result.on_cancel is not None:
             self._result.on_cancel = None
             self._run.names.end(self._name)
@@ -106,11 +139,16 @@ class StepCall:
             return
         self._finish()
         lost_race = self._worker is None and run.order.returned > self._results_before
-        if not run.life.is_live() or self._stop_timer is not None or lost_race:
+        if not run.life.is_live():
+            return
+        if self._stop_timer is not None:  # an earlier run has stored this failure
+            return run.running.note_failure()
+        if lost_race:
             return
         self._function.abandon()
         cancelled = abandoned(run.life.clock.now() - self._began)
-        run.failures.add(Failure(self._step, cancelled, unwinding=self._worker), run.order.last)
+        run.running.note_failure()
+        run.failures.add(Failure(self._step, cancelled, unwinding=self._worker), self._admission.number, run.order.last)
 
     def _answer(self, stored: QueueStep, position: int | None) -> bool:
         """Offers a step's stored result. Returns false if it has none."""
@@ -120,6 +158,7 @@ class StepCall:
             return True
         result = stored_result(stored)
         if isinstance(result, Failure) and result.details.abandoned:
+            self._admission.end()
             self._expect_cancellation(result.details.ran_for / SECOND_MS + FLOW_ABANDONED_GRACE)
         elif result is not None:
             self._run.order.offer(self._result, result, position)
@@ -149,7 +188,7 @@ class StepCall:
         function.check_wanted()
         if stored is not None and self._answer(stored, None):
             return
-        await run.failures.store(self._failures_before)
+        await self._admission.wait(function)
         last = await function.try_until_done(run.engine, self._limits, run.failures.unseen)
         if isinstance(last, Failure):
             async with run.storing:  # a value in flight comes first, or this failure might make the handler cancel it
@@ -182,7 +221,7 @@ SENT: Final = b""
 
 async def send(run: Run, step: str, fn: Callable[[QueueParent], Any]) -> None:
     """Sends children unless the step has them. A cancelled send continues, because its name counts as sent."""
-    result, failures_before = Result(), run.failures.count
+    result, admission = Result(), Admission(run, step)
     mark = f"incomplete:{step}"  # its failure records that the send lacks some of its children (Q-176)
     if mark in run.listed and run.listed[mark].failure is not None:
         raise Rejected(step, FLOW_SENT_IN_PART_MESSAGE)
@@ -190,8 +229,9 @@ async def send(run: Run, step: str, fn: Callable[[QueueParent], Any]) -> None:
     async def work() -> None:
         run.life.check_live()
         if not has_children(await run.requests.read_step(step)):
-            await run.failures.store(failures_before)
-            sent = await Function(run.life, step, partial(fn, run.requests.parent(step))).try_once(None)
+            function = Function(run.life, step, partial(fn, run.requests.parent(step)))
+            await admission.wait(function)
+            sent = await function.try_once(None)
             if is_bad_request(sent.error) and has_children(await run.requests.read_step(step)):
                 await run.requests.fail_step(mark, details("", FLOW_SENT_IN_PART_MESSAGE, 0), None, sent.error)
             if isinstance(sent.error, Exception):
@@ -203,9 +243,16 @@ async def send(run: Run, step: str, fn: Callable[[QueueParent], Any]) -> None:
                 raise Rejected(step, FLOW_SENT_NOTHING_MESSAGE)
         run.order.offer(result, SENT)
 
+    worker: asyncio.Task[None] | None = None
     if has_children(run.listed.get(step)):
         run.order.offer(result, SENT, run.positions[step])
     else:
-        run.life.spawn(step, work)
-    await run.life.receive(result)
+        worker = run.life.spawn(step, work)
+    try:
+        await run.life.receive(result)
+    finally:
+        if worker is None or worker.done():
+            admission.end()
+        else:
+            worker.add_done_callback(lambda _: admission.end())
     run.order.note_returned(step)
