@@ -154,6 +154,119 @@ public sealed partial class FlowScopeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task CallsAfterASuspensionAreReportedOnce()
+    {
+        Deferred suspended = new(), called = new();
+        QueueJobRecord record = await RunAsync(
+            (job, cancelled) => job.FlowAsync(async flow =>
+            {
+                _ = flow.WaitAsync("cancel");
+                await suspended.Task.ConfigureAwait(false);
+                Task steps = Task.WhenAll(flow.StepAsync("pack", Done), flow.StepAsync("ship", Done));
+                called.SetResult();
+                await steps;
+            }),
+            new() { Until = "cancel" });
+        suspended.SetResult();
+        await called.Task.WaitAsync(Patience);
+        await _log.NextAsync(FitzTelemetry.QueueHandlerFailedEvent);
+        Exception report = await _log.Errors.ReadAsync();
+        Assert.Contains($"\"pack\" {Defaults.FlowAfterSuspensionMessage}", report.Message, StringComparison.Ordinal);
+        Assert.Equal(QueueJobState.Blocked, (await Queue.GetAsync(Jobs, record.Id)).State);
+
+        // Reports are logged in order, so a second one would precede that of the next job.
+        await RunAsync((_, _) => throw new IOException("next job"));
+        Assert.IsType<IOException>(await _log.Errors.ReadAsync().AsTask().WaitAsync(Patience));
+    }
+
+    [Theory]
+    [InlineData("in turn", false)]
+    [InlineData("in turn", true)]
+    [InlineData("any", false)]
+    [InlineData("any", true)]
+    public async Task AnUndoWaitsForTheTriesAndTheResultOfARunningStep(string form, bool chargeFails)
+    {
+        List<string> effects = [];
+        string result = await ResultAsync(async flow =>
+        {
+            var caught = new Deferred();
+            Task reserve = flow.StepAsync("reserve", Fail, OneTry);
+            Task charge = flow.StepAsync("charge", ChargeAsync, new() { Attempts = 2 });
+            try
+            {
+                await (form == "any" ? await Task.WhenAny(reserve, charge) : reserve);
+                await charge;
+                return "no failure";
+            }
+            catch (StepFailedException failed)
+            {
+                Task<string> refund = flow.StepAsync("refund", RefundAsync);
+                caught.SetResult();
+                string seen = await refund;
+                await flow.SleepAsync("replay", Hour);
+                return $"{failed.Step}; {seen}";
+            }
+
+            async Task ChargeAsync(CancellationToken token)
+            {
+                await caught.Task;
+                effects.Add("charge");
+                if (chargeFails || effects.Count == 1) await Fail(token);
+            }
+
+            async Task<string> RefundAsync(CancellationToken token)
+            {
+                effects.Add("refund");
+                TaskStatus status = charge.Status;
+                string[] stored = await Queue.StepsAsync(Jobs, 1, cancellationToken: token)
+                    .Select(step => step.Name).Take(2).ToArrayAsync(token);
+                return $"{status}; {string.Join(' ', stored)}";
+            }
+        });
+        Assert.Equal(["charge", "charge", "refund"], effects);
+        Assert.Equal($"reserve; {(chargeFails ? "Faulted" : "RanToCompletion")}; reserve charge", result);
+    }
+
+    [Fact]
+    public async Task ASendAfterAStoredFailureWaitsForARunningStep()
+    {
+        int reservations = 0, charges = 0, chargesAtRefund = 0;
+        QueueJobRecord record = await RunAsync((job, cancelled) => job.FlowAsync(async flow =>
+        {
+            Task reserve = flow.StepAsync("reserve", _ => throw new FinalException($"try {++reservations}"));
+            if (job.Attempt == 1)
+            {
+                await Assert.ThrowsAsync<StepFailedException>(() => reserve);
+                await flow.StepAsync("note", Done);
+                throw new IOException("the first run fails once the failure is stored");
+            }
+            Task charge = flow.StepAsync("charge", token => ++charges == 1 ? Fail(token) : Done(token));
+            await Assert.ThrowsAsync<StepFailedException>(() => reserve);
+            await flow.StepAsync("note", Done);
+            await flow.SendAsync("refund", (parent, token) =>
+            {
+                chargesAtRefund = charges;
+                return Queue.SendManyAsync(Children, [], new() { Parent = parent }, token);
+            });
+            await charge;
+        }));
+        Assert.Equal((QueueJobState.Completed, 1, 2), (record.State, reservations, chargesAtRefund));
+    }
+
+    [Theory]
+    [InlineData("text", "caf\u00e9")]
+    [InlineData("text", "\"caf\u00e9\"")]
+    [InlineData("untyped", "\"caf\u00e9\"")]
+    public async Task AValueThatIsNotUtf8EndsTheScope(string type, string latin1)
+    {
+        QueueJobRecord record = await RunAsync(
+            (job, _) => job.FlowAsync(flow =>
+                type == "text" ? flow.WaitAsync<string>("a") : (Task)flow.WaitAsync<object>("a")),
+            new() { Signals = { ["a"] = [Encoding.Latin1.GetBytes(latin1)] } });
+        AssertDead(record, 2, "payload.invalid: step \"a\"");
+    }
+
+    [Fact]
     public async Task ARejectionIsTheOutcomeOfAHandlerThatSwallowsEveryError()
     {
         int swallowed = 0;

@@ -55,6 +55,10 @@ public sealed class Flow
     /// Runs a function unless the step has a result, stores its value, and returns the decoded stored value. The
     /// function runs again if the worker stops before its value is stored, so make its effect idempotent.
     /// </summary>
+    /// <remarks>
+    /// After a step has failed, the function of a later step or send first waits for the steps and sends that were
+    /// still running, so that an undo does not overtake them. It waits at most an hour (<c>queue_wait_join_max</c>).
+    /// </remarks>
     /// <param name="name">The step's name.</param>
     /// <param name="run">
     /// The function, which makes no call of the flow. It can throw <see cref="FinalException"/> to be tried no more. A

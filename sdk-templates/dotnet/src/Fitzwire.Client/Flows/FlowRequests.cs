@@ -215,9 +215,10 @@ internal sealed class FlowRequests(FlowScope scope)
             .RunAsync(timeout, scope.Job.Working);
     }
 
-    /// <summary>Reads a step before its function runs.</summary>
+    /// <summary>Reads a step before its function runs, and after the work that this function may undo.</summary>
     private async Task<Wire.QueueStep?> ReadAsync(FlowCall call)
     {
+        await scope.JoinCallsBeforeFailureAsync(call);
         await StoreFailuresAsync(call);
         return await CheckpointOf(call).FindAsync(scope.Working);
     }

@@ -24,6 +24,7 @@ internal sealed class FlowScope
     private FlowCall? _wait;
     private int _busy; // calls whose function or request has not ended
     private int _lateCalls;
+    private bool _reportsNextCall; // a suspension has ended the scope, and no call has begun since
 
     public FlowScope(Job job)
     {
@@ -86,8 +87,13 @@ internal sealed class FlowScope
                 cause is OperationCanceledException ? null : cause),
             _ => null,
         };
+        if (error is not null) Report(error);
+    }
+
+    private void Report(Exception error)
+    {
         Reservation held = Job.Reservation;
-        if (error is not null) Engine.Telemetry.HandlerFailed(held.Route, held.Id, held.Attempt, error);
+        Engine.Telemetry.HandlerFailed(held.Route, held.Id, held.Attempt, error);
     }
 
     private async Task RunCodeAsync(Func<Task> code)
@@ -164,6 +170,8 @@ internal sealed class FlowScope
         NoticeEnd();
         if (_open.IsOver)
         {
+            if (_reportsNextCall) Report(FlowCall.Rejection(call.Name, Defaults.FlowAfterSuspensionMessage));
+            _reportsNextCall = false;
             _lateCalls++;
             if (_lateCalls > Defaults.FlowSwallowedErrorsMax) _codeEnded.TrySetResult();
             else if (!Job.Reservation.IsSuspended) call.Throw(ErrorOfCalls);
@@ -210,7 +218,11 @@ internal sealed class FlowScope
         NoticeEnd();
         if (_open.IsOver || Journal.TakeNext() is not { } call) return null;
         _calls.Remove(call);
-        if (call.Failure is not null) _mayBeUnseen.Add(call);
+        if (call.Failure is not null)
+        {
+            _mayBeUnseen.Add(call);
+            foreach (FlowCall running in _calls) running.RanDuringFailure = true;
+        }
         if (_wait == call) _wait = null;
         _changed.Ring();
         return call;
@@ -227,24 +239,42 @@ internal sealed class FlowScope
     }
 
     /// <summary>Begins a wait, and lets running calls return and the code react to them.</summary>
-    public async Task BeginWaitAsync(FlowCall call)
+    public Task BeginWaitAsync(FlowCall call)
     {
         call.Kind = FlowCallKind.Wait;
         _wait = call;
-        if (HasRunningCalls()) await Engine.Clock.AtMost(Defaults.QueueWaitJoinMax, JoinAsync());
-        if (HasRunningCalls()) Job.Steps.Outlasted("queue_wait_join_max");
+        return JoinAsync(() => _calls.Any(one => one.Kind is FlowCallKind.Function or FlowCallKind.Results));
+    }
+
+    /// <summary>
+    /// Lets the steps and sends return that were running when a failure was returned, because this call may undo them
+    /// . It must run as the call begins: a call that waited for a later one could form a cycle.
+    /// </summary>
+    public async Task JoinCallsBeforeFailureAsync(FlowCall call)
+    {
+        FlowCall[] earlier = [.. _calls.Where(one => one.RanDuringFailure)];
+        if (!AreRunning()) return;
+        await JoinAsync(AreRunning);
+        call.FailuresSeen = Journal.FailureCount;
+
+        bool AreRunning() => earlier.Any(one => one.Kind == FlowCallKind.Function && _calls.Contains(one));
+    }
+
+    /// <summary>Waits a limited time for calls to return, and then for the code to react to them .</summary>
+    private async Task JoinAsync(Func<bool> areRunning)
+    {
+        if (areRunning()) await Engine.Clock.AtMost(Defaults.QueueWaitJoinMax, UntilReturnedAsync());
+        if (areRunning()) Job.Steps.Outlasted("queue_wait_join_max");
         var idle = new Deferred();
         _context.WhenIdle(idle.SetResult);
         await Engine.Clock.OrCancelled(idle.Task, Open);
         CheckOpen();
 
-        async Task JoinAsync()
+        async Task UntilReturnedAsync()
         {
-            while (HasRunningCalls()) await _changed.WaitAsync(Open);
+            while (areRunning()) await _changed.WaitAsync(Open);
         }
     }
-
-    private bool HasRunningCalls() => _calls.Any(call => call.Kind is FlowCallKind.Function or FlowCallKind.Results);
 
     /// <summary>
     /// Runs a function of the program outside the flow's context. It is cancelled after the timeout, if that is
@@ -291,6 +321,7 @@ internal sealed class FlowScope
     {
         if (Job.Reservation.IsSuspended) _codeEnded.TrySetResult();
         if (_open.IsOver) return;
+        _reportsNextCall = Job.Reservation.IsSuspended;
         if (Job.Reservation.IsSuspended) End(null, StepWait.Suspension(Job.Reservation, Job, _wait?.Step ?? ""));
         else if (Job.Working.IsCancellationRequested) End(null, new OperationCanceledException(Job.Working));
         else if (Job.HasOutcome) End(null, Reservation.Stale());

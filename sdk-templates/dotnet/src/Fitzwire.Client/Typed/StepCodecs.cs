@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 
 namespace Fitzwire.Typed;
 
@@ -48,6 +49,7 @@ internal static class StepCodecs
 
         public T Decode(ReadOnlyMemory<byte> body)
         {
+            if (!Utf8.IsValid(body.Span)) throw Failures.Of(ErrorCodes.PayloadInvalid, "the value is not UTF-8");
             if (allowsNull && body.Span.SequenceEqual("null"u8)) return default!;
             bool isText = typeof(T) == typeof(string) && !IsJson(body.Span);
             return isText ? (T)(object)Encoding.UTF8.GetString(body.Span) : json.Decode(body);
