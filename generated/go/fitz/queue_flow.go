@@ -53,6 +53,12 @@ type Flow struct {
 	succeeded bool            // it has returned nil, and the scope had not ended
 	swallowed int             // calls that have failed because the scope has ended
 	unwinding bool            // the body is left by a panic, because it ignores those errors
+
+	calls         int         // how many steps and sends have begun
+	beforeFailure int         // how many had begun when the last failure was returned
+	running       []*flowCall // for which a function may hold back, in the order of their beginning
+
+	background backgroundWait
 }
 
 // Flow runs body as the job's flow, and returns its error. A flow can save its progress, and wait for other jobs, a
@@ -60,9 +66,12 @@ type Flow struct {
 // finished calls return their stored results. So put every effect, and every value that could differ between runs,
 // into a step. Call Flow once in a handler, and return its error.
 //
-// A step that has failed returns a *StepFailed, on which body may act. Any other error of a call means that the flow
-// has ended, and body should return it. No further step or child begins, and Flow returns that error whatever body
-// does:
+// A step that has failed returns a *StepFailed, on which body may act. The function of a later step or send first waits
+// for those that were running at that failure, for at most an hour (queue_wait_join_max), so that an undo never
+// overtakes the work that it undoes.
+//
+// Any other error of a call means that the flow has ended, and body should return it. No further step or child begins,
+// and Flow returns that error whatever body does:
 //
 //   - job.suspended: the job waits. That uses no attempt and is not logged.
 //   - config.invalid: the call could not be replayed. The job becomes a dead letter whose reason says what to write.
@@ -135,6 +144,7 @@ func (f *Flow) close(err error) error {
 	f.gate.mu.Lock()
 	f.returned = true
 	f.stop()
+	f.reportUnawaitedLocked(err)
 	if err == nil && f.waiting != "" {
 		_ = f.rejectLocked(f.waiting, sdk.MessageFlowUnfinishedWait) // it is the cause
 	}
@@ -164,6 +174,9 @@ func (f *Flow) admit(ctx context.Context, name string, claim func(inOpener bool)
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
 	if err := f.checkActive(); err != nil {
+		if caller == f.opener {
+			f.noteReactionLocked(name, sdk.MessageFlowAfterSuspension)
+		}
 		f.swallowed++
 		if f.swallowed == 1 {
 			f.reportUnseenLocked(ctx, name, nil)

@@ -53,12 +53,15 @@ func isVacant(step QueueStep) bool {
 // sendChildren runs the function of a send, and returns the step afterwards.
 func (c *flowCall) sendChildren(send func(context.Context, *QueueParent) error) (QueueStep, error) {
 	f := c.flow
-	if err := f.storeFailures(c.failures); err != nil {
+	if err := c.prepareFunction(); err != nil {
 		return QueueStep{}, err
 	}
 	if err := f.inactive(); err != nil {
 		c.reportUnseen(nil)
 		return QueueStep{}, err
+	}
+	if c.holdsBack && c.ctx.Err() != nil { // the earlier calls may still run
+		return QueueStep{}, f.fail(c.step, c.ctx.Err())
 	}
 	try := c.try(0, func(ctx context.Context) ([]byte, error) {
 		return nil, send(ctx, &QueueParent{Route: f.job.route, ID: f.job.id, Step: c.step})

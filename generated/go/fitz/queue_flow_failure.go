@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -42,9 +43,15 @@ func newStepFailure(step string, stored wire.QueueStepFailure, original error) *
 	return &stepFailure{public: public, step: step, record: stored, original: original}
 }
 
+// deliverFailure is deliver for a failure that an earlier run has stored.
+func (f *Flow) deliverFailure(step string) error {
+	f.gate.update(func() { f.beforeFailure = f.calls })
+	return f.deliver(step)
+}
+
 // replayFailure returns a failure that an earlier run has stored, unless the scope has ended.
 func (f *Flow) replayFailure(step string, listed *QueueStepFailure) error {
-	if err := f.deliver(step); err != nil {
+	if err := f.deliverFailure(step); err != nil {
 		return err
 	}
 	failure := newStepFailure(step, wire.QueueStepFailure{
@@ -67,6 +74,7 @@ func (c *flowCall) noteFailure(failure *stepFailure, err error) error {
 		return cause
 	}
 	failure.follows, f.last = f.last, failure.step
+	failure.call, f.beforeFailure = c.number, f.calls
 	f.unstored = append(f.unstored, failure)
 	f.failures++
 	f.job.inHandler(func(j *job) { j.stepFailures = append(j.stepFailures, failure) })
@@ -93,6 +101,38 @@ func (f *Flow) reportUnseenLocked(ctx context.Context, step string, failure *ste
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.reportFailure(f.job, err)
+}
+
+// prepareFunction waits for the calls that were running when the handler got a failure, and then stores that failure
+// and theirs. It stores nothing if the call is cancelled or the scope becomes inactive meanwhile. The caller
+// checks both before it begins the function.
+func (c *flowCall) prepareFunction() error {
+	f := c.flow
+	if !c.holdsBack {
+		return f.storeFailures(c.failures)
+	}
+	f.holdBack(c.ctx, c.earlierReturned)
+	if f.inactive() != nil || c.ctx.Err() != nil {
+		return nil
+	}
+	count := c.failures
+	f.gate.update(func() {
+		// An earlier call that still runs is overdue, and must not delay every later function too.
+		f.running = slices.DeleteFunc(f.running, func(other *flowCall) bool { return other.number <= c.earlier })
+		stored := f.failures - len(f.unstored)
+		for i, failure := range f.unstored {
+			if failure.call <= c.earlier {
+				count = max(count, stored+i+1)
+			}
+		}
+	})
+	return f.storeFailures(count)
+}
+
+// earlierReturned reports whether the calls for which this call's function waits have returned. The lock is held.
+func (c *flowCall) earlierReturned() bool {
+	running := c.flow.running
+	return len(running) == 0 || running[0].number > c.earlier
 }
 
 // storeFailures returns once the first count failures of this run are stored. It fails if the scope has ended.

@@ -53,6 +53,7 @@ type stepFailure struct {
 	public   *StepFailed
 	step     string
 	record   wire.QueueStepFailure
+	call     int    // the number of its call, unless an earlier run has stored it
 	follows  string // the step whose result was returned before it
 	original error  // of the function; nil if an earlier run has stored the failure
 	final    bool   // the error was final, or the step has used its own attempts

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -93,6 +94,9 @@ type flowCall struct {
 	failures   int           // that the handler had seen when it began
 	began      time.Duration // by the client's clock
 	counted    bool          // by the flow's gate
+	number     int           // among the steps and sends of this run, from 1
+	earlier    int           // the calls up to this number began before a failure that the handler had seen
+	holdsBack  bool          // one of those calls was running when it began
 }
 
 // beginCall admits a step or send, which takes its step with claim.
@@ -104,6 +108,10 @@ func (f *Flow) beginCall(
 		c.step, sentence = claim(name, inOpener)
 		if sentence == "" {
 			f.gate.steps++
+			f.calls++
+			c.number, c.earlier = f.calls, f.beforeFailure
+			c.holdsBack = !c.earlierReturned()
+			f.running = append(f.running, c)
 		}
 		return sentence
 	})
@@ -113,10 +121,17 @@ func (f *Flow) beginCall(
 func (c *flowCall) finish() {
 	c.flow.gate.update(func() {
 		c.flow.names.finish(c.name)
-		if c.counted {
-			c.flow.gate.steps--
-		}
+		c.uncount()
 	})
+}
+
+// uncount lets nothing hold back for the call any longer. The lock is held.
+func (c *flowCall) uncount() {
+	if f := c.flow; c.counted {
+		c.counted = false
+		f.gate.steps--
+		f.running = slices.DeleteFunc(f.running, func(other *flowCall) bool { return other == c })
+	}
 }
 
 // lookUp returns the call's step from the listing if that is closed, and otherwise from the broker.
@@ -155,7 +170,7 @@ func (c *flowCall) checkpoint(o StepOptions, run func(context.Context) ([]byte, 
 	case !isVacant(step):
 		return nil, f.reject(c.step, sdk.MessageFlowOtherKind)
 	}
-	if err := f.storeFailures(c.failures); err != nil {
+	if err := c.prepareFunction(); err != nil {
 		return nil, err
 	}
 	value, err := c.retry(o, run)

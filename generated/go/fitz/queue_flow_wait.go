@@ -14,7 +14,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// reactionTime is how long a wait that has held back lets other goroutines react to their steps. Go cannot tell when
+// reactionTime is how long a call that has held back lets other goroutines react to their steps. Go cannot tell when
 // they are idle, and a suspension would hide a step's failure until the wait is over.
 const reactionTime = 50 * time.Millisecond
 
@@ -36,7 +36,8 @@ type FlowSignal[T any] struct {
 //
 // If the signal has not arrived, the job is suspended, and Wait fails with job.suspended. Steps that other goroutines
 // have begun finish first, for at most an hour (queue_wait_join_max). No call may begin during a wait, so wait for one
-// thing after another, or use First.
+// thing after another, or use First. A wait cannot watch for a signal in the background, because nothing runs while
+// the job is suspended.
 func Wait[T any](ctx context.Context, flow *Flow, name string, timeout time.Duration) (*FlowSignal[T], error) {
 	return WaitWith(ctx, flow, name, flowCodec[T]{}, timeout)
 }
@@ -179,7 +180,7 @@ func (f *Flow) beginWait(
 		return err
 	}
 	if holdsBack {
-		f.holdBack(ctx)
+		f.holdBack(ctx, func() bool { return false })
 	}
 	if err := f.inactive(); err != nil {
 		return err
@@ -187,14 +188,15 @@ func (f *Flow) beginWait(
 	return ctx.Err()
 }
 
-// holdBack returns once the running calls have returned, the wait is cancelled, or the scope is no longer active.
-func (f *Flow) holdBack(ctx context.Context) {
+// holdBack returns once the running calls have returned or enough of them have, ctx is cancelled, or the scope is no
+// longer active. It calls enough with the lock.
+func (f *Flow) holdBack(ctx context.Context, enough func() bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(f.active, cancel)()
 	engine := f.job.consumer.engine
 	f.gate.mu.Lock()
-	overdue, _ := f.gate.join(ctx, engine, sdk.DefaultQueueWaitJoinMax, func() bool { return false })
+	overdue, _ := f.gate.join(ctx, engine, sdk.DefaultQueueWaitJoinMax, enough)
 	f.gate.mu.Unlock()
 	if overdue {
 		f.job.warnOfOverdueStep("queue_wait_join_max")
@@ -238,7 +240,7 @@ func (f *Flow) await(w flowWait) (waitResult, error) {
 // endWait lets calls begin again, if the wait has a result.
 func (f *Flow) endWait(result waitResult, err error) (waitResult, error) {
 	if err != nil {
-		return result, err
+		return result, f.noteSuspension(err)
 	}
 	f.gate.update(func() { f.waiting = "" })
 	return result, f.deliver(result.step)

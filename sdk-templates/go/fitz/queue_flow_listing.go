@@ -12,7 +12,8 @@ func (f *Flow) listSteps() error {
 	e := encoder{op: &sdk.QueueStepsOperation, route: f.job.route}
 	steps := paged(&e, func(cursor string, resumed bool) (listingPage[wire.QueueStep, string], error) {
 		request := wire.QueueStepsRequest{
-			Route: f.job.route, MessageID: f.job.id, After: cursor, HasAfter: resumed, ScopeToken: f.job.token, HasScopeToken: true,
+			Route: f.job.route, MessageID: f.job.id, After: cursor, HasAfter: resumed,
+			ScopeToken: f.job.token, HasScopeToken: true,
 		}
 		var r wire.QueueStepsReply
 		err := f.queue.ask(f.ctx, &e, &request, &r)

@@ -159,8 +159,7 @@ func (c *flowCall) abandon() error {
 // its race, so the time starts again if one has run during it.
 func (c *flowCall) awaitCancellation(ranFor time.Duration) error {
 	f := c.flow
-	c.counted = false
-	f.gate.update(func() { f.gate.steps-- })
+	f.gate.update(c.uncount)
 	for again := true; again; {
 		ended := f.fetches.ended.Load()
 		c.pause(ranFor + sdk.DefaultFlowAbandonedGrace)
@@ -172,5 +171,5 @@ func (c *flowCall) awaitCancellation(ranFor time.Duration) error {
 	if c.ctx.Err() == nil {
 		return f.reject(c.step, sdk.MessageFlowNotAbandoned)
 	}
-	return cmp.Or(f.deliver(c.step), c.ctx.Err())
+	return cmp.Or(f.deliverFailure(c.step), c.ctx.Err())
 }

@@ -506,6 +506,235 @@ func TestFailureBesideAWaitLeavesTheScope(t *testing.T) {
 	})
 }
 
+// noteEvents notes the errors of the worker's events of one name.
+func (x *flowTest) noteEvents(name string) {
+	x.client = connect(x.T, x.broker, discardLog, fitz.WithHooks(fitz.Hooks{Event: func(event fitz.Event) {
+		if event.Name == name {
+			x.note(event.Err)
+		}
+	}}))
+}
+
+// slowEffect is effect after some time.
+func (x *flowTest) slowEffect(d time.Duration, name string, err error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		pass(d)
+		return x.effect(name, err)(ctx)
+	}
+}
+
+// inBackground makes a call in another goroutine, and returns when every goroutine is blocked.
+func inBackground(call func() error) <-chan error {
+	result := make(chan error, 1)
+	go func() { result <- call() }()
+	synctest.Wait()
+	return result
+}
+
+// Q-172: the body acts on the first failure, while the charge has tries left.
+func TestUndoWaitsForRunningStepsAndStoresTheirFailures(t *testing.T) {
+	for _, kind := range []string{"step", "send"} {
+		testFlow(t, func(x *flowTest) {
+			q := x.client.Queue()
+			r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+				charged := inBackground(func() error {
+					return flow.Step(ctx, "charge", x.slowEffect(10*time.Second, "charge", errDeclined), nil)
+				})
+				_ = flow.Step(ctx, "reserve", x.effect("reserve", errDeclined), once)
+				refund := func(ctx context.Context) error {
+					x.note("refund", len(charged))
+					for step := range q.Steps(ctx, jobs, x.id, nil) {
+						x.note(step.Name, step.Failure != nil)
+					}
+					return nil
+				}
+				if kind == "step" {
+					return flow.Step(ctx, "refund", refund, nil)
+				}
+				return flow.Send(ctx, "refund", func(ctx context.Context, parent *fitz.QueueParent) error {
+					_ = refund(ctx)
+					_, err := q.Send(ctx, jobs, nil, &fitz.SendOptions{Parent: parent, Delay: time.Hour})
+					return err
+				})
+			})
+			x.want(r, "completed 0", "", "reserve", "charge", "charge", "refund 1", "reserve true", "charge true")
+		})
+	}
+}
+
+// Q-172: the first run stores the failure before its sleep, and only the second run charges.
+func TestUndoAfterAStoredFailureWaitsForRunningSteps(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		runs := 0
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			runs++
+			if runs == 2 {
+				inBackground(func() error {
+					return flow.Step(ctx, "charge", x.slowEffect(time.Minute, "charge", nil), nil)
+				})
+			}
+			_ = flow.Step(ctx, "reserve", x.effect("reserve", errDeclined), once)
+			if runs == 1 {
+				return flow.Sleep(ctx, "nap", time.Hour)
+			}
+			return flow.Step(ctx, "refund", x.effect("refund", nil), nil)
+		})
+		x.want(r, "completed 0", "", "reserve", "charge", "refund")
+	})
+}
+
+// Q-172, Q-173: the step "quote" is abandoned in the first run, and is still running in the second.
+func TestUndoWaitsNeitherForAbandonedStepsNorForLaterOnes(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		runs := 0
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			runs++
+			loser, cancel := context.WithCancel(ctx)
+			defer cancel()
+			quoted := inBackground(func() error { return flow.Step(loser, "quote", untilCancelled, nil) })
+			_ = flow.Step(ctx, "reserve", x.effect("reserve", errDeclined), once)
+			if runs == 1 {
+				cancel()
+				<-quoted
+				return flow.Sleep(ctx, "nap", time.Hour)
+			}
+			mailed := inBackground(func() error {
+				return flow.Step(ctx, "mail", x.slowEffect(time.Second, "mail", nil), nil)
+			})
+			return errors.Join(flow.Step(ctx, "refund", x.effect("refund", nil), nil), <-mailed)
+		})
+		x.want(r, "completed 0", "", "reserve", "refund", "mail")
+	})
+}
+
+// Q-157, Q-172
+func TestUndoContinuesWithoutAnOverdueStep(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		x.noteEvents(sdk.EventQueueStepOverdue)
+		consume(x.T, x.client, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
+			return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
+				inBackground(func() error { return flow.Step(ctx, "charge", untilCancelled, nil) })
+				_ = flow.Step(ctx, "reserve", x.effect("reserve", errDeclined), once)
+				began := time.Now()
+				_ = flow.Step(ctx, "refund", x.effect("refund", nil), nil)
+				_ = flow.Step(ctx, "mail", x.effect("mail", nil), nil)
+				x.note(time.Since(began).Truncate(time.Minute))
+				return nil
+			})
+		})
+		r := fitztest.RunFlow(x, x.client, jobs, x.id, &fitztest.FlowOptions{Timeout: 3 * time.Hour})
+		overdue := fmt.Sprintf("a step of job %d has outlasted queue_wait_join_max", x.id)
+		x.want(r, "completed 0", "", "reserve", overdue, "refund", "mail", "1h0m0s")
+	})
+}
+
+// Q-172: the send's function does not begin, and the failure is not stored, so the next run reserves again.
+func TestUndoThatIsCancelledWhileItWaitsDoesNotBegin(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		runs := 0
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			inBackground(func() error {
+				return flow.Step(ctx, "charge", x.slowEffect(10*time.Second, "charge", nil), nil)
+			})
+			_ = flow.Step(ctx, "reserve", x.effect("reserve", errDeclined), once)
+			runs++
+			if runs > 1 {
+				return nil
+			}
+			ctx, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			return flow.Send(ctx, "refund", func(context.Context, *fitz.QueueParent) error {
+				x.note("refund")
+				return nil
+			})
+		})
+		x.want(r, "completed 1", "", "reserve", "charge", "reserve")
+	})
+}
+
+// Each case is the rest of a run in which another goroutine's wait suspends the job.
+func TestWaitInTheBackgroundIsReportedUnlessItIsAwaited(t *testing.T) {
+	for name, c := range map[string]struct {
+		rest func(step func() error, waited <-chan error) error
+		seen []string
+	}{
+		"continues with steps": {func(step func() error, _ <-chan error) error {
+			pass(time.Second)
+			return errors.Join(step(), step())
+		}, []string{`step "ship" ` + sdk.MessageFlowAfterSuspension}},
+		"returns nil": {func(func() error, <-chan error) error {
+			pass(time.Second)
+			return nil
+		}, []string{`step "cancel" ` + sdk.MessageFlowUnfinishedWait}},
+		"compensates": {rest: func(step func() error, waited <-chan error) error {
+			<-waited
+			return step()
+		}},
+		"awaits late and compensates": {rest: func(step func() error, waited <-chan error) error {
+			pass(time.Second)
+			return errors.Join(<-waited, step())
+		}},
+		"ignores errors": {rest: func(step func() error, waited <-chan error) error {
+			<-waited
+			for range 3 {
+				_ = step()
+				pass(time.Second)
+			}
+			return nil
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testFlow(t, func(x *flowTest) {
+				x.noteEvents(sdk.EventQueueHandlerFailed)
+				runs := 0
+				r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+					runs++
+					if runs > 1 {
+						return nil
+					}
+					waited := inBackground(func() error { return flow.Sleep(ctx, "cancel", time.Hour) })
+					return c.rest(func() error { return flow.Step(ctx, "ship", x.effect("ship", nil), nil) }, waited)
+				})
+				synctest.Wait()
+				x.want(r, "completed 0", "", c.seen...)
+			})
+		})
+	}
+}
+
+func TestLateCallAfterTheBodysOwnWaitIsNotReported(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		x.noteEvents(sdk.EventQueueHandlerFailed)
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			if flow.Sleep(ctx, "nap", time.Hour) == nil {
+				return nil
+			}
+			pass(time.Second)
+			return flow.Step(ctx, "refund", x.effect("refund", nil), nil)
+		})
+		synctest.Wait()
+		x.want(r, "completed 0", "")
+	})
+}
+
+// Q-177
+func TestValueThatIsNotUTF8EndsTheScope(t *testing.T) {
+	for _, value := range []string{"caf\xe9", "\"caf\xe9\""} {
+		for _, wait := range []func(context.Context, *fitz.Flow){
+			func(ctx context.Context, flow *fitz.Flow) { _, _ = fitz.Wait[string](ctx, flow, "name", 0) },
+			func(ctx context.Context, flow *fitz.Flow) { _, _ = fitz.Wait[any](ctx, flow, "name", 0) },
+		} {
+			testFlow(t, func(x *flowTest) {
+				signalJob(x.T, x.client.Queue(), x.id, "name", value)
+				x.want(x.run(func(ctx context.Context, flow *fitz.Flow) error {
+					wait(ctx, flow)
+					return nil
+				}), "dead 2", `payload.invalid: step "name": the body is not UTF-8`)
+			})
+		}
+	}
+}
+
 func TestFlowNeedsAHandler(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
 		wantCode(x, receiveJob(x.T, x.client.Queue()).Flow(x.Context(), nil), fitz.ErrConfigInvalid)
