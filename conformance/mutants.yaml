@@ -5958,6 +5958,30 @@
     put: |-
       state == wire.QueueStepStateOpen && !fault("flow.end-wait-ignored")
 
+- id: flow.old-handler-reads-the-scope
+  side: broker
+  breaks: [Q-166]
+  what: lets a handler outside the scope read the scope's steps
+  killed_by: [FLOW-OLD-HANDLER]
+  edits:
+  - file: broker/queue/unfit.go
+    find: |-
+      step.Scoped && !inScope
+    put: |-
+      false && !inScope
+
+- id: flow.untaken-signal-listed-closed
+  side: broker
+  breaks: [Q-167]
+  what: lists a signal as closed before a handler has asked for it
+  killed_by: [FLOW-OLD-HANDLER]
+  edits:
+  - file: broker/queue/steps.go
+    find: |-
+      listAsNotClosed(reply.Steps, f.Flows.Untaken(j.ID))
+    put: |-
+      listAsNotClosed(reply.Steps, nil)
+
 - id: flow.failure-listed-last
   side: broker
   breaks: [Q-165]
