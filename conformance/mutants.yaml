@@ -5968,7 +5968,7 @@
     find: |-
       step.Scoped && !inScope
     put: |-
-      false && !inScope
+      step.Scoped && !fault("flow.old-handler-reads-the-scope") && !inScope
 
 - id: flow.untaken-signal-listed-closed
   side: broker
@@ -5980,7 +5980,7 @@
     find: |-
       listAsNotClosed(reply.Steps, f.Flows.Untaken(j.ID))
     put: |-
-      listAsNotClosed(reply.Steps, nil)
+      if !fault("flow.untaken-signal-listed-closed") { listAsNotClosed(reply.Steps, f.Flows.Untaken(j.ID)) }
 
 - id: flow.failure-listed-last
   side: broker
@@ -6438,9 +6438,9 @@
   edits:
   - file: broker/queue/values.go
     find: |-
-      if !s.Wants(wire.CapJobHistory) ||
+      return s.Wants(wire.CapJobHistory) &&
     put: |-
-      if !s.Wants(wire.CapJobHistory) && !fault("values.empty-for-older-client") ||
+      return (s.Wants(wire.CapJobHistory) || fault("values.empty-for-older-client")) &&
 
 - id: values.sdk-large-value-inline
   side: sdk
