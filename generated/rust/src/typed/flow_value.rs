@@ -23,9 +23,10 @@ pub(super) fn decode<T: DeserializeOwned + 'static>(stored: &[u8]) -> Result<T, 
     if is::<T, ()>() || stored.is_empty() && !is::<T, String>() {
         return from_json(b"null");
     }
+    let text = std::str::from_utf8(stored)?; // serde does not check the fields that it skips
     let takes_text = is::<T, String>() || is::<T, Option<String>>() || is::<T, serde_json::Value>();
     if takes_text && serde_json::from_slice::<IgnoredAny>(stored).is_err() {
-        return from_json(&to_json(std::str::from_utf8(stored)?)?);
+        return from_json(&to_json(text)?);
     }
     from_json(stored)
 }

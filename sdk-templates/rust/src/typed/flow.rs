@@ -75,6 +75,10 @@ impl QueueMessage {
 /// Steps may run concurrently under different names, as in `try_join!`, and a `select!` of steps has the same winner in
 /// every run. No call may begin during a wait or inside a step's function.
 ///
+/// After a step has failed, the function of a later step or send first waits for those that were running at the
+/// failure, so that an undo never overtakes them. Keep polling them, as `join!` does, or drop them, as `try_join!`
+/// does. Otherwise the job becomes a dead letter, as when the body of a loop over a buffered stream makes such a call.
+///
 /// Values are stored as [JSON](super::Json), except that a `Vec<u8>` is stored as it is. `()` ignores a stored value. A
 /// `String` also takes text that is not JSON, and an `Option` an empty value.
 ///
@@ -164,7 +168,8 @@ impl Flow {
     where
         F: Future<Output = Result<R, Error>>,
     {
-        Ended::or_pending(self.0.attend(Box::pin(self.0.send(name.as_ref(), run)))).await;
+        let name = name.as_ref();
+        Ended::or_pending(self.0.attend(|number| Box::pin(self.0.send(number, name, run)))).await;
     }
 
     /// Returns the next [signal](crate::QueueClient::signal) with a name, or after a [`send`](Self::send) with that
@@ -237,7 +242,7 @@ impl Flow {
         decode: Decode<'_, T>,
     ) -> Result<T, StepFailed> {
         Ended::or_pending(Box::pin(async {
-            match self.0.attend(Box::pin(self.0.step(name, run, encode, options))).await? {
+            match self.0.attend(|number| Box::pin(self.0.step(number, name, run, encode, options))).await? {
                 Ok(stored) => self.decoded(subject(&stored.step), decode(&stored.value)).map(Ok),
                 Err(failed) => Ok(Err(failed)),
             }
@@ -270,7 +275,7 @@ impl Flow {
 
     async fn results_as<R>(&self, name: &str, decode: Decode<'_, R>) -> Vec<StepJob<R>> {
         Ended::or_pending(Box::pin(async {
-            let children = self.0.attend(Box::pin(self.0.results(name))).await?;
+            let children = self.0.attend(|number| Box::pin(self.0.results(number, name))).await?;
             let mut jobs = Vec::with_capacity(children.len());
             for raw in children {
                 let has_result = raw.state == QueueJobState::Completed && !raw.result.is_empty();

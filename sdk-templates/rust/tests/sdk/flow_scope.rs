@@ -350,6 +350,133 @@ async fn a_wait_beside_a_step_that_is_no_longer_polled_is_rejected() {
     .await;
 }
 
+fn declined() -> impl Future<Output = Result<(), FinalError>> {
+    ready(Err(FinalError::new("declined")))
+}
+
+/// Q-172. The charge's second try fails too, and the refund sees that failure stored.
+#[tokio::test]
+async fn an_undo_waits_for_the_tries_of_a_running_step_and_stores_its_failure() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let reader = client.clone();
+        let saga = handler(async move |job: QueueMessage| {
+            let (caught, returned) = (Notify::new(), AtomicU32::new(0));
+            let seen = job.flow(async |flow| {
+                let slow = async || {
+                    caught.notified().await;
+                    caught.notify_one();
+                    Err::<(), _>("503")
+                };
+                let charge = async {
+                    flow.step_with("charge", slow, StepOptions::default().attempts(2)).await.unwrap_err();
+                    returned.fetch_add(1, Relaxed);
+                };
+                let look = async || anyhow::Ok((returned.load(Relaxed), steps(&reader, job.id).await));
+                let reserve = async {
+                    flow.step("reserve", declined).await.unwrap_err();
+                    caught.notify_one();
+                    flow.step("refund", look).await
+                };
+                anyhow::Ok(tokio::join!(charge, reserve).1?)
+            });
+            anyhow::Ok(job.set_result(format!("{:?}", seen.await?))?)
+        });
+        let _worker = consume(client, saga).await;
+        assert_eq!(String::from_utf8(run(client, "").await.result).unwrap(), r#"(1, ["reserve=", "charge="])"#);
+    })
+    .await;
+}
+
+/// Q-172. The first run stores the failure, and only the second has the charge.
+#[tokio::test]
+async fn an_undo_after_a_stored_failure_waits_for_a_running_step() {
+    static RUNS: AtomicU32 = AtomicU32::new(0);
+    static CAUGHT: Notify = Notify::const_new();
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let saga = async |job: QueueMessage| {
+            job.flow(async |flow| {
+                if RUNS.fetch_add(1, Relaxed) == 0 {
+                    flow.step("reserve", declined).await.unwrap_err();
+                    flow.step("log", || value(())).await?;
+                    return Err("crashed".into());
+                }
+                let tries = AtomicU32::new(0);
+                let slow = async || {
+                    if tries.fetch_add(1, Relaxed) > 0 {
+                        return Ok(());
+                    }
+                    CAUGHT.notified().await;
+                    Err("503")
+                };
+                let reserve = async {
+                    flow.step("reserve", declined).await.unwrap_err();
+                    CAUGHT.notify_one();
+                    flow.step("refund", || value(tries.load(Relaxed))).await
+                };
+                let ((), tries_before_refund) = tokio::try_join!(flow.step("charge", slow), reserve)?;
+                Ok(job.set_result(tries_before_refund.to_string())?)
+            })
+            .await
+        };
+        let _worker = consume(client, saga).await;
+        assert_eq!(run(client, "").await.result, b"2");
+    })
+    .await;
+}
+
+/// Q-172, Q-173, Q-176.
+#[tokio::test]
+async fn an_undo_runs_after_a_dropped_step_and_is_rejected_beside_one_that_is_no_longer_polled() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let saga = async |job: QueueMessage| {
+            job.flow(async |flow| {
+                let mut charge = Box::pin(flow.step("charge", pending::<Result<(), Failure>>));
+                tokio::try_join!(&mut charge, flow.step("reserve", declined)).unwrap_err();
+                if job.body == b"dropped" {
+                    drop(charge);
+                }
+                let (refund, mail) = (flow.step("refund", || value(())), flow.step("mail", || value(())));
+                tokio::try_join!(refund, mail)?;
+                flow.sleep("nap", HOUR).await;
+                Ok(())
+            })
+            .await
+        };
+        let _worker = consume(client, saga).await;
+        assert_eq!(run(client, "dropped").await.state, QueueJobState::Completed);
+        let job = run(client, "kept").await;
+        assert_eq!((job.state, job.attempts), (QueueJobState::Dead, 1));
+        assert!(job.last_error.contains("waits for a step that the code no longer polls"), "{job:?}");
+        assert_eq!(steps(client, job.id).await, [""; 0]);
+    })
+    .await;
+}
+
+/// Q-177.
+#[tokio::test]
+async fn a_value_that_is_not_utf8_ends_the_scope() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let reading = async |job: QueueMessage| {
+            job.flow(async |flow| {
+                match job.body.as_slice() {
+                    b"skipped" => _ = flow.wait::<serde::de::IgnoredAny>("in", None).await,
+                    _ => _ = flow.wait::<String>("in", None).await,
+                }
+                Ok(())
+            })
+            .await
+        };
+        let _worker = consume(client, reading).await;
+        for (body, signal) in [("text", &b"\xff"[..]), ("string", b"\"\xff\""), ("skipped", b"\"\xff\"")] {
+            let id = send(client, body).await;
+            client.queue().signal(JOBS, id, "in", signal, QueueSignalOptions::default()).await.unwrap();
+            let job = run_flow(client, JOBS, id, patient()).await.unwrap();
+            assert!(job.last_error.contains(r#"payload.invalid: step "in""#), "{job:?}");
+        }
+    })
+    .await;
+}
+
 /// Q-178.
 #[tokio::test]
 async fn a_suspension_drops_the_code_also_in_another_task() {

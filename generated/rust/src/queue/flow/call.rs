@@ -11,28 +11,42 @@ use std::time::Duration;
 use super::failure::StepFailed;
 use super::names::Names;
 use super::order::Write;
-use super::scope::{Ended, NewFailure, Scope};
+use super::scope::{Ended, NewFailure, Scope, State};
 use crate::core::method::whole_millis;
 use crate::generated::bounds::QUEUE_RETRY_DELAY_MS_MAX;
 use crate::generated::defaults::{
     FLOW_ABANDONED_GRACE, FLOW_DURING_WAIT_MESSAGE, FLOW_INSIDE_STEP_MESSAGE, FLOW_NOT_ABANDONED_MESSAGE,
+    QUEUE_WAIT_JOIN_MAX,
 };
 use crate::generated::queue::QueueStepFailure;
+use crate::queue::step_call::warn_of_overdue_step;
 use crate::queue::steps::check_name;
 use crate::queue::traces::Traces;
 use crate::transfer::attachment::Attachment;
+
+/// How often a call that holds back asks whether the running calls are still polled.
+const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// How many roll calls in a row they may miss. One can pass while the task is blocked.
+const MISSED_ROLL_CALLS_MAX: u32 = 3;
+
+const STALLED: &str = "waits for a step that the code no longer polls, such as the loser of a race or the rest of a \
+    stream. Drop that future or await it first, or race with select!";
 
 tokio::task_local! {
     /// Is set while the function of a step or send is polled, and becomes true if that makes a call.
     static MADE_CALL: Cell<bool>;
 }
 
-/// Holds back waits and the scope's end until it is dropped.
-pub(super) struct Working<'a>(&'a Scope);
+/// Holds back waits, functions that follow a failure and the scope's end until it is dropped.
+pub(super) struct Working<'a> {
+    scope: &'a Scope,
+    number: usize,
+}
 
 impl Drop for Working<'_> {
     fn drop(&mut self) {
-        self.0.update(|state| state.working -= 1);
+        self.scope.update(|state| state.working.remove(&self.number));
     }
 }
 
@@ -61,21 +75,60 @@ impl Scope {
         Ok(step)
     }
 
-    pub(super) fn work(&self) -> Working<'_> {
-        self.update(|state| state.working += 1);
-        Working(self)
+    pub(super) fn work(&self, number: usize) -> Working<'_> {
+        self.update(|state| state.working.insert(number, 0));
+        Working { scope: self, number }
     }
 
-    /// Runs a call for which waits hold back, and answers roll calls as long as it is polled.
-    pub async fn attend<T>(&self, call: impl Future<Output = T>) -> T {
-        let mut call = pin!(call);
+    /// Numbers and runs a call for which others hold back, and answers roll calls as long as it is polled.
+    pub async fn attend<F: Future>(&self, call: impl FnOnce(usize) -> F) -> F::Output {
+        let number = self.update(|state| {
+            state.begun += 1;
+            state.begun - 1
+        });
+        let mut call = pin!(call(number));
         loop {
             tokio::select! {
                 biased;
                 result = &mut call => return result,
-                () = self.roll_call.notified() => self.update(|state| state.polled = true),
+                () = self.roll_call.notified() => self.update(|state| {
+                    if let Some(answered) = state.working.get_mut(&number) {
+                        *answered = state.roll_calls;
+                    }
+                }),
             }
         }
+    }
+
+    /// Returns once the calls with a number below `before` have finished or are overdue (Q-157).
+    pub(super) async fn hold_back(&self, step: &str, before: usize) -> Result<(), Ended> {
+        let joined = self.engine().clock().at_most(QUEUE_WAIT_JOIN_MAX, self.join(step, before));
+        if joined.await.transpose()?.is_none() {
+            warn_of_overdue_step(&self.job, "queue_wait_join_max");
+        }
+        Ok(())
+    }
+
+    /// Returns once the calls with a number below `before` have finished. It rejects the step if they never will,
+    /// because the scope's code keeps their futures without polling them.
+    async fn join(&self, step: &str, before: usize) -> Result<(), Ended> {
+        let finished = |state: &State| state.working.range(..before).next().is_none();
+        let mut missed = 0;
+        while !self.view(finished) {
+            if missed == MISSED_ROLL_CALLS_MAX {
+                self.update(|state| state.stalled = true);
+                return Err(self.reject(Some(step), STALLED));
+            }
+            let asked = self.update(|state| {
+                state.roll_calls += 1;
+                state.roll_calls
+            });
+            self.roll_call.notify_waiters();
+            self.engine().clock().at_most(ROLL_CALL_INTERVAL, self.until(finished)).await;
+            let polled = self.view(|state| state.working.range(..before).any(|(_, answered)| *answered >= asked));
+            missed = if polled { 0 } else { missed + 1 };
+        }
+        Ok(())
     }
 
     /// Stores the failures that the scope's code had seen when a call began, before that call has an effect.
@@ -117,8 +170,11 @@ enum Dropped {
 pub(super) struct Call<'a> {
     scope: &'a Scope,
     name: &'a str,
+    pub number: usize,
     pub step: String,
     began: Duration,
+    /// Its function waits for the calls with a lower number than this.
+    begun_before_failure: usize,
     failures_before: usize,
     returned_before: usize,
     working: Option<Working<'a>>,
@@ -128,19 +184,37 @@ pub(super) struct Call<'a> {
 impl<'a> Call<'a> {
     pub fn begin(
         scope: &'a Scope,
+        number: usize,
         name: &'a str,
         rule: fn(&mut Names, &str) -> Result<String, &'static str>,
     ) -> Result<Self, Ended> {
         scope.admit(name)?;
         let step = scope.step_of(name, rule)?;
         let (failures_before, returned_before) = scope.view(|state| (state.failures.len(), state.returned));
-        let (began, working) = (scope.engine().clock().now(), Some(scope.work()));
-        Ok(Self { scope, name, step, began, failures_before, returned_before, working, dropped: Dropped::Abandons })
+        Ok(Self {
+            scope,
+            name,
+            number,
+            step,
+            began: scope.engine().clock().now(),
+            begun_before_failure: scope.view(|state| state.begun_before_failure).min(number),
+            failures_before,
+            returned_before,
+            working: Some(scope.work(number)),
+            dropped: Dropped::Abandons,
+        })
     }
 
-    /// Prepares for the call's function.
+    /// Prepares for the call's function. After a failure that function may be an undo, so the calls that were running
+    /// at the failure return first, and their failures are stored too (Q-172).
     pub async fn act(&self) -> Result<(), Ended> {
-        self.scope.act_on(self.failures_before).await
+        let before = self.begun_before_failure;
+        if before > 0 {
+            self.scope.hold_back(&self.step, before).await?;
+            self.scope.write(Write::Nothing).await?; // a write follows every result that is ready
+        }
+        let last = self.scope.view(|state| state.failures.iter().rposition(|failure| failure.call < before));
+        self.scope.act_on(last.map_or(0, |index| index + 1).max(self.failures_before)).await
     }
 
     /// Waits for the turn of a result, which has a position in the listing or takes the next one.
@@ -206,6 +280,7 @@ impl Drop for Call<'_> {
             self.scope.update(|state| {
                 let follows = state.last_step.clone();
                 state.failures.push(NewFailure {
+                    call: self.number,
                     error,
                     follows,
                     source: None,

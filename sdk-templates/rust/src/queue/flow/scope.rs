@@ -1,6 +1,6 @@
 //! Opens a scope, runs its code, and ends it.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::fmt::Display;
 use std::future::pending;
 use std::sync::{Arc, Mutex};
@@ -48,7 +48,7 @@ pub(crate) struct Scope {
     /// The steps that the job had when the scope was opened, each with its position in the listing.
     pub(super) listed: HashMap<String, (usize, QueueStep)>,
     pub(super) ended: Once<Error>,
-    /// Asks the calls that are being polled to set [`State::polled`].
+    /// Asks the calls that are being polled to answer in [`State::working`].
     pub(super) roll_call: Notify,
     state: Mutex<State>,
     changed: Notify,
@@ -60,10 +60,14 @@ pub(super) struct State {
     pub order: Order,
     /// The name of the wait that has not returned, even if it was dropped.
     pub wait: Option<String>,
-    /// The number of calls that may still run a function or store a value.
-    pub working: usize,
-    /// A call has answered the last roll call.
-    pub polled: bool,
+    /// How many calls other than waits have begun, which is the next one's number.
+    pub begun: usize,
+    /// How many of them had begun when the last failure was returned, whether new or replayed.
+    pub begun_before_failure: usize,
+    /// The calls that may still run a function or store a value, by number, each with its last answered roll call.
+    pub working: BTreeMap<usize, u64>,
+    /// The number of the last roll call.
+    pub roll_calls: u64,
     /// The scope's code no longer polls the working calls, so they cannot finish.
     pub stalled: bool,
     /// The number of results that calls have returned.
@@ -78,6 +82,8 @@ pub(super) struct State {
 }
 
 pub(super) struct NewFailure {
+    /// The number of the call that has failed.
+    pub call: usize,
     pub error: StepFailed,
     pub follows: Option<String>,
     pub source: Option<Failure>,
@@ -180,7 +186,7 @@ impl Scope {
                 self.end(handler_cancelled());
             }
         }
-        let finished = self.until(|state| state.working == 0 || state.stalled);
+        let finished = self.until(|state| state.working.is_empty() || state.stalled);
         if self.engine().clock().at_most(QUEUE_FAILURE_JOIN_MAX, finished).await.is_none() {
             warn_of_overdue_step(&self.job, "queue_failure_join_max");
         }
@@ -288,7 +294,7 @@ impl Scope {
         result
     }
 
-    pub(super) async fn until(&self, reached: fn(&State) -> bool) {
+    pub(super) async fn until(&self, reached: impl Fn(&State) -> bool + Copy) {
         loop {
             let changed = self.changed.notified();
             if self.view(reached) {

@@ -16,10 +16,11 @@ use crate::queue::traces::Traces;
 impl Scope {
     pub async fn send<R, F: Future<Output = Result<R, Error>>>(
         &self,
+        number: usize,
         name: &str,
         run: impl FnOnce(QueueParent) -> F,
     ) -> Result<(), Ended> {
-        let mut call = Call::begin(self, name, Names::begin_send)?;
+        let mut call = Call::begin(self, number, name, Names::begin_send)?;
         if self.listed.get(&incomplete_mark(&call.step)).is_some_and(|(_, mark)| mark.failure.is_some()) {
             return Err(self.reject(Some(&call.step), FLOW_SENT_IN_PART_MESSAGE));
         }
@@ -30,7 +31,7 @@ impl Scope {
         let parent = QueueParent::new(self.route(), self.job.reservation.id, &call.step);
         let sent = self.function(Box::pin(async { run(parent).await.map(drop) })).await?;
         if sent.as_ref().is_err_and(|error| error.code() == Code::QueueBadRequest) {
-            self.mark_if_sent_in_part(&call.step).await?;
+            self.mark_if_sent_in_part(number, &call.step).await?;
         }
         sent.map_err(|error| self.fail(Some(&call.step), error))?;
         if !self.read(&call.step).await?.as_ref().is_some_and(has_children) {
@@ -41,13 +42,13 @@ impl Scope {
 
     /// Follows a rejected request of a send's function. Later runs would skip a function that has sent children before
     /// that, and lose the others.
-    async fn mark_if_sent_in_part(&self, step: &str) -> Result<(), Ended> {
+    async fn mark_if_sent_in_part(&self, call: usize, step: &str) -> Result<(), Ended> {
         if !self.read(step).await?.as_ref().is_some_and(has_children) {
             return Ok(());
         }
         let failure = QueueStepFailure { reason: FLOW_SENT_IN_PART_MESSAGE.to_owned(), ..Default::default() };
         let error = StepFailed::new(&incomplete_mark(step), failure);
-        let mark = NewFailure { error, follows: None, source: None, traces: Traces::NONE, is_permanent: false };
+        let mark = NewFailure { call, error, follows: None, source: None, traces: Traces::NONE, is_permanent: false };
         self.update(|state| state.failures.push(mark));
         self.act_on(self.view(|state| state.failures.len())).await
     }
@@ -71,10 +72,10 @@ impl Scope {
         }
     }
 
-    pub async fn results(&self, name: &str) -> Result<Vec<QueueStepJob>, Ended> {
+    pub async fn results(&self, number: usize, name: &str) -> Result<Vec<QueueStepJob>, Ended> {
         self.admit(name)?;
         let step = self.step_of(name, |names, name| names.results(name))?;
-        let _working = self.work();
+        let _working = self.work(number);
         let options = QueueStepJobsOptions::default();
         let mut pages = self.client.step_jobs(self.route(), self.job.reservation.id, &step, options);
         let mut jobs = Vec::new();

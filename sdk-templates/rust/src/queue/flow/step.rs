@@ -46,12 +46,13 @@ pub(super) fn has_value(step: &QueueStep) -> bool {
 impl Scope {
     pub async fn step<T, E: Into<Failure> + 'static, F: Future<Output = Result<T, E>>>(
         &self,
+        number: usize,
         name: &str,
         mut run: impl FnMut() -> F,
         encode: Encode<'_, T>,
         options: StepOptions,
     ) -> Result<Result<Stored, StepFailed>, Ended> {
-        let mut call = Call::begin(self, name, Names::begin_step)?;
+        let mut call = Call::begin(self, number, name, Names::begin_step)?;
         if let Some(result) = self.replay_step(&mut call).await? {
             return Ok(result);
         }
@@ -128,6 +129,7 @@ impl Scope {
                 let error = StepFailed::new(&call.step, failure);
                 self.update(|state| {
                     state.replayed.push(error.clone());
+                    state.begun_before_failure = state.begun;
                     state.last_step = Some(call.step.clone());
                 });
                 Ok(Some(Err(error)))
@@ -158,7 +160,9 @@ impl Scope {
         let traces = traced.map_or(Traces::NONE, |source| Traces::of_error(source, None));
         self.update(|state| {
             let follows = state.last_step.replace(call.step.clone());
+            state.begun_before_failure = state.begun;
             state.failures.push(NewFailure {
+                call: call.number,
                 error: error.clone(),
                 follows,
                 source: failed.source,

@@ -5,24 +5,15 @@ use std::time::Duration;
 use super::names::Names;
 use super::scope::{Ended, Scope};
 use super::step::Stored;
-use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, QUEUE_WAIT_JOIN_MAX};
+use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::names::operation::QUEUE_AWAIT_STEP;
 use crate::generated::queue::{QueueAwaitState, QueueAwaitStepRequest};
-use crate::queue::step_call::{StepCall, warn_of_overdue_step};
+use crate::queue::step_call::StepCall;
 use crate::queue::suspension::suspended_at;
 use crate::transfer::values::LargeValue;
 
-/// The position of a wait, which follows every result.
+/// The position and the number of a wait, which follows every result and every call.
 const LAST: usize = usize::MAX;
-
-/// How often a wait that holds back asks whether the running calls are still polled.
-const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(1);
-
-/// How many roll calls in a row they may miss. One can pass while the task is blocked.
-const MISSED_ROLL_CALLS_MAX: u32 = 3;
-
-const STALLED: &str = "waits for a step that the code no longer polls, such as the loser of a race or the rest of a \
-    stream. Drop that future or await it first, or race with select!";
 
 impl Scope {
     /// Returns a step's value, or None after its timeout.
@@ -59,23 +50,6 @@ impl Scope {
         Ok(signal)
     }
 
-    /// Returns once the running calls have finished. It rejects the wait if they never will, because the scope's code
-    /// keeps their futures without polling them.
-    async fn hold_back(&self, step: &str) -> Result<(), Ended> {
-        let mut missed = 0;
-        while self.view(|state| state.working > 0) {
-            if missed == MISSED_ROLL_CALLS_MAX {
-                self.update(|state| state.stalled = true);
-                return Err(self.reject(Some(step), STALLED));
-            }
-            self.update(|state| state.polled = false);
-            self.roll_call.notify_waiters();
-            self.engine().clock().at_most(ROLL_CALL_INTERVAL, self.until(|state| state.working == 0)).await;
-            missed = if self.view(|state| state.polled) { 0 } else { missed + 1 };
-        }
-        Ok(())
-    }
-
     async fn await_step(
         &self,
         step: String,
@@ -83,10 +57,7 @@ impl Scope {
         any: Option<Vec<String>>,
     ) -> Result<Option<Stored>, Ended> {
         let request = self.holder.await_request(&step, timeout).map_err(|error| self.fail(Some(&step), error))?;
-        let joined = self.engine().clock().at_most(QUEUE_WAIT_JOIN_MAX, self.hold_back(&step));
-        if joined.await.transpose()?.is_none() {
-            warn_of_overdue_step(&self.job, "queue_wait_join_max");
-        }
+        self.hold_back(&step, LAST).await?;
         self.turn(LAST).await;
         let value = match self.listed.get(&step).map(|(_, listed)| listed) {
             Some(listed) if listed.failure.is_some() => return Err(self.reject(Some(&step), FLOW_OTHER_KIND_MESSAGE)),
