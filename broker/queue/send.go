@@ -163,7 +163,7 @@ func (d *Domain) sendValid(
 func (f *family) reportOwnDuplicate(s peer.Session, r pattern.Route, original *backlog.Job) {
 	if original != nil && runsJob(s, original) && f.duplicateWarning.Take(f.Clock.Now()) {
 		f.Log.Warn("a send is a duplicate of a job that its client is running", "family", f.Number, "route", r.Text(), "id", original.ID,
-			"remedy", "if a handler sends its successor with its own unique key, send with replace")
+			"remedy", "if a handler sends its successor with its own unique key, send it in the commit that completes the job")
 	}
 }
 
