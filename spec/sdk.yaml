@@ -96,6 +96,7 @@ messages:                           # what a flow's errors say after `step "NAME
   flow_not_abandoned: "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
   flow_opened_twice: "a handler opens one flow, and makes no call of the message's step, wait, sleep or as_parent once it has. Put all steps into that flow"
   flow_stored_failure: "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
+  flow_failure_held: "still runs, and the failure of another step waits for it. Give it a timeout"
   flow_still_running: "Its function did not return when it was cancelled, so its effect may yet happen"
 
 states:
@@ -221,7 +222,7 @@ telemetry:                          # what traces, metrics and events are called
     queue_consumer_failed: {name: fitz.queue.consumer_failed, doc: A consumer stopped with an error.}
     queue_step_repeated: {name: fitz.queue.step_repeated, doc: "A handler used the name of a step twice, and got the first result again."}
     queue_step_after_failure: {name: fitz.queue.step_after_failure, doc: "A handler began a step after another had failed, although a retry runs the failed step again."}
-    queue_step_overdue: {name: fitz.queue.step_overdue, doc: "A wait or a failed handler has stopped waiting for a running step, which may run again."}
+    queue_step_overdue: {name: fitz.queue.step_overdue, doc: "A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again."}
     outbox_resent: {name: fitz.outbox.resent, doc: An outbox resends messages that may already be stored; the count is how many.}
     outbox_abandoned: {name: fitz.outbox.abandoned, doc: An outbox abandoned messages that may not be stored; the count is how many.}
     unknown_option: {name: fitz.unknown_option, doc: A JavaScript program passed an option that does not exist.}

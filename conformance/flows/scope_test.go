@@ -3,6 +3,7 @@ package flows
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -97,6 +98,23 @@ var rules = []rule{
 		j := x.start(t, b, all(charge, try(step("ship")).catch(step("refund"))), nap("nap"), step("end"))
 		equal(t, j.end().State, fitz.QueueJobStateCompleted)
 		equal(t, strings.Replace(j.effects(), "ship ", "", 1), "charge charge refund end")
+	}},
+	{"a failure waits for a branch with further steps", ordered, func(t *testing.T, x *site) {
+		b := behaviours{"reserve": hangOnce, "ship": failForGood}
+		pay := Op{Op: "all", Branches: [][]Op{
+			{step("reserve").tries(2).within(3 * time.Second), step("charge"), step("receipt")},
+			{try(step("ship")).catch(step("refund"))},
+		}}
+		j := x.start(t, b, pay, nap("nap"), step("end"))
+		equal(t, j.end().State, fitz.QueueJobStateCompleted)
+		equal(t, strings.Replace(j.effects(), "ship ", "", 1), "reserve reserve charge receipt refund end")
+	}},
+	{"branches that all fail each get their fallback", nil, func(t *testing.T, x *site) {
+		b := behaviours{"a": failForGood, "b": failForGood, "c": failForGood}
+		branch := func(name string) Op { return try(step(name)).catch(step(name + "2")) }
+		j := x.start(t, b, all(branch("a"), branch("b"), branch("c")), nap("nap"), step("end"))
+		equal(t, j.end().State, fitz.QueueJobStateCompleted)
+		equal(t, fmt.Sprint(slices.Sorted(strings.FieldsSeq(j.effects()))), "[a a2 b b2 c c2 end]")
 	}},
 	{"a fallback is taken in every run", nil, func(t *testing.T, x *site) {
 		j := x.start(t, behaviours{"a": failTimes(1)}, try(step("a").tries(1)).catch(step("b")), nap("nap"), step("end"))
@@ -225,11 +243,23 @@ var rules = []rule{
 		equal(t, j.lastTrace(), "won 1, b=b1, book=book1")
 	}},
 	{"a race keeps a winner that has failed", ordered, func(t *testing.T, x *site) {
-		slow := step("a").tries(2).within(3 * time.Second)
-		b := behaviours{"a": hangOnce, "b": failForGood}
+		slow := step("a").tries(1).within(3 * time.Second)
+		b := behaviours{"a": hang, "b": failForGood}
 		j := x.start(t, b, step("start"), try(race(slow, step("b"))), step("book"), nap("nap"), step("end"))
 		equal(t, j.end().State, fitz.QueueJobStateCompleted)
 		equal(t, j.lastTrace(), "start=start1, caught b: no such address, book=book1")
+	}},
+	{"a race is won by a slow value before a failure, and its loser delays nothing", ordered, func(t *testing.T, x *site) {
+		loser, open := gate(t)
+		book := func(c call) answer {
+			open()
+			return succeed(c)
+		}
+		b := behaviours{"a": failForGood, "b": hangOnce, "c": loser, "book": book}
+		slow := step("b").tries(2).within(3 * time.Second)
+		j := x.start(t, b, race(step("a"), slow, step("c")), step("book"), nap("nap"), step("end"))
+		equal(t, j.end().State, fitz.QueueJobStateCompleted)
+		equal(t, j.lastTrace(), "won 1, b=b2, book=book1")
 	}},
 	{"tied races keep their winners", ordered, func(t *testing.T, x *site) {
 		var jobs []*job

@@ -437,7 +437,7 @@ const (
 	EventQueueConsumerFailed     = "fitz.queue.consumer_failed"     // A consumer stopped with an error.
 	EventQueueStepRepeated       = "fitz.queue.step_repeated"       // A handler used the name of a step twice, and got the first result again.
 	EventQueueStepAfterFailure   = "fitz.queue.step_after_failure"  // A handler began a step after another had failed, although a retry runs the failed step again.
-	EventQueueStepOverdue        = "fitz.queue.step_overdue"        // A wait or a failed handler has stopped waiting for a running step, which may run again.
+	EventQueueStepOverdue        = "fitz.queue.step_overdue"        // A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again.
 	EventOutboxResent            = "fitz.outbox.resent"             // An outbox resends messages that may already be stored; the count is how many.
 	EventOutboxAbandoned         = "fitz.outbox.abandoned"          // An outbox abandoned messages that may not be stored; the count is how many.
 	EventUnknownOption           = "fitz.unknown_option"            // A JavaScript program passed an option that does not exist.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.5.0";
-pub const SPEC_FINGERPRINT: u64 = 0x272f7a26b8a7d9fc;
+pub const SPEC_FINGERPRINT: u64 = 0xe86d3be98d3ec58f;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -97,4 +97,5 @@ pub const FLOW_OTHER_KIND_MESSAGE: &str = "has the name of another kind of call,
 pub const FLOW_NOT_ABANDONED_MESSAGE: &str = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it";
 pub const FLOW_OPENED_TWICE_MESSAGE: &str = "a handler opens one flow, and makes no call of the message's step, wait, sleep or as_parent once it has. Put all steps into that flow";
 pub const FLOW_STORED_FAILURE_MESSAGE: &str = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace";
+pub const FLOW_FAILURE_HELD_MESSAGE: &str = "still runs, and the failure of another step waits for it. Give it a timeout";
 pub const FLOW_STILL_RUNNING_MESSAGE: &str = "Its function did not return when it was cancelled, so its effect may yet happen";

@@ -321,7 +321,7 @@ pub mod event {
     pub const QUEUE_STEP_REPEATED: &str = "fitz.queue.step_repeated";
     /// A handler began a step after another had failed, although a retry runs the failed step again.
     pub const QUEUE_STEP_AFTER_FAILURE: &str = "fitz.queue.step_after_failure";
-    /// A wait or a failed handler has stopped waiting for a running step, which may run again.
+    /// A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again.
     pub const QUEUE_STEP_OVERDUE: &str = "fitz.queue.step_overdue";
     /// An outbox resends messages that may already be stored; the count is how many.
     pub const OUTBOX_RESENT: &str = "fitz.outbox.resent";

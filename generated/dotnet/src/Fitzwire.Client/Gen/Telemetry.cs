@@ -446,7 +446,9 @@ public static class FitzTelemetry
     /// <summary>A handler began a step after another had failed, although a retry runs the failed step again.</summary>
     public const string QueueStepAfterFailureEvent = "fitz.queue.step_after_failure";
 
-    /// <summary>A wait or a failed handler has stopped waiting for a running step, which may run again.</summary>
+    /// <summary>
+    /// A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again.
+    /// </summary>
     public const string QueueStepOverdueEvent = "fitz.queue.step_overdue";
 
     /// <summary>An outbox resends messages that may already be stored; the count is how many.</summary>
