@@ -1,19 +1,17 @@
 // What conformance/flows cannot see of a flow's scope: the language's own rules, typed values, failing requests and the
 // test kit (Q-170 to Q-179). The broker is real, and the worker's clock manual.
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
-import { EventEmitter, on, once } from 'node:events';
-import { after, type TestContext, test } from 'node:test';
+import { once } from 'node:events';
+import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { connect, type FitzError, type FitzEvent } from '@fitzwire/client';
-import { FinalError, type Flow, type QueueHandler, type QueueMessage, queue, StepFailed } from '@fitzwire/client/queue';
-import { ManualClock, runFlow } from '@fitzwire/client/testing';
+import type { FitzError } from '@fitzwire/client';
+import { FinalError, type Flow, queue, StepFailed } from '@fitzwire/client/queue';
+import { runFlow } from '@fitzwire/client/testing';
 import { bytes, json, typedQueue } from '@fitzwire/client/typed';
 import { z } from 'zod';
 import { Deferred } from '../src/base/clock.js';
-import type { Engine } from '../src/core/engine.js';
 import { queueValueBytesMax } from '../src/gen/bounds.js';
 import {
   flowAbandonedGraceMs,
@@ -27,77 +25,10 @@ import {
   queueTimeoutGraceMs,
   queueWaitJoinMaxMs,
 } from '../src/gen/defaults.js';
-import {
-  QueueOutcome,
-  type QueueSettlement,
-  queueAwaitStep,
-  queueFailStep,
-  queueSetStep,
-  queueSettle,
-  queueSteps,
-} from '../src/gen/queue.js';
-import { startBroker } from './fitzd.js';
-import { Interceptor } from './intercepted.js';
-
-const broker = await startBroker('fitzd');
-const url = `fitz://${broker.addresses.tcp}`;
-const operator = await connect(url, { hooks: { event: () => {} } });
-after(() => operator.close().finally(broker.stop));
+import { QueueOutcome, queueAwaitStep, queueSetStep, queueSteps } from '../src/gen/queue.js';
+import { afterReadOf, failForGood, jobs, newRoute, operator, shop } from './flow_shop.js';
 
 const dayMs = 86_400_000;
-const jobs = queue(operator);
-const newRoute = (): string => `queue://scope/shop/${randomUUID()}`;
-const failForGood = (): never => {
-  throw new FinalError('no such address');
-};
-
-/** A worker's client, and a queue of one job. */
-async function shop(t: TestContext) {
-  const [wire, clock, route] = [new Interceptor(), new ManualClock(), newRoute()];
-  const [reports, settles] = [[] as FitzEvent[], new EventEmitter()];
-  const outcomes = on(settles, 'outcome');
-  wire.on(queueSettle, ({ settlements }) => {
-    for (const settlement of settlements) settles.emit('outcome', settlement);
-    return 'pass';
-  });
-  const event = (one: FitzEvent): void => void (one.name.startsWith('fitz.queue') && reports.push(one));
-  const client = await connect(url, { dial: wire.dial, clock, hooks: { event } });
-  t.after(() => client.close());
-  await jobs.configure(route, { firstBackoffMs: 60_000 });
-  const id = await jobs.send(route, '', { keepFinishedMs: 60_000 });
-  const consume = (handler: QueueHandler) => queue(client).consume(route, handler, { reservationMs: 3_600_000 });
-  /** Runs a handler, and returns its first outcome once the broker has it. */
-  const handle = async (handler: QueueHandler): Promise<QueueSettlement> => {
-    const consumer = await consume(handler);
-    const [settlement] = (await outcomes.next()).value;
-    await consumer.drain();
-    return settlement;
-  };
-  const run = (code: (flow: Flow, job: QueueMessage) => unknown) =>
-    handle((job) => job.flow((flow) => code(flow, job)));
-  /** Runs a flow that must complete, and returns its result. */
-  const resultOf = async <T>(code: (flow: Flow) => Promise<T>): Promise<T | undefined> => {
-    let result: T | undefined;
-    const { outcome, reason } = await run(async (flow) => {
-      result = await code(flow);
-    });
-    assert.equal(outcome, QueueOutcome.complete, reason);
-    return result;
-  };
-  /** Lets time pass in small parts, so that the broker can answer heartbeats and renewals in between. */
-  const pass = async (ms: number): Promise<void> => {
-    for (let left = ms; left > 0; left -= 1000) {
-      await clock.pass(Math.min(left, 1000));
-      await queue(client).get(route, id);
-    }
-  };
-  const steps = async (): Promise<string[]> => {
-    const names: string[] = [];
-    for await (const { name } of jobs.steps(route, id)) names.push(name);
-    return names;
-  };
-  return { client, wire, route, id, reports, outcomes, consume, handle, run, resultOf, pass, steps };
-}
 
 test('a suspension runs no catch or finally inside the scope, and the scope is collected', async (t) => {
   const { consume, reports } = await shop(t);
@@ -209,20 +140,10 @@ test('calls after a suspension are reported once', async (t) => {
   );
 });
 
-/** Resolves when the broker has answered the read of a step, and the worker has had the time to act on that. */
-async function afterReadOf(step: string, { wire, client, route, id }: Awaited<ReturnType<typeof shop>>): Promise<void> {
-  const read = new Deferred<void>();
-  wire.on(queueSteps, ({ name }) => {
-    if (name === step) read.resolve();
-    return 'pass';
-  });
-  await read.promise;
-  for (let i = 0; i < 3; i++) await queue(client).get(route, id);
-}
-
 for (const undo of ['step', 'send']) {
-  test(`a ${undo} that follows a failed Promise.all waits for the other steps, and stores their failures`, async (t) => {
+  test(`a ${undo} that follows a stored failure waits for the other steps, and stores their failures`, async (t) => {
     const site = await shop(t);
+    await site.storeFailure('reserve');
     const [seen, slow] = [[] as string[], afterReadOf('refund', site)];
     await site.resultOf(async (flow) => {
       const charge = flow.step('charge', () => slow).then(() => seen.push('charged'));
@@ -257,6 +178,7 @@ test('a step that follows a stored failure waits for a step that runs again', as
 
 test('an undo waits even if the code has returned without awaiting it', async (t) => {
   const site = await shop(t);
+  await site.storeFailure('reserve');
   const [seen, slow] = [[] as string[], afterReadOf('refund', site)];
   await site.resultOf(async (flow) => {
     const charge = flow.step('charge', () => slow.then(() => seen.push('charged')));
@@ -267,8 +189,9 @@ test('an undo waits even if the code has returned without awaiting it', async (t
   assert.deepEqual(seen, ['charged', 'refund']);
 });
 
-test('the steps after a failure wait only once for a step that hangs', async (t) => {
+test('the steps after a stored failure wait only once for a step that hangs', async (t) => {
   const site = await shop(t);
+  await site.storeFailure('reserve');
   const [held, charged] = [afterReadOf('refund', site), new Deferred<void>()];
   let refunded = false;
   const result = site.resultOf(async (flow) => {
@@ -437,13 +360,8 @@ test('a handler that does not await its flow makes a dead letter', async (t) => 
 });
 
 test('a step that another SDK has abandoned never returns, and is rejected after its time', async (t) => {
-  const { route, id, run, pass } = await shop(t);
-  const [job] = await jobs.receive(route);
-  const { engine } = operator as unknown as { engine: Engine };
-  const { token } = (job as unknown as { delivery: { token: bigint } }).delivery;
-  const failure = { errorType: '', reason: '', timedOut: false, stillRunning: false, abandoned: true, ranFor: 2000n };
-  await engine.exchange(queueFailStep, { route, messageId: id, token, name: 'ship', failure });
-  await job?.snooze(0);
+  const { route, id, run, pass, storeFailure } = await shop(t);
+  await storeFailure('ship', true);
   await jobs.signal(route, id, 'go', '');
   const waited = new Deferred<void>();
   let returned = false;

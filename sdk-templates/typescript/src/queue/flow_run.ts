@@ -9,14 +9,15 @@ import type { Engine } from '../core/engine.js';
 import {
   flowAfterSuspensionMessage,
   flowDuringWaitMessage,
+  flowFailureHeldMessage,
   flowInsideStepMessage,
   flowOpenedTwiceMessage,
   flowSwallowedErrorsMax,
   flowUnfinishedWaitMessage,
   queueFailureJoinMaxMs,
-  queueWaitJoinMaxMs,
 } from '../gen/defaults.js';
 import { chainOf } from './causes.js';
+import { type Call, FlowCalls } from './flow_calls.js';
 import { StepFailed, Unreplayable } from './flow_errors.js';
 import { FlowFailures } from './flow_failures.js';
 import { FlowStore } from './flow_store.js';
@@ -66,9 +67,8 @@ export class FlowRun {
   readonly steps: Steps;
   readonly store: FlowStore;
   readonly failures: FlowFailures;
+  readonly calls: FlowCalls;
   readonly #handling: Handling;
-  readonly #calls: Set<Promise<void>> = new Set(); // the ends of the calls in flight
-  readonly #unfinishedAtFailure: Set<Promise<void>> = new Set(); // those that ran when a failure was returned
   readonly #failedSteps: Map<CallResult<unknown>, StepFailed> = new Map();
   readonly #unbegun: Set<string> = new Set(); // the names of the calls that were made after the code had returned
   readonly #invocations: Set<Invocation> = new Set();
@@ -92,6 +92,12 @@ export class FlowRun {
     this.steps = steps;
     this.store = new FlowStore(engine, message, handling);
     this.failures = new FlowFailures(this.store);
+    this.calls = new FlowCalls(engine.clock, {
+      stopped: this.#stopped.promise,
+      warnOfHeldFailure: (busy) =>
+        handling.warn('fitz.queue.step_overdue', () => `step ${quote(busy)} ${flowFailureHeldMessage}`, 'failureHeld'),
+      warnOfOverdueCalls: () => this.#warnOfOverdueStep('queue_wait_join_max'),
+    });
     this.#handling = handling;
   }
 
@@ -116,6 +122,7 @@ export class FlowRun {
     };
     void run();
     await this.#over.promise;
+    this.calls.stopHolding();
     if (this.#code === 'returning') await this.#finish();
     await this.#join();
     stopListening();
@@ -161,7 +168,7 @@ export class FlowRun {
   /** Stores the failures that the code has survived. Code that has settled its job has no reservation for that. */
   async #finish(): Promise<void> {
     try {
-      if (!this.#settled) await this.failures.store(this.failures.unstored, () => this.checkBegun());
+      if (!this.#settled) await this.failures.store(() => this.checkBegun());
       this.#finished = true;
     } catch (error) {
       this.fail(error);
@@ -179,9 +186,9 @@ export class FlowRun {
 
   /** Lets running functions store their values, and the code run its `finally` blocks. Then it cancels the rest. */
   async #join(): Promise<void> {
-    const all = Promise.all([...this.#calls, this.#suspended || this.#unwound.promise]);
+    const all = Promise.all([...this.calls.ends, this.#suspended || this.#unwound.promise]);
     await atMost(this.engine.clock, queueFailureJoinMaxMs, all);
-    if (this.#calls.size > 0) this.#warnOfOverdueStep('queue_failure_join_max');
+    if (this.calls.ends.length > 0) this.#warnOfOverdueStep('queue_failure_join_max');
     this.#code = 'closed';
     this.#stopped.resolve();
     if (this.#invocations.size > 0) this.#cancellation.abort(new DOMException('the flow has ended', 'AbortError'));
@@ -282,21 +289,14 @@ export class FlowRun {
 
   /**
    * Runs one call of the flow. `work` begins at once, and any error but its step's failure ends the scope. Waits and
-   * the scope's end hold back for it until it settles or calls `detach`.
+   * the scope's end hold back for it until it settles or `work` ends it in `calls`.
    */
-  call<T>(name: string, work: (detach: () => void) => Promise<T>): Promise<T> {
-    const done = new Deferred<void>();
-    const detach = (): void => {
-      this.#calls.delete(done.promise);
-      this.#unfinishedAtFailure.delete(done.promise);
-      done.resolve();
-    };
+  call<T>(name: string, work: (call: Call) => Promise<T>): Promise<T> {
     const run = async (): Promise<T> => {
+      const call = this.calls.begin(name);
       try {
         this.#admit(name);
-        const working = work(detach);
-        this.#calls.add(done.promise); // only now, so that a wait does not hold back for itself
-        const value = await working;
+        const value = await work(call);
         this.checkNotEnded();
         return value;
       } catch (error) {
@@ -304,7 +304,7 @@ export class FlowRun {
         this.fail(error, name);
         return this.#failCall();
       } finally {
-        detach();
+        this.calls.end(call);
       }
     };
     return this.#watch(run());
@@ -349,43 +349,31 @@ export class FlowRun {
   }
 
   /** Runs the requests of a wait, after the running calls have returned and the code has reacted to them. */
-  async wait<T>(step: string, requests: () => Promise<T>): Promise<T> {
+  async wait<T>(call: Call, step: string, requests: () => Promise<T>): Promise<T> {
     this.#waiting = step;
     try {
-      await this.#holdBack([...this.#calls], () => this.check());
+      await this.calls.awaitEarlier(call);
+      await new Promise<void>(nextTurn);
+      this.check();
       return await requests();
     } finally {
       this.#waiting = undefined;
     }
   }
 
-  /** Waits until these calls have returned or are overdue, and the code has reacted to them (Q-157). */
-  async #holdBack(calls: readonly Promise<void>[], check: () => void): Promise<void> {
-    if (calls.length > 0) {
-      await atMost(this.engine.clock, queueWaitJoinMaxMs, Promise.race([Promise.all(calls), this.#stopped.promise]));
-      check();
-      if (calls.some((call) => this.#calls.has(call))) this.#warnOfOverdueStep('queue_wait_join_max');
-      for (const call of calls) this.#unfinishedAtFailure.delete(call); // or each later function would wait as long
-    }
-    await new Promise<void>(nextTurn);
-    check();
-  }
-
-  /** Notes that a failure is returned, so that the functions of later calls wait for the calls in flight (Q-172). */
-  noteFailure(): void {
-    for (const call of this.#calls) this.#unfinishedAtFailure.add(call);
-  }
-
   /**
    * Returns what a call that begins now must run before its function (Q-172). It waits for the work that the
    * function may undo, stores the failures on which it may be acting, and checks that it may still begin.
    */
-  preparation(): () => Promise<void> {
-    const [seen, unfinished] = [this.failures.unstored, [...this.#unfinishedAtFailure]];
+  preparation(call: Call): () => Promise<void> {
+    const [seen, mustWait] = [this.failures.count, this.calls.isClosed(call.undoable)];
     const check = (): void => this.checkBegun();
     return async () => {
-      if (unfinished.length > 0) await this.#holdBack(unfinished, check);
-      await this.failures.store(unfinished.length > 0 ? this.failures.unstored : seen, check);
+      if (mustWait) {
+        await this.calls.awaitUndoable(call);
+        await new Promise<void>(nextTurn); // the code reacts to their results
+      }
+      await this.failures.store(check, mustWait ? this.failures.count : seen);
       check();
     };
   }

@@ -12,7 +12,7 @@ import { uploadResult } from './large_values.js';
 import type { Handling, QueueMessage } from './message.js';
 import type { Outcomes } from './outcomes.js';
 import { never, Renewal, type Reserved, timerSlackMs } from './renewal.js';
-import { type Reporter, reasonOf, reportHandler } from './reporter.js';
+import { type Reporter, reasonOf, reportHandler, type Topic } from './reporter.js';
 import type { ReservationTime } from './reservation.js';
 import {
   reservationEnded,
@@ -423,8 +423,8 @@ export class Job implements Handling {
     this.#flowEnd = { cause };
   }
 
-  warn(name: StepWarning, describe: () => string): void {
-    this.#shop.reporter.reportOnce(name, this.message, describe);
+  warn(name: StepWarning, describe: () => string, topic?: Topic): void {
+    this.#shop.reporter.reportOnce(name, this.message, describe, topic);
   }
 
   failCancelledWait(error: Error): void {
