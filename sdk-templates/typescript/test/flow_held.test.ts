@@ -3,7 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Flow, StepFailed } from '@fitzwire/client/queue';
 import { Deferred } from '../src/base/clock.js';
-import { flowFailureHeldMessage, queueFailureJoinMaxMs, queueWaitJoinMaxMs } from '../src/gen/defaults.js';
+import {
+  flowFailureHeldMessage,
+  flowStillRunningMessage,
+  queueFailureJoinMaxMs,
+  queueTimeoutGraceMs,
+  queueWaitJoinMaxMs,
+} from '../src/gen/defaults.js';
 import { QueueOutcome, queueSetStep } from '../src/gen/queue.js';
 import { afterReadOf, failForGood, jobs, newRoute, type Site, shop } from './flow_shop.js';
 
@@ -230,4 +236,31 @@ test('a thousand steps, of which half fail, return their values before their fai
     );
   await site.resultOf((flow) => Promise.all(Array.from({ length: 1000 }, (_, i) => branch(flow, i))));
   assert.deepEqual([seen.lastIndexOf(true), seen.length], [499, 1000]);
+});
+
+test('each function that outlasts its cancellation is reported, unlike one that returns in time', async (t) => {
+  const site = await shop(t);
+  const [began, late] = [new Deferred<void>(), new Deferred<void>()];
+  const mail = (): Promise<void> => {
+    began.resolve();
+    return late.promise;
+  };
+  const result = site.resultOf((flow) =>
+    Promise.allSettled([
+      flow.step('charge', hang, { timeoutMs: 100 }),
+      flow.step('ship', hang, { timeoutMs: 100 }),
+      flow.step('mail', mail, { timeoutMs: 100 }),
+    ]),
+  );
+  await began.promise;
+  await site.catchUp();
+  await site.pass(100);
+  await site.pass(queueTimeoutGraceMs - 1);
+  late.resolve();
+  await site.catchUp();
+  assert.deepEqual(site.reports, []);
+  await site.pass(1);
+  await result;
+  const warning = (step: string) => `fitz.queue.step_overdue step "${step}" was cancelled. ${flowStillRunningMessage}`;
+  assert.deepEqual(reportsOf(site).sort(), [warning('charge'), warning('ship')]);
 });

@@ -350,6 +350,15 @@ test('a call that begins after the code has returned is reported', async (t) => 
   );
 });
 
+test("a call inside a step's function rejects after the code has returned, so the scope does not wait", async (t) => {
+  const { resultOf, reports } = await shop(t);
+  await resultOf(async (flow) => void flow.step('outer', () => flow.step('inner', assert.fail as never)));
+  assert.deepEqual(
+    reports.map(({ error }) => /"(\w+)"/.exec((error as Error).message)?.[1]),
+    ['inner', 'outer'],
+  );
+});
+
 test('a handler that does not await its flow makes a dead letter', async (t) => {
   const { handle } = await shop(t);
   const { outcome, reason } = await handle((job) => {

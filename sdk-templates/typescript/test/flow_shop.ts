@@ -13,7 +13,7 @@ import { startBroker } from './fitzd.js';
 import { Interceptor } from './intercepted.js';
 
 const broker = await startBroker('fitzd');
-const url = `fitz://${broker.addresses.tcp}`;
+export const url = `fitz://${broker.addresses.tcp}`;
 export const operator = await connect(url, { hooks: { event: () => {} } });
 after(() => operator.close().finally(broker.stop));
 
@@ -29,7 +29,8 @@ export async function shop(t: TestContext) {
   const [reports, settles] = [[] as FitzEvent[], new EventEmitter()];
   const outcomes = on(settles, 'outcome');
   wire.on(queueSettle, ({ settlements }) => {
-    for (const settlement of settlements) settles.emit('outcome', settlement);
+    // A drained consumer's last receive can still get the job, which it releases without running a handler.
+    for (const settlement of settlements) if (!settlement.unstarted) settles.emit('outcome', settlement);
     return 'pass';
   });
   const event = (one: FitzEvent): void => void (one.name.startsWith('fitz.queue') && reports.push(one));

@@ -196,7 +196,7 @@ export class Flow {
       if (!isSent(known ? listed : await run.store.read(step))) {
         await prepare();
         const parent = stringifiable(run.engine, { route: run.message.route, id: run.message.id, step });
-        await run.invoke((signal) => fn(parent, signal)).catch((error: unknown) => this.#failSend(step, error));
+        await run.invoke(step, (signal) => fn(parent, signal)).catch((error: unknown) => this.#failSend(step, error));
         run.checkNotEnded();
         if (!isSent(await run.store.read(step))) throw new Unreplayable(step, flowSentNothingMessage);
       }

@@ -1,9 +1,10 @@
 import { Deferred, lookFirst } from '../base/clock.js';
 import { codeOf, failure } from '../base/failures.js';
+import { quote } from '../base/logging.js';
 import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { handleTraced } from '../durable/propagation.js';
-import { queueKeepAfterMs, queueStepPauseMs, queueTimeoutGraceMs } from '../gen/defaults.js';
+import { flowStillRunningMessage, queueKeepAfterMs, queueStepPauseMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
 import { isLarge } from '../transfer/values.js';
 import type { Alarm } from './alarm.js';
@@ -425,6 +426,13 @@ export class Job implements Handling {
 
   warn(name: StepWarning, describe: () => string, topic?: Topic): void {
     this.#shop.reporter.reportOnce(name, this.message, describe, topic);
+  }
+
+  warnOfRunningFunction(step: string): void {
+    const { message } = this;
+    const error = new Error(`job ${message.id}: step ${quote(step)} was cancelled. ${flowStillRunningMessage}`);
+    const warning = { name: 'fitz.queue.step_overdue', route: message.route, error } as const;
+    this.#shop.reporter.report(warning, message, 'stillRunning');
   }
 
   failCancelledWait(error: Error): void {

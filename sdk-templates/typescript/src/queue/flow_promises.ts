@@ -1,0 +1,76 @@
+// The promises of a flow's calls. An unhandled rejection ends a Node process, so the flow's own errors are marked as
+// handled in every chain of `then`, `catch` and `finally`, and a failure that no chain catches is reported (Q-178).
+
+import { chainOf } from './causes.js';
+import { StepFailed } from './flow_errors.js';
+
+/** The promise of a call, or one that is chained to it. */
+class CallResult<T> extends Promise<T> {
+  /** The code has awaited it, or has given it a callback. */
+  observed = false;
+  readonly #owner: FlowPromises;
+
+  constructor(source: Promise<T>, owner: FlowPromises) {
+    super((resolve, reject) => void source.then(resolve, reject));
+    this.#owner = owner;
+    source.catch((error: unknown) => {
+      if (owner.adopt(this, error)) super.then(undefined, () => {});
+    });
+  }
+
+  static override get [Symbol.species](): PromiseConstructor {
+    return Promise;
+  }
+
+  // biome-ignore lint/suspicious/noThenProperty: it is a promise
+  override then<A = T, B = never>(
+    onValue?: ((value: T) => A | PromiseLike<A>) | null,
+    onError?: ((error: unknown) => B | PromiseLike<B>) | null,
+  ): Promise<A | B> {
+    this.observed = true;
+    return new CallResult(super.then(onValue, onError), this.#owner);
+  }
+}
+
+export class FlowPromises {
+  readonly #isEnd: (error: unknown) => boolean;
+  readonly #failed: Map<{ readonly observed: boolean }, unknown> = new Map(); // by a step, with their errors
+  readonly #reported: Set<unknown> = new Set();
+  #report: ((error: unknown) => void) | undefined;
+
+  /** `isEnd` recognizes the error with which calls fail after the scope or its code has ended. */
+  constructor(isEnd: (error: unknown) => boolean) {
+    this.#isEnd = isEnd;
+  }
+
+  /** Returns the promise that the code gets. The run must not hold it, or a suspended scope would not be collected. */
+  watch<T>(call: Promise<T>): Promise<T> {
+    return new CallResult(call, this);
+  }
+
+  /** Takes over a promise's rejection and returns true, if the error is or wraps one of the flow's own. */
+  adopt(promise: { readonly observed: boolean }, error: unknown): boolean {
+    const chain = chainOf(error);
+    if (chain.some(this.#isEnd)) return true;
+    if (!chain.some((one) => one instanceof StepFailed)) return false;
+    this.#failed.set(promise, error);
+    this.#flush();
+    return true;
+  }
+
+  /** Reports each failure that has reached the end of a chain, now or later. Until now the code could await it. */
+  reportUncaught(report: (error: unknown) => void): void {
+    this.#report = report;
+    this.#flush();
+  }
+
+  #flush(): void {
+    if (this.#report === undefined) return;
+    for (const [{ observed }, error] of this.#failed) {
+      if (observed || this.#reported.has(error)) continue;
+      this.#reported.add(error);
+      this.#report(error);
+    }
+    this.#failed.clear();
+  }
+}
