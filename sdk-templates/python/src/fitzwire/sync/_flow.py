@@ -97,6 +97,9 @@ class Flow(Handle[Run]):
         """Returns a step's stored value, after calling fn if there is none: see `fitzwire.Flow.step`.
 
         fn runs in this thread. With a timeout it runs in another one, and should check `cancelled`.
+
+        While steps or sends run in other threads, a new failure is raised only when none has run for 50 ms. A thread
+        that pauses for longer between its steps is not waited for, so join it before you undo its work.
         """
         closure = Closure(name, fn)
 

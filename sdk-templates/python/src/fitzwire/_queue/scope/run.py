@@ -23,6 +23,7 @@ from ..flow import StepRequests, check_function, timeout_ms
 from .closures import Closure, Closures
 from .errors import Rejected, Stopped
 from .failures import Failures
+from .held import REACTION_PAUSE, HeldFailures
 from .lifetime import Lifetime
 from .names import Names
 from .order import REACTION_TURNS, Order
@@ -83,7 +84,9 @@ class Run:
         reaction_turns = 0 if blocking else REACTION_TURNS  # threads do not react in turns
         self.order: Order = Order(turns_of(self.engine), reaction_turns)
         self.failures: Failures = Failures(self.life, requests)
-        self.running: Running = Running()
+        self.running: Running = Running(self.life.clock)
+        pause = REACTION_PAUSE if blocking else 0
+        self.held: HeldFailures = HeldFailures(self.life, self.running, self.order, requests.history, pause)
         self.storing: asyncio.Lock = asyncio.Lock()
         """Makes the broker list new values in the order in which the handler gets them."""
         self.listed: dict[str, QueueStep] = {}

@@ -1,10 +1,12 @@
-"""Keeps an undo from overtaking the work that it undoes (Q-172)."""
+"""Tracks the running steps and sends, for the failures and the undos that wait for them (Q-172)."""
 
 from __future__ import annotations
 
 import asyncio
 from collections import OrderedDict, deque
 from typing import NamedTuple
+
+from ..._base.clock import Bell, Clock, Seconds
 
 
 class Barrier(NamedTuple):
@@ -14,36 +16,72 @@ class Barrier(NamedTuple):
     """Those calls have lower numbers, and all later calls have this one or a higher one."""
     cleared: asyncio.Future[None]
     """Done when none of them runs."""
+    waiting: list[int]
+    """The calls whose functions wait for that."""
 
 
 class Running:
-    """The steps and sends whose results the handler has not got, numbered in the order of their calls."""
+    """The steps and sends whose results the handler has not got, numbered in the order of their calls.
 
-    def __init__(self) -> None:
+    Such a call is busy unless it waits for other calls, because its failure is held or it is behind a barrier.
+    """
+
+    def __init__(self, clock: Clock) -> None:
+        self.became_idle: Bell = Bell()
+        """Rings when the last busy call stops being busy."""
+        self.idle_since: Seconds = clock.now()
+        """When that last happened."""
+        self._clock = clock
         self._next = 0
-        self._numbers = OrderedDict[int, None]()
+        self._steps = OrderedDict[int, str]()
+        self._busy = OrderedDict[int, str]()
         self._barriers = deque[Barrier]()  # not yet cleared, oldest first
 
-    def begin(self) -> tuple[int, Barrier | None]:
+    @property
+    def busy_step(self) -> str | None:
+        """The step that has been busy for the longest time."""
+        return next(iter(self._busy.values()), None)
+
+    def begin(self, step: str) -> tuple[int, Barrier | None]:
         """Returns a new call's number, and the barrier that its function must wait for."""
         number = self._next
         self._next += 1
-        self._numbers[number] = None
+        self._steps[number] = self._busy[number] = step
         return number, self._barriers[-1] if self._barriers else None
 
+    def note_waiting(self, number: int) -> None:
+        """Notes that a call is no longer busy, although barriers still wait for it."""
+        if self._busy.pop(number, None) is not None and not self._busy:
+            self.idle_since = self._clock.now()
+            self.became_idle.ring()
+
+    def note_behind(self, number: int, barrier: Barrier) -> None:
+        """Notes that a call is not busy until its barrier is cleared."""
+        if not barrier.cleared.done():
+            barrier.waiting.append(number)
+            self.note_waiting(number)
+
     def end(self, number: int) -> None:
-        """Notes that no call needs to wait for this one. It may be called repeatedly."""
-        self._numbers.pop(number, None)
-        oldest = next(iter(self._numbers), self._next)
+        """Notes that nothing needs to wait for this call. It may be called repeatedly."""
+        self._steps.pop(number, None)
+        oldest = next(iter(self._steps), self._next)
         while self._barriers and self._barriers[0].below <= oldest:
-            self._barriers.popleft().cleared.set_result(None)
+            barrier = self._barriers.popleft()
+            self._busy.update((one, self._steps[one]) for one in barrier.waiting if one in self._steps)
+            barrier.cleared.set_result(None)
+        self.note_waiting(number)
 
     def note_failure(self) -> None:
         """Makes later calls wait for those that are running."""
-        if self._numbers:
-            self._barriers.append(Barrier(self._next, asyncio.get_running_loop().create_future()))
+        if self._steps:
+            self._barriers.append(Barrier(self._next, asyncio.get_running_loop().create_future(), []))
 
     def skip(self, barrier: Barrier) -> None:
-        """Clears a barrier whose calls are overdue, so that each later call does not wait for them again."""
+        """Clears a barrier whose calls are overdue, so that nothing waits for them again."""
         while not barrier.cleared.done():
-            self.end(next(iter(self._numbers)))
+            self.end(next(iter(self._steps)))
+
+    def skip_busy(self) -> None:
+        """Ends the busy calls, which are overdue, so that nothing waits for them again."""
+        for number in list(self._busy):
+            self.end(number)

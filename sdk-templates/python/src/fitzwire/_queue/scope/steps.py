@@ -60,12 +60,13 @@ class Admission:
         self._run = run
         self._step = step
         self._failures_before = run.failures.count
-        self.number, self._barrier = run.running.begin()
+        self.number, self._barrier = run.running.begin(step)
 
     async def wait(self, function: Function) -> None:
         """Waits for the calls that were running at those failures, and stores the failures of both."""
         run, count = self._run, self._failures_before
         if (barrier := self._barrier) is not None:
+            run.running.note_behind(self.number, barrier)
             await function.hold_back(QUEUE_WAIT_JOIN_MAX, barrier.cleared)
             if not barrier.cleared.done():
                 if run.life.returned:
@@ -90,7 +91,7 @@ class StepCall:
         self._run = run
         self._name = name
         self._step = step
-        self._function = Function(run.life, step, fn)
+        self._function = Function(run.life, run.requests.history, step, fn)
         self._values = values
         self._limits = limits
         self._began = run.life.clock.now()
@@ -191,8 +192,7 @@ class StepCall:
         await self._admission.wait(function)
         last = await function.try_until_done(run.engine, self._limits, run.failures.unseen)
         if isinstance(last, Failure):
-            async with run.storing:  # a value in flight comes first, or this failure might make the handler cancel it
-                return run.order.offer(self._result, last)
+            return run.held.add(self._admission.number, self._result, last)
         if run.life.may_have_settled(step):
             return run.life.check_live()
         body, results_before = self._values.encode(step, last.value, value_limit(run.engine)), run.order.returned
@@ -229,7 +229,7 @@ async def send(run: Run, step: str, fn: Callable[[QueueParent], Any]) -> None:
     async def work() -> None:
         run.life.check_live()
         if not has_children(await run.requests.read_step(step)):
-            function = Function(run.life, step, partial(fn, run.requests.parent(step)))
+            function = Function(run.life, run.requests.history, step, partial(fn, run.requests.parent(step)))
             await admission.wait(function)
             sent = await function.try_once(None)
             if is_bad_request(sent.error) and has_children(await run.requests.read_step(step)):
