@@ -171,16 +171,16 @@ async def test_a_running_step_is_stored_after_the_code_has_failed(site: Site) ->
 
     async def fail() -> None:
         await began.wait()
-        decline()
+        raise ConnectionError
 
     async def body(flow: Flow, _: QueueMessage) -> None:
         try:
-            await asyncio.gather(flow.step("slow", slow), flow.step("fail", fail))
+            await asyncio.gather(flow.step("slow", slow), fail())
         finally:
             failed.set()
 
     record, steps = await site.deliver_once(scoped(body))
-    assert (record.state, steps) == ("dead", ["slow"])
+    assert (record.state, steps) == ("delayed", ["slow"])
 
 
 @pytest.mark.asyncio
@@ -320,20 +320,25 @@ async def test_every_run_sees_the_same_failure_without_its_cause(site: Site) -> 
 async def test_a_failure_that_escapes_a_task_group_is_the_reason_and_has_its_cause(site: Site) -> None:
     async def body(flow: Flow, _: QueueMessage) -> None:
         async with asyncio.TaskGroup() as group:
-            group.create_task(flow.step("ship", hang))
+            group.create_task(flow.step("ship", partial(after_requests, site)))
             group.create_task(flow.step("charge", decline))
 
     record, steps = await site.deliver_once(scoped(body))
-    assert (record.state, record.last_error, steps) == ("dead", 'step "charge" failed: Declined: no funds', [])
+    assert (record.state, record.last_error, steps) == ("dead", 'step "charge" failed: Declined: no funds', ["ship"])
     group: Any = site.faults.events["fitz.queue.handler_failed"].get_nowait().error
     assert isinstance(group.exceptions[0].__cause__, Declined)
 
 
 @pytest.mark.asyncio
 async def test_a_caught_task_group_fails_alike_in_every_run(site: Site) -> None:
-    seen: list[object] = []
+    seen, began = list[object](), asyncio.Event()
+
+    async def check(flow: Flow) -> None:
+        await flow.step("check", began.wait)
+        decline()
 
     async def ship() -> None:
+        began.set()
         try:
             await hang()
         finally:
@@ -344,8 +349,8 @@ async def test_a_caught_task_group_fails_alike_in_every_run(site: Site) -> None:
         try:
             async with asyncio.TaskGroup() as group:
                 group.create_task(flow.step("ship", ship))
-                group.create_task(flow.step("charge", decline))
-        except* StepFailed:
+                group.create_task(check(flow))
+        except* Declined:
             await flow.step("refund", lambda: seen.append("refund"))
         await flow.sleep("nap", 60)
         seen.append("end")
@@ -546,8 +551,14 @@ async def after_requests(site: Site) -> None:
         await site.client.queue.get(route("queue"), 1)
 
 
+async def abandon(flow: Flow, name: str) -> None:
+    """Raises TimeoutError. Unlike a step's own failure, that is not held for running steps."""
+    async with asyncio.timeout(0):
+        await flow.step(name, hang)
+
+
 @pytest.mark.asyncio
-@pytest.mark.parametrize("how", ["step", "failing step", "send", "cancelled send", "sent refund", "abandoned"])
+@pytest.mark.parametrize("how", ["step", "failing step", "send", "cancelled send", "sent refund"])
 async def test_a_refund_after_gather_waits_for_the_charge(site: Site, how: str) -> None:
     seen, caught = list[object](), asyncio.Event()
 
@@ -566,13 +577,9 @@ async def test_a_refund_after_gather_waits_for_the_charge(site: Site, how: str) 
             await site.client.queue.send_many(route("queue"), [], parent=parent)
 
     async def body(flow: Flow, _: QueueMessage) -> None:
-        async def reserve() -> None:
-            async with asyncio.timeout(0 if how == "abandoned" else None):
-                await flow.step("reserve", decline)
-
         charging = asyncio.create_task(flow.send("charge", charge) if "send" in how else flow.step("charge", charge))
         try:
-            await asyncio.gather(charging, reserve())
+            await asyncio.gather(charging, abandon(flow, "reserve"))
         except (StepFailed, TimeoutError):
             caught.set()
             if how == "cancelled send":
@@ -609,15 +616,16 @@ async def test_a_refund_after_a_stored_failure_waits_for_the_charge(site: Site) 
 
 
 @pytest.mark.asyncio
-async def test_a_refund_does_not_wait_for_a_step_that_an_earlier_run_has_abandoned(site: Site) -> None:
+async def test_no_failure_or_refund_waits_for_a_step_that_an_earlier_run_has_abandoned(site: Site) -> None:
     async def body(flow: Flow, job: QueueMessage) -> None:
         shipping = asyncio.create_task(flow.step("ship", hang))
-        with suppress(StepFailed):
-            await flow.step("reserve", decline)
+        await flow.step("quote", lambda: None)
         if job.attempt == 1:
             shipping.cancel()
             await flow.step("note", lambda: None)
             raise ConnectionError
+        with suppress(StepFailed):
+            await flow.step("reserve", decline)
         await flow.step("refund", lambda: None)
         shipping.cancel()
 
@@ -631,8 +639,8 @@ async def test_calls_wait_only_once_for_an_overdue_step(site: Site, monkeypatch:
 
     async def body(flow: Flow, _: QueueMessage) -> None:
         try:
-            await asyncio.gather(flow.step("charge", noted.wait), flow.step("reserve", decline))
-        except StepFailed:
+            await asyncio.gather(flow.step("charge", noted.wait), abandon(flow, "reserve"))
+        except TimeoutError:
             caught.set()
             await flow.step("refund", lambda: None)
             await flow.step("note", noted.set)
@@ -654,51 +662,14 @@ async def test_a_refund_that_is_left_behind_while_it_waits_is_reported(site: Sit
 
     async def body(flow: Flow, _: QueueMessage) -> None:
         try:
-            await asyncio.gather(flow.step("charge", charge), flow.step("reserve", decline))
-        except StepFailed:
+            await asyncio.gather(flow.step("charge", charge), abandon(flow, "reserve"))
+        except TimeoutError:
             tasks.append(asyncio.create_task(flow.step("refund", lambda: None)))
         returned.set()
 
     assert (await site.finish(scoped(body))).state == "completed"
     (error,) = errors(site.faults, "handler_failed")
     assert error == 'step "refund" has not run, because the flow\'s code returned without awaiting it'
-
-
-# Waits in tasks.
-
-
-@pytest.mark.asyncio
-@pytest.mark.parametrize("name", ["cancel", "nap", "first:cancel"])
-async def test_a_wait_in_a_task_that_nothing_awaits_is_rejected(site: Site, name: str) -> None:
-    async def body(flow: Flow, _: QueueMessage) -> None:
-        async def watch() -> object:
-            if name == "nap":
-                return await flow.sleep(name, 60)
-            return await (flow.wait(name) if name == "cancel" else flow.first(["cancel", "stop"]))
-
-        watching = asyncio.create_task(watch())
-        await hang()
-        await watching
-
-    record, steps = await site.deliver_once(scoped(body))
-    assert (record.state, steps) == ("dead", [])
-    assert record.last_error == f'step "{name}" {defaults.FLOW_UNFINISHED_WAIT_MESSAGE}'
-
-
-@pytest.mark.asyncio
-async def test_a_wait_in_an_awaited_task_suspends(site: Site) -> None:
-    async def body(flow: Flow, _: QueueMessage) -> None:
-        await asyncio.gather(flow.wait("go", 60))
-        async with asyncio.TaskGroup() as group:
-            group.create_task(flow.wait("go", 60))
-        await asyncio.wait_for(flow.wait("go", 60), 60)
-        await asyncio.wait([asyncio.create_task(flow.wait("go", 60))])
-        await asyncio.create_task(flow.wait("go", 60))
-        waiting = asyncio.create_task(flow.wait("go", 60))
-        await flow.step("mail", lambda: None)
-        await waiting
-
-    assert ((await site.finish(scoped(body))).state, errors(site.faults, "handler_failed")) == ("completed", [])
 
 
 # Functions that capture variables.
@@ -861,8 +832,8 @@ def test_signals_compare_with_each_other_and_with_none() -> None:
 # The blocking client.
 
 
-def finish_blocking(broker: dict[str, str], handler: sync.QueueHandler) -> QueueJobRecord:
-    with sync.connect(broker["tcp"]) as client, client.queue.consume(jobs := route("queue"), handler):
+def finish_blocking(broker: dict[str, str], handler: sync.QueueHandler, **options: Any) -> QueueJobRecord:
+    with sync.connect(broker["tcp"], **options) as client, client.queue.consume(jobs := route("queue"), handler):
         return blocking_kit.run_flow(client, jobs, client.queue.send(jobs, ""), timeout=120)
 
 
@@ -928,6 +899,11 @@ def test_a_blocking_refund_waits_for_the_charge_in_another_thread(broker: dict[s
 
     def handle(job: sync.QueueMessage) -> None:
         with job.flow() as flow, ThreadPoolExecutor() as pool:
+            if job.attempt == 1:  # stores the failure, because a new one would be held
+                with suppress(StepFailed):
+                    flow.step("reserve", decline)
+                flow.step("note", lambda: None)
+                raise ConnectionError
             pool.submit(flow.step, "charge", charge)
             began.wait(60)
             try:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from .._base.error import FitzError
 from .._base.failures import code_of, failure, invalid, is_transient
-from .._gen.defaults import FLOW_FAILURE_HELD_MESSAGE, FLOW_STILL_RUNNING_MESSAGE
+from .._gen.defaults import FLOW_FAILURE_HELD_MESSAGE, FLOW_STILL_RUNNING_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE
 
 if TYPE_CHECKING:
     from .job import Job
@@ -85,10 +85,16 @@ class StepHistory:
             self._job.warn_once("fitz.queue.step_overdue", invalid(text), kind="held failure")
 
     def outlasted_cancellation(self, name: str) -> None:
-        """Warns each time, because the job's effects may need a repair."""
+        """Reports every such step, because its job's effects may need a repair."""
         if self._job is not None:
             text = f'step "{name}" was abandoned. {FLOW_STILL_RUNNING_MESSAGE}'
             self._job.warn("fitz.queue.step_overdue", invalid(text))
+
+    def suspended_in_background(self, name: str) -> None:
+        if self._job is not None:
+            text = f"job {self._message.delivery.message_id} was suspended while other code of its flow was running"
+            text += f': step "{name}" {FLOW_UNFINISHED_WAIT_MESSAGE}'
+            self._job.warn_once("fitz.queue.handler_failed", invalid(text))
 
     def function_returned(self, name: str) -> None:
         self._failed.pop(name, None)

@@ -99,7 +99,8 @@ class Flow(Handle[Run]):
         fn runs in this thread. With a timeout it runs in another one, and should check `cancelled`.
 
         While steps or sends run in other threads, a new failure is raised only when none has run for 50 ms. A thread
-        that pauses for longer between its steps is not waited for, so join it before you undo its work.
+        may pause for longer between its steps, and a stored failure is raised at once. So join your threads before you
+        undo their work.
         """
         closure = Closure(name, fn)
 

@@ -88,8 +88,8 @@ class Flow:
         rejected.
 
         A step that the handler cancels, as `asyncio.timeout` does, must be cancelled in every later run too. The next
-        function waits up to 5 s for the cancelled one, or for its `asyncio.to_thread`. The worker warns if that still
-        runs then.
+        function waits up to 5 s for the cancelled one, and the worker warns if that still runs then. A function in
+        `asyncio.to_thread` is cancelled only after those 5 s. Other threads, as of `run_in_executor`, are not seen.
 
         attempts: How often fn is tried, with exponential backoff. The default is 3, or the job's `max_attempts` if that
         is lower. No try follows a `FinalError`.
@@ -124,7 +124,8 @@ class Flow:
 
         Until then the job is suspended, and gets back its used attempts. Running steps finish first, and no other call
         may begin during a wait. Do not race or cancel it: use the timeout, or `first`. A wait in a task that nothing
-        awaits is rejected.
+        awaits is rejected. The worker warns of one that suspends the job while another branch is paused outside a step,
+        because that branch is cancelled.
 
         The timeout counts from the first run that reaches this wait, is rounded up to milliseconds, and is at most a
         year.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from typing import Any, Final, NamedTuple
+from typing import Any, NamedTuple
 
 from ..._base.clock import Seconds, first
 from ..._gen.defaults import QUEUE_FAILURE_JOIN_MAX, QUEUE_WAIT_JOIN_MAX
@@ -13,9 +13,6 @@ from .failures import Failure
 from .lifetime import Lifetime
 from .order import Order
 from .running import Running
-
-REACTION_PAUSE: Final = 0.05
-"""The seconds in which a thread of a blocking flow normally begins its next step. Its reaction cannot be observed."""
 
 
 class Held(NamedTuple):
@@ -43,10 +40,10 @@ class HeldFailures:
     def add(self, call: int, result: asyncio.Future[Any], failure: Failure) -> None:
         """Holds the failure of the call with a number."""
         self._running.note_waiting(call)
-        alone = not self._held and self._running.busy_step is None
+        pause = 0 if self._running.has_run_alone(call) else self._pause  # another thread may be between two steps
         if not self._held:
             self._life.spawn(None, self._return_all)
-        self._held.append(Held(result, failure, self._life.clock.now(), 0 if alone else self._pause))
+        self._held.append(Held(result, failure, self._life.clock.now(), pause))
 
     async def _return_all(self) -> None:
         while self._held:
@@ -66,7 +63,6 @@ class HeldFailures:
                 if clock.reached(until):
                     break
             elif clock.reached(limit):
-                self._history.outlasted("queue_wait_join_max")
                 running.skip_busy()
                 return False
             elif clock.reached(warn_at):

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections import OrderedDict, deque
+from itertools import takewhile
 from typing import NamedTuple
 
-from ..._base.clock import Bell, Clock, Seconds
+from ..._base.clock import Bell, Seconds
+from ..step_history import StepHistory
+from .lifetime import Lifetime
 
 
 class Barrier(NamedTuple):
@@ -26,13 +29,15 @@ class Running:
     Such a call is busy unless it waits for other calls, because its failure is held or it is behind a barrier.
     """
 
-    def __init__(self, clock: Clock) -> None:
+    def __init__(self, life: Lifetime, history: StepHistory) -> None:
         self.became_idle: Bell = Bell()
         """Rings when the last busy call stops being busy."""
-        self.idle_since: Seconds = clock.now()
+        self.idle_since: Seconds = life.clock.now()
         """When that last happened."""
-        self._clock = clock
+        self._life = life
+        self._history = history
         self._next = 0
+        self._last_concurrent = -1  # the latest call that began while another was running
         self._steps = OrderedDict[int, str]()
         self._busy = OrderedDict[int, str]()
         self._barriers = deque[Barrier]()  # not yet cleared, oldest first
@@ -42,17 +47,23 @@ class Running:
         """The step that has been busy for the longest time."""
         return next(iter(self._busy.values()), None)
 
+    def has_run_alone(self, number: int) -> bool:
+        """Whether no other call has run at the same time as this one, which still runs."""
+        return number > self._last_concurrent
+
     def begin(self, step: str) -> tuple[int, Barrier | None]:
         """Returns a new call's number, and the barrier that its function must wait for."""
         number = self._next
         self._next += 1
+        if self._steps:
+            self._last_concurrent = number
         self._steps[number] = self._busy[number] = step
         return number, self._barriers[-1] if self._barriers else None
 
     def note_waiting(self, number: int) -> None:
         """Notes that a call is no longer busy, although barriers still wait for it."""
         if self._busy.pop(number, None) is not None and not self._busy:
-            self.idle_since = self._clock.now()
+            self.idle_since = self._life.clock.now()
             self.became_idle.ring()
 
     def note_behind(self, number: int, barrier: Barrier) -> None:
@@ -77,11 +88,16 @@ class Running:
             self._barriers.append(Barrier(self._next, asyncio.get_running_loop().create_future(), []))
 
     def skip(self, barrier: Barrier) -> None:
-        """Clears a barrier whose calls are overdue, so that nothing waits for them again."""
-        while not barrier.cleared.done():
-            self.end(next(iter(self._steps)))
+        """Clears a barrier whose calls are overdue."""
+        self._skip(list(takewhile(lambda number: number < barrier.below, self._steps)))
 
     def skip_busy(self) -> None:
-        """Ends the busy calls, which are overdue, so that nothing waits for them again."""
-        for number in list(self._busy):
+        """Ends the busy calls, which are overdue."""
+        self._skip(list(self._busy))
+
+    def _skip(self, numbers: list[int]) -> None:
+        """Warns of calls that have outlasted queue_wait_join_max. No failure, function or wait waits for them again."""
+        self._history.outlasted("queue_wait_join_max")
+        self._life.note_overdue({self._steps[number] for number in numbers})
+        for number in numbers:
             self.end(number)

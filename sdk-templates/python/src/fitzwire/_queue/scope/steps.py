@@ -72,7 +72,6 @@ class Admission:
                 if run.life.returned:
                     run.unbegun.append(self._step)
                     raise Stopped
-                run.requests.history.outlasted("queue_wait_join_max")
                 run.running.skip(barrier)
             await run.order.idle()  # the handler may react to their results by failing, or by cancelling this call
             function.check_wanted()
