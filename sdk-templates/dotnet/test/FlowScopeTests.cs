@@ -63,9 +63,29 @@ public sealed partial class FlowScopeTests : IAsyncLifetime
     }
 
     /// <summary>Runs a flow that must complete, and returns its result.</summary>
-    private async Task<string> ResultAsync(Func<Flow, Task<string>> body, RunFlowOptions? options = null)
+    private Task<string> ResultAsync(Func<Flow, Task<string>> body, RunFlowOptions? options = null) =>
+        ResultOfHandlerAsync(async (job, _) => job.SetResult(await job.FlowAsync(body)), options);
+
+    /// <summary>Is <see cref="ResultAsync"/> after an earlier run has stored that a step has failed.</summary>
+    private Task<string> ResultAfterFailureAsync(string step, Func<Flow, Task<string>> body)
     {
-        QueueJobRecord record = await RunAsync(async (job, _) => job.SetResult(await job.FlowAsync(body)), options);
+        int runs = 0;
+        return ResultOfHandlerAsync(async (job, token) =>
+        {
+            if (++runs > 1)
+            {
+                job.SetResult(await job.FlowAsync(body));
+                return;
+            }
+            await job.FlowAsync(flow => Assert.ThrowsAsync<StepFailedException>(
+                () => flow.StepAsync(step, Fail, OneTry)));
+            await job.SnoozeAsync(TimeSpan.Zero, cancellationToken: token);
+        });
+    }
+
+    private async Task<string> ResultOfHandlerAsync(QueueHandler handler, RunFlowOptions? options = null)
+    {
+        QueueJobRecord record = await RunAsync(handler, options);
         Assert.Equal((QueueJobState.Completed, ""), (record.State, record.LastError));
         return Text(record.Result);
     }
@@ -187,7 +207,7 @@ public sealed partial class FlowScopeTests : IAsyncLifetime
     public async Task AnUndoWaitsForTheTriesAndTheResultOfARunningStep(string form, bool chargeFails)
     {
         List<string> effects = [];
-        string result = await ResultAsync(async flow =>
+        string result = await ResultAfterFailureAsync("reserve", async flow =>
         {
             var caught = new Deferred();
             Task reserve = flow.StepAsync("reserve", Fail, OneTry);

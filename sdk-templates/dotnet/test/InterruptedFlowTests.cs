@@ -102,8 +102,8 @@ public sealed partial class InterruptedStepTests
         }
     }
 
-    /// <summary>Stores that the queue's one job has abandoned its step "ship" after 2 seconds.</summary>
-    private async Task AbandonShipAsync()
+    /// <summary>Stores that the queue's one job has failed or abandoned a step after 2 seconds.</summary>
+    private async Task FailInEarlierRunAsync(string step, bool abandoned)
     {
         QueueMessage earlier = Assert.Single(await _sender.Queue.ReceiveAsync(Jobs));
         var failure = new Wire.QueueStepFailure
@@ -112,10 +112,10 @@ public sealed partial class InterruptedStepTests
             Reason = "",
             TimedOut = false,
             StillRunning = false,
-            Abandoned = true,
+            Abandoned = abandoned,
             RanFor = 2000,
         };
-        await new Checkpoint(earlier.Reservation!, null, "ship").FailAsync(failure, null, null, default);
+        await new Checkpoint(earlier.Reservation!, null, step).FailAsync(failure, null, null, default);
         await earlier.SnoozeAsync(TimeSpan.Zero);
     }
 
@@ -123,7 +123,7 @@ public sealed partial class InterruptedStepTests
     public async Task AStepThatAnotherSdkHasAbandonedIsRejectedAfterItsTime()
     {
         ulong id = await SendAsync();
-        await AbandonShipAsync();
+        await FailInEarlierRunAsync("ship", abandoned: true);
         var awaited = new Deferred<Task>();
         Task<QueueJobRecord> delivered = DeliverAsync(
             (job, _) => job.FlowAsync(async flow =>

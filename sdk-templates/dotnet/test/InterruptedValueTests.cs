@@ -70,7 +70,7 @@ public sealed partial class InterruptedStepTests
     public async Task ASlowFetchRestartsTheTimeOfAnAbandonedStep(bool staysAwaited)
     {
         ulong id = await SendWithLargeStepAsync();
-        await AbandonShipAsync();
+        await FailInEarlierRunAsync("ship", abandoned: true);
         TimeSpan second = TimeSpan.FromSeconds(1), limit = (2 * second) + Defaults.FlowAbandonedGrace;
         Deferred begun = new(), late = new(), raced = new(), later = new();
         Task<QueueJobRecord> delivered = DeliverAsync((job, _) => job.FlowAsync(RaceAsync), id);

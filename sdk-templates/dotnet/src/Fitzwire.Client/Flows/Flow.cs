@@ -54,8 +54,22 @@ public sealed class Flow
     /// function runs again if the worker stops before its value is stored, so make its effect idempotent.
     /// </summary>
     /// <remarks>
-    /// After a step has failed, the function of a later step or send first waits for the steps and sends that were
-    /// still running, so that an undo does not overtake them. It waits at most an hour (<c>queue_wait_join_max</c>).
+    /// <para>
+    /// A step's failure is thrown only when no other step or send is running. So concurrent branches finish first, and
+    /// a <c>catch</c> knows all the work that it must undo. In <c>Task.WhenAny</c>, a step that fails loses to every
+    /// step that succeeds. Give a timeout to a step that can hang: it delays the failure for up to an hour
+    /// (<c>queue_wait_join_max</c>), with a warning after 30 seconds (<c>queue_failure_join_max</c>).
+    /// </para>
+    /// <para>
+    /// A branch that pauses outside a step can still continue after the <c>catch</c>, for example after
+    /// <c>Task.Delay</c>, <c>ConfigureAwait(false)</c> or <c>SemaphoreSlim.WaitAsync</c>. Await such branches with
+    /// <c>Task.WhenAll</c> before you undo them.
+    /// </para>
+    /// <para>
+    /// A failure that an earlier run has stored is thrown without that delay. After any failure, the function of a
+    /// later step or send first waits up to an hour for the steps and sends that were still running, so that an undo
+    /// does not overtake them.
+    /// </para>
     /// </remarks>
     /// <param name="name">The step's name.</param>
     /// <param name="run">

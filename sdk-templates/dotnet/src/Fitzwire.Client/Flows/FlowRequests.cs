@@ -42,7 +42,7 @@ internal sealed class FlowRequests(FlowScope scope)
         (byte[]? value, call.Failure) = await tries.RunAsync();
         if (value is null)
         {
-            Journal.AddNew(call);
+            scope.HoldFailure(call);
             return;
         }
         await Journal.WriteAsync(async () =>
@@ -56,7 +56,7 @@ internal sealed class FlowRequests(FlowScope scope)
     {
         if (stored.Failure is { Abandoned: true } abandoned)
         {
-            call.Kind = FlowCallKind.Abandoned;
+            scope.MarkAbandoned(call);
             await OutlastFetchesAsync(Units.Time(abandoned.RanFor, 1) + Defaults.FlowAbandonedGrace);
             throw FlowCall.Rejection(call.Step, Defaults.FlowNotAbandonedMessage);
         }

@@ -18,19 +18,22 @@ internal sealed class Reporter(Engine engine)
         public (FitzEvent Event, string Text) Latest { get; set; }
     }
 
-    public void Add(FitzEvent happened, string text)
+    public void Add(FitzEvent happened, string text) => Add(happened, text, happened.Name);
+
+    private void Add(FitzEvent happened, string text, string key)
     {
-        if (!_kinds.TryGetValue(happened.Name, out Kind? kind)) _kinds[happened.Name] = kind = new();
+        if (!_kinds.TryGetValue(key, out Kind? kind)) _kinds[key] = kind = new();
         kind.Latest = (happened, text);
         engine.Event(happened);
         if (engine.Clock.Now >= kind.Next) Write(kind, kind.Omitted);
         else kind.Omitted++;
     }
 
-    /// <summary>Reports only the first problem of its kind.</summary>
-    public void AddOnce(FitzEvent happened, string text)
+    /// <summary>Reports only the first problem of its kind, which by default is the event's name.</summary>
+    public void AddOnce(FitzEvent happened, string text, string? kind = null)
     {
-        if (!_kinds.ContainsKey(happened.Name)) Add(happened, text);
+        kind ??= happened.Name;
+        if (!_kinds.ContainsKey(kind)) Add(happened, text, kind);
     }
 
     public void RequestFailed(string route, Exception error) =>

@@ -125,6 +125,13 @@ internal sealed class StepHistory(Job job, Reporter reporter)
         $"a step has outlasted {limit}",
         "step still runs, but its job no longer waits for it; it may run again");
 
-    private void Warn(string kind, string problem, string text) => reporter.AddOnce(
-        new(kind, job.Reservation.Route, Error: Failures.Invalid($"job {job.Reservation.Id}: {problem}")), text);
+    /// <summary>Warns that a failure is held for this step. That does not suppress <see cref="Outlasted"/>.</summary>
+    public void DelaysFailure(string step) => Warn(
+        FitzTelemetry.QueueStepOverdueEvent,
+        $"step \"{step}\" {Defaults.FlowFailureHeldMessage}",
+        "step delays the failure of another step",
+        kind: nameof(DelaysFailure));
+
+    private void Warn(string name, string problem, string text, string? kind = null) => reporter.AddOnce(
+        new(name, job.Reservation.Route, Error: Failures.Invalid($"job {job.Reservation.Id}: {problem}")), text, kind);
 }
