@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Fitzwire.Wire;
 using static Fitzwire.Tests.Schedules;
 
@@ -149,6 +150,114 @@ public sealed partial class InterruptedStepTests
             }
         });
         Assert.Equal((expected, 4), (bookedAtFailure, booked));
+    }
+
+    [Theory]
+    [InlineData("Parallel.ForEachAsync")]
+    [InlineData("a semaphore with a token")]
+    public async Task BranchesThatPauseOutsideStepsAreUndoneOnceAllHaveEnded(string form)
+    {
+        var soldOut = new WatchedException();
+        var hotelBegun = new Deferred();
+        await CompleteAsync(async flow =>
+        {
+            using var semaphore = new SemaphoreSlim(2);
+            using var stop = new CancellationTokenSource();
+            string[] items = ["flight", "hotel", "car", "boat"];
+            ConcurrentQueue<string> booked = [];
+            Task bookings = form == "Parallel.ForEachAsync"
+                ? Parallel.ForEachAsync(items, new ParallelOptions { MaxDegreeOfParallelism = 2 }, BookAsync)
+                : Task.WhenAll(items.Select(BookInSlotAsync));
+            await CatchAsync(bookings, async () =>
+            {
+                foreach (string item in booked.ToArray()) await EffectAsync(flow, $"undo {item}");
+            });
+
+            async ValueTask BookAsync(string item, CancellationToken token)
+            {
+                if (item == "flight") await flow.StepAsync(item, FailAsync);
+                await flow.StepAsync(item, async _ =>
+                {
+                    hotelBegun.TrySetResult();
+                    await FailedAsync(soldOut);
+                    if (item == "hotel") token.ThrowIfCancellationRequested();
+                    lock (_effects) _effects.Add(item);
+                });
+                booked.Enqueue(item);
+            }
+
+            async Task BookInSlotAsync(string item)
+            {
+                await semaphore.WaitAsync(stop.Token);
+                try
+                {
+                    await BookAsync(item, stop.Token);
+                }
+                finally
+                {
+                    semaphore.Release();
+                }
+            }
+        });
+        string[] done = [.. _effects.Take(_effects.Count / 2)];
+        Assert.Contains("hotel", done);
+        Assert.Equal(done.Select(item => $"undo {item}").Order(), _effects.Skip(done.Length).Order());
+
+        async Task FailAsync(CancellationToken _)
+        {
+            await hotelBegun.Task;
+            throw soldOut;
+        }
+    }
+
+    [Theory]
+    [InlineData("in the catch", "finished")]
+    [InlineData("in the function", "cancelled")]
+    public async Task ALinkedTokenStopsAnotherStepOnlyIfTheFailingFunctionCancelsIt(string where, string expected)
+    {
+        var soldOut = new WatchedException();
+        string? charge = null;
+        using var failFast = new CancellationTokenSource();
+        await CompleteAsync(async flow =>
+        {
+            Task<string> charging = flow.StepAsync("charge", ChargeAsync);
+            await CatchAsync(flow.StepAsync("ship", ShipAsync), failFast.CancelAsync);
+            charge = await charging;
+        });
+        Assert.Equal(expected, charge);
+
+        async Task ShipAsync(CancellationToken _)
+        {
+            if (where == "in the function") await failFast.CancelAsync();
+            throw soldOut;
+        }
+
+        async Task<string> ChargeAsync(CancellationToken token)
+        {
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(token, failFast.Token);
+            await FailedAsync(soldOut);
+            await _worker.Queue.InfoAsync(Jobs); // lets a catch run first if the failure is not held
+            return linked.IsCancellationRequested ? "cancelled" : "finished";
+        }
+    }
+
+    [Fact]
+    public async Task AValueWinsARaceAgainstAnEarlierFailureInEveryRun()
+    {
+        ulong id = await SendAsync();
+        var soldOut = new WatchedException();
+        await DeliverAsync((job, _) => job.FlowAsync(RaceAsync), id);
+        await _sender.Queue.SetStepAsync(Jobs, id, "approved", "");
+        await CompleteAsync(RaceAsync, id);
+        Assert.Equal(["slow", "won: RanToCompletion", "won: RanToCompletion"], _effects);
+
+        async Task RaceAsync(Flow flow)
+        {
+            Task winner = await Task.WhenAny(
+                flow.StepAsync("fast", soldOut.ThrowAsync), EffectAsync(flow, "slow", FailedAsync(soldOut)));
+            _effects.Add($"won: {winner.Status}");
+            await flow.WaitAsync("approved");
+        }
     }
 
     [Fact]

@@ -73,6 +73,32 @@ public sealed partial class InterruptedStepTests
         }
     }
 
+    [Fact]
+    public async Task AFunctionThatOutlastsItsCancellationIsLogged()
+    {
+        Deferred begun = new(), cancelled = new(), finish = new();
+        var options = new StepOptions { Timeout = Second };
+        Task completed = CompleteAsync(flow =>
+            CatchAsync(flow.StepAsync("ship", ShipAsync, options), () => Task.CompletedTask));
+        await begun.Task.WaitAsync(Patience);
+        await _time.PassAsync(options.Timeout);
+        await cancelled.Task.WaitAsync(Patience);
+        await PassInPartsAsync(Defaults.QueueTimeoutGrace);
+        await completed;
+        await _log.NextAsync(FitzTelemetry.QueueStepOverdueEvent);
+        Assert.EndsWith(
+            $"step \"ship\" has outlasted queue_timeout_grace. {Defaults.FlowStillRunningMessage}",
+            await NextErrorAsync());
+        finish.SetResult();
+
+        Task ShipAsync(CancellationToken token)
+        {
+            token.Register(cancelled.SetResult);
+            begun.SetResult();
+            return finish.Task;
+        }
+    }
+
     [Theory]
     [InlineData("the handler's timeout", "handler timed out after 1s")]
     [InlineData("the join's limit", "IOException: no stock")]

@@ -62,8 +62,12 @@ public sealed class Flow
     /// </para>
     /// <para>
     /// A branch that pauses outside a step can still continue after the <c>catch</c>, for example after
-    /// <c>Task.Delay</c>, <c>ConfigureAwait(false)</c> or <c>SemaphoreSlim.WaitAsync</c>. Await such branches with
-    /// <c>Task.WhenAll</c> before you undo them.
+    /// <c>Task.Delay</c>, <c>ConfigureAwait(false)</c>, or <c>SemaphoreSlim.WaitAsync</c> with a token or timeout.
+    /// Undo such branches after <c>Task.WhenAll</c> or <c>Parallel.ForEachAsync</c>, which wait for all of them.
+    /// </para>
+    /// <para>
+    /// A token that a <c>catch</c> or <c>Parallel.ForEachAsync</c> cancels after the failure stops no running step. To
+    /// stop the other steps early, cancel their token inside the function that fails.
     /// </para>
     /// <para>
     /// A failure that an earlier run has stored is thrown without that delay. After any failure, the function of a

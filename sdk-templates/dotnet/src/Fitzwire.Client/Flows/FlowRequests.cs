@@ -113,7 +113,7 @@ internal sealed class FlowRequests(FlowScope scope)
         call.SentAfter = Journal.ResultCount;
         if (stored is null || IsUnused(stored))
         {
-            (Task<bool> run, _) = await scope.RunFunctionAsync(SendChildrenAsync, TimeSpan.Zero);
+            (Task<bool> run, _) = await scope.RunFunctionAsync(call, SendChildrenAsync, TimeSpan.Zero);
             try
             {
                 await run;

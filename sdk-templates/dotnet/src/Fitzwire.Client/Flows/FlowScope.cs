@@ -302,7 +302,7 @@ internal sealed class FlowScope
     /// positive, or with <see cref="Working"/>. The returned task is incomplete if it has outlasted the grace period.
     /// </summary>
     public async Task<(Task<T> Run, bool WasCancelled)> RunFunctionAsync<T>(
-        Func<CancellationToken, Task<T>> function, TimeSpan timeout)
+        FlowCall call, Func<CancellationToken, Task<T>> function, TimeSpan timeout)
     {
         CheckOpen();
         var stop = new CancellationTokenSource(); // its callbacks are code of the program
@@ -320,6 +320,7 @@ internal sealed class FlowScope
         {
             _ = stop.CancelAsync();
             await clock.AtMost(Defaults.QueueTimeoutGrace, ended);
+            if (!run.IsCompleted) Job.Steps.StillRuns(call.Step);
         }
         // A function that has settled its job, or was cancelled with it, may have stopped early.
         if (Job.HasOutcome) throw Reservation.Stale();

@@ -18,10 +18,10 @@ internal sealed class Reporter(Engine engine)
         public (FitzEvent Event, string Text) Latest { get; set; }
     }
 
-    public void Add(FitzEvent happened, string text) => Add(happened, text, happened.Name);
-
-    private void Add(FitzEvent happened, string text, string key)
+    /// <summary>Reports a problem. Its kind is the key, which by default is the event's name.</summary>
+    public void Add(FitzEvent happened, string text, string? key = null)
     {
+        key ??= happened.Name;
         if (!_kinds.TryGetValue(key, out Kind? kind)) _kinds[key] = kind = new();
         kind.Latest = (happened, text);
         engine.Event(happened);
@@ -29,11 +29,10 @@ internal sealed class Reporter(Engine engine)
         else kind.Omitted++;
     }
 
-    /// <summary>Reports only the first problem of its kind, which by default is the event's name.</summary>
-    public void AddOnce(FitzEvent happened, string text, string? kind = null)
+    /// <summary>Reports only the first problem of its kind.</summary>
+    public void AddOnce(FitzEvent happened, string text, string? key = null)
     {
-        kind ??= happened.Name;
-        if (!_kinds.ContainsKey(kind)) Add(happened, text, kind);
+        if (!_kinds.ContainsKey(key ?? happened.Name)) Add(happened, text, key);
     }
 
     public void RequestFailed(string route, Exception error) =>

@@ -130,8 +130,19 @@ internal sealed class StepHistory(Job job, Reporter reporter)
         FitzTelemetry.QueueStepOverdueEvent,
         $"step \"{step}\" {Defaults.FlowFailureHeldMessage}",
         "step delays the failure of another step",
-        kind: nameof(DelaysFailure));
+        key: nameof(DelaysFailure));
 
-    private void Warn(string name, string problem, string text, string? kind = null) => reporter.AddOnce(
-        new(name, job.Reservation.Route, Error: Failures.Invalid($"job {job.Reservation.Id}: {problem}")), text, kind);
+    /// <summary>Warns of every function that ignores its cancellation, because its job may need a repair.</summary>
+    public void StillRuns(string step) => reporter.Add(
+        EventOf(
+            FitzTelemetry.QueueStepOverdueEvent,
+            $"step \"{step}\" has outlasted queue_timeout_grace. {Defaults.FlowStillRunningMessage}"),
+        "step still runs after its cancellation",
+        key: nameof(StillRuns));
+
+    private void Warn(string name, string problem, string text, string? key = null) =>
+        reporter.AddOnce(EventOf(name, problem), text, key);
+
+    private FitzEvent EventOf(string name, string problem) =>
+        new(name, job.Reservation.Route, Error: Failures.Invalid($"job {job.Reservation.Id}: {problem}"));
 }
