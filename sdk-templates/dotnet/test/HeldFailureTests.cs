@@ -164,7 +164,7 @@ public sealed partial class InterruptedStepTests
             using var semaphore = new SemaphoreSlim(2);
             using var stop = new CancellationTokenSource();
             string[] items = ["flight", "hotel", "car", "boat"];
-            ConcurrentQueue<string> booked = [];
+            var booked = new ConcurrentQueue<string>();
             Task bookings = form == "Parallel.ForEachAsync"
                 ? Parallel.ForEachAsync(items, new ParallelOptions { MaxDegreeOfParallelism = 2 }, BookAsync)
                 : Task.WhenAll(items.Select(BookInSlotAsync));
@@ -236,7 +236,7 @@ public sealed partial class InterruptedStepTests
         {
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(token, failFast.Token);
             await FailedAsync(soldOut);
-            await _worker.Queue.InfoAsync(Jobs); // lets a catch run first if the failure is not held
+            await _worker.Queue.InfoAsync(Jobs, null, token); // lets a catch run first if the failure is not held
             return linked.IsCancellationRequested ? "cancelled" : "finished";
         }
     }
@@ -383,7 +383,7 @@ public sealed partial class InterruptedStepTests
         Assert.EndsWith($"step \"hangs\" {Defaults.FlowFailureHeldMessage}", await NextErrorAsync());
         warned.SetResult();
         await FailedAsync(second);
-        await PassInPartsAsync(Defaults.QueueWaitJoinMax - Defaults.QueueFailureJoinMax - Second);
+        await PassInPartsAsync(Defaults.QueueWaitJoinMax - Defaults.QueueFailureJoinMax - Second, secondsPerPart: 5);
         Assert.False(caught.Task.IsCompleted);
 
         await _time.PassAsync(Second);
@@ -414,7 +414,7 @@ public sealed partial class InterruptedStepTests
                 _ = flow.StepAsync("charge", token =>
                 {
                     begun.SetResult();
-                    return Task.WhenAny(ship);
+                    return ship.Quietly();
                 });
                 await Task.WhenAll(begun.Task, FailedAsync(soldOut));
             },

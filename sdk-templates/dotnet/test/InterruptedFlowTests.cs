@@ -10,14 +10,14 @@ public sealed partial class InterruptedStepTests
         _sender.Queue.StepsAsync(Jobs, id).Select(step => step.Name).ToArrayAsync().AsTask();
 
     /// <summary>
-    /// Lets whole seconds pass, with a request after each. The manual clock would otherwise reach the peer timeout
+    /// Lets time pass in parts, with a request after each. The manual clock would otherwise reach the peer timeout
     /// before the broker has answered a heartbeat.
     /// </summary>
-    private async Task PassInPartsAsync(TimeSpan time)
+    private async Task PassInPartsAsync(TimeSpan time, int secondsPerPart = 1)
     {
-        for (TimeSpan second = TimeSpan.FromSeconds(1); time > TimeSpan.Zero; time -= second)
+        for (TimeSpan part = secondsPerPart * Second; time > TimeSpan.Zero; time -= part)
         {
-            await _time.PassAsync(second);
+            await _time.PassAsync(time < part ? time : part);
             await _worker.Queue.InfoAsync(Jobs).WaitAsync(Patience);
         }
     }

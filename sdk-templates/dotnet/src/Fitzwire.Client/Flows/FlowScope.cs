@@ -9,7 +9,14 @@ namespace Fitzwire;
 /// </summary>
 internal sealed class FlowScope
 {
+    private const string SuspendedInBackgroundMessage =
+        "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait "
+        + "is done. Await the wait, and put other pauses and requests into steps";
+
     private static readonly AsyncLocal<FlowScope?> Inside = new();
+
+    /// <summary>How long after the handler's cancellation correct code may still be woken by it.</summary>
+    private static readonly TimeSpan ReactionTime = TimeSpan.FromMilliseconds(50);
 
     private readonly FlowContext _context;
     private readonly HashSet<FlowCall> _calls = []; // they have not returned
@@ -25,13 +32,14 @@ internal sealed class FlowScope
     private FlowCall? _wait;
     private int _inFlight; // calls whose function or request has not ended
     private int _lateCalls;
-    private bool _reportsNextCall; // a suspension has ended the scope, and no call has begun since
+    private bool _reportsLateCode; // a suspension has ended the scope, and no code that continues has been reported
+    private TimeSpan? _cancelledAt; // when the handler's token has woken the code
 
     public FlowScope(Job job)
     {
         Job = job;
         Journal = new(job);
-        _context = new(() => job.Reservation.IsSuspended);
+        _context = new(() => job.Reservation.IsSuspended, ReportDroppedCode);
         _changed = new(Engine.Loop);
         _steps = new(job.Steps, Engine.Clock, NoticeProgress);
     }
@@ -57,10 +65,12 @@ internal sealed class FlowScope
         Job.Steps.CheckNoFlow();
         Engine.Latest!.Require(Capability.FlowScope);
         Job.Steps.RejectBesideFlow = RejectBesideFlow;
-        using IDisposable cancelled = Job.Working.OnCancelled(Engine.Loop, () =>
+        // This outlasts the scope. A token calls its newest callback first, so those of the code have run before it.
+        _ = Job.Working.OnCancelled(Engine.Loop, () =>
         {
             NoticeEnd();
             _working.End();
+            _cancelledAt = Engine.Clock.Now;
         });
         await WorkAsync(null, Journal.LoadAsync);
         NoticeEnd();
@@ -90,6 +100,22 @@ internal sealed class FlowScope
             _ => null,
         };
         if (error is not null) Report(error);
+    }
+
+    /// <summary>Logs code that would continue well after a suspension, as it does if its wait is not awaited.</summary>
+    private void ReportDroppedCode()
+    {
+        TimeSpan now = Engine.Clock.Now;
+        Engine.Loop.Post(() => // the caller may hold any lock
+        {
+            if (now - _cancelledAt > ReactionTime) ReportLateCode(_wait?.Step, SuspendedInBackgroundMessage);
+        });
+    }
+
+    private void ReportLateCode(string? step, string sentence)
+    {
+        if (_reportsLateCode) Report(FlowCall.Rejection(step, sentence));
+        _reportsLateCode = false;
     }
 
     private void Report(Exception error)
@@ -172,8 +198,7 @@ internal sealed class FlowScope
         NoticeEnd();
         if (_open.IsOver)
         {
-            if (_reportsNextCall) Report(FlowCall.Rejection(call.Name, Defaults.FlowAfterSuspensionMessage));
-            _reportsNextCall = false;
+            ReportLateCode(call.Name, Defaults.FlowAfterSuspensionMessage);
             _lateCalls++;
             if (_lateCalls > Defaults.FlowSwallowedErrorsMax) _codeEnded.TrySetResult();
             else if (!Job.Reservation.IsSuspended) call.Throw(ErrorOfCalls);
@@ -343,7 +368,7 @@ internal sealed class FlowScope
     {
         if (Job.Reservation.IsSuspended) _codeEnded.TrySetResult();
         if (_open.IsOver) return;
-        _reportsNextCall = Job.Reservation.IsSuspended;
+        _reportsLateCode = Job.Reservation.IsSuspended;
         if (Job.Reservation.IsSuspended) End(null, StepWait.Suspension(Job.Reservation, Job, _wait?.Step ?? ""));
         else if (Job.Working.IsCancellationRequested) End(null, new OperationCanceledException(Job.Working));
         else if (Job.HasOutcome) End(null, Reservation.Stale());

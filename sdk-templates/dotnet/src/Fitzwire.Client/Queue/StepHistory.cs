@@ -1,3 +1,5 @@
+using Fitzwire.Wire;
+
 namespace Fitzwire;
 
 /// <summary>
@@ -97,7 +99,7 @@ internal sealed class StepHistory(Job job, Reporter reporter)
     public void FetchFailed(string name, Exception error)
     {
         if (error is FitzException { Code: ErrorCodes.AttachmentCorrupt } corrupt) RejectJob(corrupt);
-        else if (error is OperationCanceledException) RequestFailed(name, Wire.Operations.AttachmentRead, error);
+        else if (error is OperationCanceledException) RequestFailed(name, Operations.AttachmentRead, error);
         else Interrupt(name, error);
     }
 
