@@ -338,14 +338,11 @@ public sealed partial class InterruptedStepTests
     public async Task AWaitHoldsBackForAHeldFailure()
     {
         var soldOut = new WatchedException();
-        ulong id = await SendAsync();
-        await CompleteAsync(
-            flow => Task.WhenAll(
-                CatchAsync(flow.StepAsync("ship", soldOut.ThrowAsync), () => Task.CompletedTask),
-                EffectAsync(flow, "charge", FailedAsync(soldOut)),
-                flow.SleepAsync("nap", TimeSpan.Zero)),
-            id);
-        Assert.Equal(["charge", "ship", "nap"], await StepsAsync(id));
+        QueueJobRecord record = await DeliverAsync((job, _) => job.FlowAsync(flow => Task.WhenAll(
+            CatchAsync(flow.StepAsync("ship", soldOut.ThrowAsync), () => Task.CompletedTask),
+            EffectAsync(flow, "charge", FailedAsync(soldOut)),
+            flow.WaitAsync("approved"))));
+        Assert.Equal(["charge", "ship", "approved"], await StepsAsync(record.Id));
     }
 
     [Fact]
@@ -404,10 +401,10 @@ public sealed partial class InterruptedStepTests
     public async Task AFailureThatIsHeldWhenTheCodeReturnsIsLoggedAndNotStored()
     {
         var soldOut = new WatchedException();
-        ulong id = await SendAsync();
         Task? ship = null;
-        await CompleteAsync(
-            async flow =>
+        QueueJobRecord record = await DeliverAsync(async (job, cancelled) =>
+        {
+            await job.FlowAsync(async flow =>
             {
                 var begun = new Deferred();
                 ship = flow.StepAsync("ship", soldOut.ThrowAsync);
@@ -417,10 +414,11 @@ public sealed partial class InterruptedStepTests
                     return ship.Quietly();
                 });
                 await Task.WhenAll(begun.Task, FailedAsync(soldOut));
-            },
-            id);
+            });
+            await job.SnoozeAsync(Hour, cancellationToken: cancelled); // a completed job has no steps
+        });
         Assert.IsType<StaleHandleException>(ship!.Exception!.InnerException);
-        Assert.Equal(["charge"], await StepsAsync(id));
+        Assert.Equal(["charge"], await StepsAsync(record.Id));
         Assert.Contains("\"ship\" failed: WatchedException", await NextErrorAsync(), StringComparison.Ordinal);
     }
 
