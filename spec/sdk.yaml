@@ -83,6 +83,7 @@ messages:                           # what a flow's errors say after `step "NAME
   flow_during_wait: "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait"
   flow_unfinished_wait: "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several"
   flow_after_suspension: "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout"
+  flow_background_wait: "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps"
   flow_running_twice: "is already running. Put the item's ID into the names of concurrent steps"
   flow_unordered_repeat: "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
   flow_inside_step: "is called inside the function of a step. Call it from the flow's own code"

@@ -9,10 +9,6 @@ namespace Fitzwire;
 /// </summary>
 internal sealed class FlowScope
 {
-    private const string SuspendedInBackgroundMessage =
-        "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait "
-        + "is done. Await the wait, and put other pauses and requests into steps";
-
     private static readonly AsyncLocal<FlowScope?> Inside = new();
 
     /// <summary>How long after the handler's cancellation correct code may still be woken by it.</summary>
@@ -108,7 +104,7 @@ internal sealed class FlowScope
         TimeSpan now = Engine.Clock.Now;
         Engine.Loop.Post(() => // the caller may hold any lock
         {
-            if (now - _cancelledAt > ReactionTime) ReportLateCode(_wait?.Step, SuspendedInBackgroundMessage);
+            if (now - _cancelledAt > ReactionTime) ReportLateCode(_wait?.Step, Defaults.FlowBackgroundWaitMessage);
         });
     }
 
