@@ -9,52 +9,21 @@ use anyhow::Context;
 use fitzwire::testing::{RunFlowOptions, run_flow};
 use fitzwire::typed::{self, Codec};
 use fitzwire::{
-    Client, Code, Commit, ConnectOptions, ConsumeOptions, Error, FinalError, PauseOptions, QueueConsumer,
-    QueueGetOptions, QueueJobRecord, QueueJobState, QueueMessage, QueueSignalOptions, QueueStepsOptions,
-    ReceiveOptions, SendManyOptions, SendOptions, StepFailed, StepOptions, handler,
+    Code, Commit, ConnectOptions, ConsumeOptions, Error, FinalError, PauseOptions, QueueGetOptions, QueueJobState,
+    QueueMessage, QueueSignalOptions, ReceiveOptions, SendManyOptions, SendOptions, StepFailed, StepOptions, handler,
 };
 use futures_util::future::select;
-use futures_util::{StreamExt, TryStreamExt, stream};
+use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use tokio::sync::{Notify, mpsc};
 
+use crate::support::flows::{Failure, consume, declined, patient, run, send, steps, value};
 use crate::support::jobs::{HOUR, JOBS, broker, eventually, with_client};
 use crate::support::proxy::{AWAIT_STEP, Fault, Proxy, SET_STEP};
 
 #[path = "../../examples/guides/flow_patterns.rs"]
 mod patterns;
 
-type Failure = Box<dyn std::error::Error + Send + Sync>;
-
 const CHILDREN: &str = "queue://a/b/children";
-
-async fn consume<F>(client: &Client, handle: impl Fn(QueueMessage) -> F + Send + Sync + 'static) -> QueueConsumer
-where
-    F: Future<Output = Result<(), Failure>> + Send + 'static,
-{
-    client.queue().consume(JOBS, handle, ConsumeOptions::default()).await.unwrap()
-}
-
-async fn send(client: &Client, body: &str) -> u64 {
-    client.queue().send(JOBS, body, SendOptions::default().max_attempts(2)).await.unwrap()
-}
-
-fn patient() -> RunFlowOptions {
-    RunFlowOptions::default().timeout(HOUR / 60)
-}
-
-async fn run(client: &Client, body: &str) -> QueueJobRecord {
-    run_flow(client, JOBS, send(client, body).await, patient()).await.unwrap()
-}
-
-/// Returns the names of a job's steps, each with its value.
-async fn steps(client: &Client, id: u64) -> Vec<String> {
-    let steps = client.queue().steps(JOBS, id, QueueStepsOptions::default());
-    steps.map_ok(|step| format!("{}={}", step.name, String::from_utf8_lossy(&step.value))).try_collect().await.unwrap()
-}
-
-fn value<T>(value: T) -> impl Future<Output = Result<T, Failure>> {
-    ready(Ok(value))
-}
 
 ///
 #[tokio::test]
@@ -350,21 +319,17 @@ async fn a_wait_beside_a_step_that_is_no_longer_polled_is_rejected() {
     .await;
 }
 
-fn declined() -> impl Future<Output = Result<(), FinalError>> {
-    ready(Err(FinalError::new("declined")))
-}
-
 /// The charge's second try fails too, and the refund sees that failure stored.
 #[tokio::test]
 async fn an_undo_waits_for_the_tries_of_a_running_step_and_stores_its_failure() {
     with_client(ConnectOptions::new(), &[], async |client| {
         let reader = client.clone();
         let saga = handler(async move |job: QueueMessage| {
-            let (caught, returned) = (Notify::new(), AtomicU32::new(0));
+            let (failed, returned) = (Notify::new(), AtomicU32::new(0));
             let seen = job.flow(async |flow| {
                 let slow = async || {
-                    caught.notified().await;
-                    caught.notify_one();
+                    failed.notified().await;
+                    failed.notify_one();
                     Err::<(), _>("503")
                 };
                 let charge = async {
@@ -373,8 +338,7 @@ async fn an_undo_waits_for_the_tries_of_a_running_step_and_stores_its_failure() 
                 };
                 let look = async || anyhow::Ok((returned.load(Relaxed), steps(&reader, job.id).await));
                 let reserve = async {
-                    flow.step("reserve", declined).await.unwrap_err();
-                    caught.notify_one();
+                    flow.step("reserve", || declined().inspect(|_| failed.notify_one())).await.unwrap_err();
                     flow.step("refund", look).await
                 };
                 anyhow::Ok(tokio::join!(charge, reserve).1?)
@@ -431,7 +395,8 @@ async fn an_undo_runs_after_a_dropped_step_and_is_rejected_beside_one_that_is_no
         let saga = async |job: QueueMessage| {
             job.flow(async |flow| {
                 let mut charge = Box::pin(flow.step("charge", pending::<Result<(), Failure>>));
-                tokio::try_join!(&mut charge, flow.step("reserve", declined)).unwrap_err();
+                assert!(charge.as_mut().now_or_never().is_none());
+                flow.step("reserve", declined).await.unwrap_err();
                 if job.body == b"dropped" {
                     drop(charge);
                 }

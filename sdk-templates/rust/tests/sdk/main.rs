@@ -10,6 +10,7 @@ mod codec;
 mod data;
 mod durable;
 mod fitzd;
+mod flow_failures;
 mod flow_scope;
 mod flows;
 mod handlers;

@@ -4,6 +4,7 @@ pub mod cargo;
 pub mod chance;
 pub mod child;
 pub mod fitzd;
+pub mod flows;
 pub mod jobs;
 pub mod older;
 pub mod proxy;

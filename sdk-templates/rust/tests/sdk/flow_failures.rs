@@ -1,0 +1,367 @@
+//! A step's failure is held until no other step runs (Q-172).
+
+use std::future::{pending, poll_fn};
+use std::pin::pin;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use fitzwire::testing::ManualClock;
+use fitzwire::{
+    Client, ConnectOptions, ConsumeOptions, FinalError, Flow, QueueConsumer, QueueJobState, QueueMessage, SendOptions,
+    StepFailed, handler,
+};
+use futures_util::future::{BoxFuture, join_all, try_join_all};
+use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+use tokio::sync::{Semaphore, watch};
+
+use crate::support::flows::{Failure, declined, run, steps, value};
+use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, finished, pass_in_child, peek, with_client};
+
+/// The effects of a test's steps, in their order.
+#[derive(Default)]
+struct World {
+    effects: watch::Sender<Vec<String>>,
+}
+
+impl World {
+    fn note(&self, effect: &str) {
+        self.effects.send_modify(|effects| effects.push(effect.to_owned()));
+    }
+
+    async fn seen(&self, effect: &str) {
+        self.effects.subscribe().wait_for(|effects| effects.iter().any(|seen| seen == effect)).await.unwrap();
+    }
+
+    fn effects(&self) -> String {
+        self.effects.borrow().join(" ")
+    }
+
+    async fn succeed(&self, flow: &Flow, name: &str) -> Result<(), StepFailed> {
+        flow.step(name, || value(()).inspect(|_| self.note(name))).await
+    }
+
+    /// Is a step that succeeds once another effect has happened.
+    async fn succeed_after(&self, flow: &Flow, name: &str, other: &str) -> Result<(), StepFailed> {
+        flow.step(name, || self.seen(other).then(|()| value(())).inspect(|_| self.note(name))).await
+    }
+
+    async fn fail(&self, flow: &Flow, name: &str) -> Result<(), StepFailed> {
+        flow.step(name, || declined().inspect(|_| self.note(name))).await
+    }
+
+    async fn fail_after(&self, flow: &Flow, name: &str, other: &str) -> Result<(), StepFailed> {
+        flow.step(name, || self.seen(other).then(|()| declined()).inspect(|_| self.note(name))).await
+    }
+}
+
+async fn hang(flow: &Flow, name: &str) -> Result<(), StepFailed> {
+    flow.step(name, pending::<Result<(), FinalError>>).await
+}
+
+/// The code of a flow.
+type Code = for<'a> fn(&'a Flow, &'a World, &'a QueueMessage) -> BoxFuture<'a, Result<(), Failure>>;
+
+/// Starts a worker whose reservation outlasts every move of a test's clock.
+async fn work(client: &Client, code: Code) -> (QueueConsumer, Arc<World>) {
+    let world = Arc::new(World::default());
+    let shared = Arc::clone(&world);
+    let handle = handler(async move |job: QueueMessage| job.flow(async |flow| code(flow, &shared, &job).await).await);
+    let options = ConsumeOptions::default().reservation(8 * HOUR);
+    (client.queue().consume(JOBS, handle, options).await.unwrap(), world)
+}
+
+/// Sends a job that has one attempt.
+async fn send(client: &Client, body: &str) -> u64 {
+    client.queue().send(JOBS, body, SendOptions::default().max_attempts(1).keep_finished(HOUR)).await.unwrap()
+}
+
+/// Runs a flow that must complete, and returns its effects. The clock stands still, so no time limit can help it.
+async fn effects_of(code: Code) -> String {
+    let mut effects = String::new();
+    with_client(ConnectOptions::new().clock(&ManualClock::default()), &[], async |client| {
+        let (_worker, world) = work(client, code).await;
+        let job = run(client, "").await;
+        assert_eq!(job.state, QueueJobState::Completed, "{job:?}");
+        effects = world.effects();
+    })
+    .await;
+    effects
+}
+
+/// Moves the clock in parts, each with a request, so that the session stays alive.
+async fn advance(client: &Client, clock: &ManualClock, time: Duration) {
+    const PART: Duration = Duration::from_secs(5);
+    let end = clock.now() + time;
+    while clock.now() < end {
+        clock.advance(PART);
+        peek(client, JOBS).await;
+    }
+}
+
+#[tokio::test]
+async fn try_join_fails_with_a_complete_list_of_undos() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            let undos = Mutex::new(Vec::new());
+            let hotel =
+                world.succeed_after(flow, "hotel", "flight").inspect(|_| undos.lock().unwrap().push("cancel-hotel"));
+            tokio::try_join!(hotel, world.fail(flow, "flight")).unwrap_err();
+            for undo in undos.into_inner().unwrap() {
+                world.succeed(flow, undo).await?;
+            }
+            Ok(())
+        })
+    });
+    assert_eq!(effects.await, "flight hotel cancel-hotel");
+}
+
+#[tokio::test]
+async fn try_join_all_fails_after_the_last_step_of_a_branch() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            let pay = async {
+                world.succeed_after(flow, "reserve", "ship").await?;
+                world.succeed(flow, "charge").await
+            };
+            try_join_all([pay.boxed(), world.fail(flow, "ship").boxed()]).await.unwrap_err();
+            Ok(world.succeed(flow, "refund").await?)
+        })
+    });
+    assert_eq!(effects.await, "ship reserve charge refund");
+}
+
+#[tokio::test]
+async fn a_failure_waits_for_the_steps_behind_a_semaphore() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            let slots = Semaphore::new(2);
+            let book = async |name| {
+                let _slot = slots.acquire().await;
+                if name == "a" { world.fail(flow, name).await } else { world.succeed_after(flow, name, "a").await }
+            };
+            try_join_all(["a", "b", "c", "d"].map(book)).await.unwrap_err();
+            Ok(world.succeed(flow, "undo").await?)
+        })
+    });
+    assert_eq!(effects.await, "a b c d undo");
+}
+
+#[tokio::test]
+async fn failures_are_returned_in_their_order_and_before_their_fallbacks() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            let branch = async |step: BoxFuture<'_, Result<(), StepFailed>>| {
+                let failed = step.await.unwrap_err();
+                world.note(&format!("caught-{}", failed.step()));
+                world.succeed(flow, &format!("{}2", failed.step())).await
+            };
+            let (a, b) = (world.fail(flow, "a").boxed(), world.fail_after(flow, "b", "a").boxed());
+            tokio::try_join!(branch(b), branch(a), world.succeed_after(flow, "c", "b"))?;
+            Ok(())
+        })
+    });
+    assert_eq!(effects.await, "a b c caught-a caught-b a2 b2");
+}
+
+/// The first run stores a failure and abandons a step. In the second, the undo waits for a step whose failure is new.
+#[tokio::test]
+async fn a_failure_waits_neither_for_an_undo_nor_for_an_abandoned_step() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            if world.effects().is_empty() {
+                assert!(hang(flow, "poll").now_or_never().is_none());
+                world.fail(flow, "reserve").await.unwrap_err();
+                flow.sleep("nap", HOUR).await;
+            }
+            let reserve = async {
+                world.fail(flow, "reserve").await.unwrap_err();
+                world.note("caught");
+                world.succeed(flow, "refund").await
+            };
+            let charge = world.fail_after(flow, "charge", "caught");
+            tokio::select! {
+                _ = hang(flow, "poll") => unreachable!(),
+                (_, refunded) = async { tokio::join!(charge, reserve) } => Ok(refunded?),
+            }
+        })
+    });
+    assert_eq!(effects.await, "reserve caught charge refund");
+}
+
+#[tokio::test]
+async fn a_wait_holds_back_for_a_held_failure() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            let ship = world.fail(flow, "ship").inspect(|_| world.note("caught"));
+            let (shipped, charged, ()) =
+                tokio::join!(ship, world.succeed_after(flow, "charge", "ship"), flow.sleep("nap", HOUR));
+            assert!(shipped.is_err());
+            Ok(charged?)
+        })
+    });
+    assert_eq!(effects.await, "ship charge caught caught");
+}
+
+#[tokio::test]
+async fn a_buffered_stream_fails_after_its_other_items() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            let item = async |name: String| {
+                if name == "a" { world.fail(flow, &name).await } else { world.succeed_after(flow, &name, "a").await }
+            };
+            let all = async {
+                let mut items = stream::iter(["a", "b", "c"].map(String::from).map(item)).buffer_unordered(2);
+                while items.try_next().await?.is_some() {
+                    world.succeed(flow, "record").await?;
+                }
+                Ok::<_, StepFailed>(())
+            };
+            assert_eq!(all.await.unwrap_err().step(), "a");
+            Ok(world.succeed(flow, "undo").await?)
+        })
+    });
+    assert_eq!(effects.await, "a b record c record undo");
+}
+
+/// The stream's other step is not polled while the loop's body runs.
+#[tokio::test]
+async fn a_failure_in_the_body_of_a_loop_over_a_buffered_stream_is_returned() {
+    let clock = ManualClock::default();
+    with_client(ConnectOptions::new().clock(&clock), &[], async |client| {
+        let (_worker, world) = work(client, |flow, world, _| {
+            Box::pin(async move {
+                let items = [hang(flow, "a").boxed(), world.succeed(flow, "b").boxed()];
+                let mut items = stream::iter(items).buffer_unordered(2);
+                while items.try_next().await?.is_some() {
+                    world.fail(flow, "record").await?;
+                }
+                Ok(())
+            })
+        })
+        .await;
+        let id = send(client, "").await;
+        world.seen("record").await;
+        advance(client, &clock, Duration::from_secs(15)).await;
+        let job = finished(client, id).await;
+        assert!(job.last_error.starts_with(r#"step "record" failed: declined"#), "{job:?}");
+    })
+    .await;
+}
+
+/// Q-173.
+#[tokio::test]
+async fn code_that_returns_abandons_a_step_whose_failure_is_held() {
+    with_client(ConnectOptions::new().clock(&ManualClock::default()), &[], async |client| {
+        let (_worker, world) = work(client, |flow, world, _| {
+            Box::pin(async move {
+                tokio::select! {
+                    _ = world.fail(flow, "a") => unreachable!(),
+                    _ = hang(flow, "b") => unreachable!(),
+                    () = world.seen("leave") => Ok(()),
+                }
+            })
+        })
+        .await;
+        let id = send(client, "").await;
+        world.seen("a").await;
+        peek(client, JOBS).await;
+        world.note("leave");
+        assert_eq!(finished(client, id).await.state, QueueJobState::Completed);
+        assert_eq!(steps(client, id).await.len(), 2);
+    })
+    .await;
+}
+
+/// Q-175. The clock stands still, so the scope cannot have waited `queue_failure_join_max`.
+#[tokio::test]
+async fn a_scope_that_ends_neither_returns_a_held_failure_nor_waits_for_it() {
+    with_client(ConnectOptions::new().clock(&ManualClock::default()), &[], async |client| {
+        let (_worker, world) = work(client, |flow, world, _| {
+            Box::pin(async move {
+                let invalid = world.succeed_after(flow, "b", "a").then(|_| flow.first::<()>(&[""; 0], None));
+                let _ = tokio::join!(world.fail(flow, "a").inspect(|_| world.note("caught")), invalid);
+                Ok(())
+            })
+        })
+        .await;
+        let job = run(client, "").await;
+        assert!(job.last_error.contains("at least one name"), "{job:?}");
+        assert_eq!(world.effects(), "a b");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_slow_step_is_logged_after_30_seconds_and_no_longer_awaited_after_an_hour() {
+    let Ok(url) = std::env::var(BROKER_URL) else {
+        let logged = pass_in_child(&broker(&[]));
+        let ends = [
+            r#"step "slow" still runs, and the failure of another step waits for it. Give it a timeout"#,
+            r#"step "stuck" still runs, and the failure of another step waits for it. Give it a timeout"#,
+            "a step has outlasted queue_wait_join_max",
+        ];
+        let is_expected = |(line, end): (&str, _)| line.starts_with("fitz.queue.step_overdue") && line.ends_with(end);
+        assert!(logged.lines().count() == ends.len() && logged.lines().zip(ends).all(is_expected), "{logged}");
+        return;
+    };
+    let clock = ManualClock::default();
+    let client = ConnectOptions::new().clock(&clock).request_timeout(HOUR).connect(url).await.unwrap();
+    let (_worker, world) = work(&client, |flow, world, job| {
+        Box::pin(async move {
+            let name = std::str::from_utf8(&job.body)?;
+            let [first, second, open] = ["first", "second", "open"].map(|effect| format!("{effect}-{name}"));
+            let undo = async {
+                let _ = tokio::join!(world.fail(flow, &first), world.fail_after(flow, &second, &first));
+                world.note(&format!("caught-{name}"));
+                world.fail(flow, "undo").await.unwrap_err();
+            };
+            tokio::select! {
+                _ = world.succeed_after(flow, name, &open).then(|_| pending::<()>()) => unreachable!(),
+                () = undo => Ok(()),
+            }
+        })
+    })
+    .await;
+    let test = async {
+        for (name, seconds) in [("quick", 25), ("slow", 30), ("stuck", 3595)] {
+            let id = send(&client, name).await;
+            world.seen(&format!("second-{name}")).await;
+            advance(&client, &clock, Duration::from_secs(seconds)).await;
+            assert!(!world.effects().contains(&format!("caught-{name}")));
+            if name == "stuck" {
+                advance(&client, &clock, Duration::from_secs(5)).await;
+            } else {
+                world.note(&format!("open-{name}"));
+            }
+            assert_eq!(finished(&client, id).await.state, QueueJobState::Completed);
+        }
+    };
+    tokio::time::timeout(HOUR / 20, test).await.expect("the test hangs");
+}
+
+/// `join_all` polls a branch only when it was woken.
+#[tokio::test]
+async fn many_failures_with_fallbacks_wake_each_branch_a_few_times() {
+    const BRANCHES: u32 = 500;
+    static POLLS: AtomicU32 = AtomicU32::new(0);
+    effects_of(|flow, _, _| {
+        Box::pin(async move {
+            let branch = async |index| {
+                let mut steps = pin!(async {
+                    flow.step(format!("try {index}"), declined).await.unwrap_err();
+                    flow.step(format!("fallback {index}"), || value(())).await.unwrap();
+                });
+                poll_fn(|context| {
+                    POLLS.fetch_add(1, Relaxed);
+                    steps.as_mut().poll(context)
+                })
+                .await;
+            };
+            join_all((0..BRANCHES).map(branch)).await;
+            Ok(())
+        })
+    })
+    .await;
+    assert!(POLLS.load(Relaxed) < 50 * BRANCHES, "{POLLS:?}");
+}
