@@ -75,10 +75,10 @@ impl QueueMessage {
 /// Steps may run concurrently under different names, as in `try_join!`, and a `select!` of steps has the same winner in
 /// every run. No call may begin during a wait or inside a step's function.
 ///
-/// A step returns its failure only when no other step or send runs. The other branches of a `try_join!` therefore
-/// finish first, as do the remaining items of a buffered stream, and the code that handles the error knows all that it
-/// must undo. A failing step loses a `select!`, unless all fail. A branch that pauses outside a step is not waited for,
-/// and calls that the code no longer polls delay the failure by about 3 seconds.
+/// A step returns a new failure only when no other step or send runs, so the code that handles it knows all that it
+/// must undo. The other branches of a `try_join!` finish first, and `buffer_unordered` keeps starting items while it
+/// has a free slot. A failing step loses a `select!` of steps, unless all fail. A branch that pauses outside a step is
+/// not waited for, and calls that the code no longer polls delay the failure by about 3 seconds.
 ///
 /// After a step has failed, the function of a later step or send first waits for those that were running at the
 /// failure, so that an undo never overtakes them. Keep polling them, as `join!` does, or drop them, as `try_join!`

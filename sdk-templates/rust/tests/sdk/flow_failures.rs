@@ -12,11 +12,13 @@ use fitzwire::{
     StepFailed, handler,
 };
 use futures_util::future::{BoxFuture, join_all, try_join_all};
+use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use tokio::sync::{Semaphore, watch};
 
 use crate::support::flows::{Failure, declined, run, steps, value};
-use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, finished, pass_in_child, peek, with_client};
+use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, finished, pass_in_child, peek, with_client};
+use crate::support::proxy::{Proxy, SET_STEP};
 
 /// The effects of a test's steps, in their order.
 #[derive(Default)]
@@ -57,6 +59,16 @@ impl World {
 
 async fn hang(flow: &Flow, name: &str) -> Result<(), StepFailed> {
     flow.step(name, pending::<Result<(), FinalError>>).await
+}
+
+/// Runs a future, and counts how often it is polled.
+async fn counting<F: Future>(polls: &AtomicU32, future: F) -> F::Output {
+    let mut future = pin!(future);
+    poll_fn(|context| {
+        polls.fetch_add(1, Relaxed);
+        future.as_mut().poll(context)
+    })
+    .await
 }
 
 /// The code of a flow.
@@ -204,6 +216,91 @@ async fn a_wait_holds_back_for_a_held_failure() {
 }
 
 #[tokio::test]
+async fn a_failing_step_loses_a_select_in_every_run() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            tokio::select! {
+                _ = world.fail(flow, "a") => world.note("a-won"),
+                _ = world.succeed_after(flow, "b", "a") => world.note("b-won"),
+                _ = hang(flow, "c") => unreachable!(),
+            }
+            flow.sleep("nap", HOUR).await;
+            Ok(())
+        })
+    });
+    assert_eq!(effects.await, "a b b-won b-won");
+}
+
+#[tokio::test]
+async fn the_first_failure_wins_a_select_of_failing_steps_in_every_run() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            tokio::select! {
+                _ = world.fail_after(flow, "b", "a") => world.note("b-won"),
+                _ = world.fail(flow, "a") => world.note("a-won"),
+            }
+            flow.sleep("nap", HOUR).await;
+            Ok(())
+        })
+    });
+    assert_eq!(effects.await, "a b a-won a-won");
+}
+
+#[tokio::test]
+async fn futures_unordered_yields_a_failure_last_in_every_run() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            let pay = async {
+                world.succeed_after(flow, "reserve", "ship").await?;
+                world.succeed(flow, "charge").await
+            };
+            let mut branches = FuturesUnordered::from_iter([world.fail(flow, "ship").boxed(), pay.boxed()]);
+            while let Some(result) = branches.next().await {
+                world.note(if result.is_ok() { "paid" } else { "caught" });
+            }
+            world.succeed(flow, "refund").await?;
+            flow.sleep("nap", HOUR).await;
+            Ok(())
+        })
+    });
+    assert_eq!(effects.await, "ship reserve charge paid caught refund paid caught");
+}
+
+/// A task cannot borrow the flow, so it is spawned inside a step's function.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_failure_waits_for_a_step_that_awaits_a_spawned_task() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            let charge = || {
+                let mut effects = world.effects.subscribe();
+                tokio::spawn(async move { effects.wait_for(|effects| !effects.is_empty()).await.is_ok() })
+            };
+            let pay = async {
+                flow.step("charge", charge).await?;
+                world.succeed(flow, "receipt").await
+            };
+            tokio::try_join!(pay, world.fail(flow, "ship")).unwrap_err();
+            Ok(world.succeed(flow, "refund").await?)
+        })
+    });
+    assert_eq!(effects.await, "ship receipt refund");
+}
+
+#[tokio::test]
+async fn a_failure_does_not_wait_for_a_branch_that_pauses_outside_a_step() {
+    let effects = effects_of(|flow, world, _| {
+        Box::pin(async move {
+            let late = async {
+                world.seen("caught").await;
+                world.succeed(flow, "late").await
+            };
+            Ok(tokio::join!(late, world.fail(flow, "ship").inspect(|_| world.note("caught"))).0?)
+        })
+    });
+    assert_eq!(effects.await, "ship caught late");
+}
+
+#[tokio::test]
 async fn a_buffered_stream_fails_after_its_other_items() {
     let effects = effects_of(|flow, world, _| {
         Box::pin(async move {
@@ -253,22 +350,27 @@ async fn a_failure_in_the_body_of_a_loop_over_a_buffered_stream_is_returned() {
 #[tokio::test]
 async fn code_that_returns_abandons_a_step_whose_failure_is_held() {
     with_client(ConnectOptions::new().clock(&ManualClock::default()), &[], async |client| {
-        let (_worker, world) = work(client, |flow, world, _| {
-            Box::pin(async move {
+        let world = Arc::new(World::default());
+        let (shared, reader) = (Arc::clone(&world), client.clone());
+        let hasty = handler(async move |job: QueueMessage| {
+            job.flow(async |flow| {
                 tokio::select! {
-                    _ = world.fail(flow, "a") => unreachable!(),
+                    _ = shared.fail(flow, "a") => unreachable!(),
                     _ = hang(flow, "b") => unreachable!(),
-                    () = world.seen("leave") => Ok(()),
+                    () = shared.seen("leave") => Ok::<_, Failure>(()),
                 }
             })
-        })
-        .await;
+            .await?;
+            shared.note(&format!("stored-{}", steps(&reader, job.id).await.len()));
+            Ok::<_, Failure>(())
+        });
+        let _worker = client.queue().consume(JOBS, hasty, ConsumeOptions::default()).await.unwrap();
         let id = send(client, "").await;
         world.seen("a").await;
         peek(client, JOBS).await;
         world.note("leave");
         assert_eq!(finished(client, id).await.state, QueueJobState::Completed);
-        assert_eq!(steps(client, id).await.len(), 2);
+        assert_eq!(world.effects(), "a leave stored-2");
     })
     .await;
 }
@@ -279,7 +381,10 @@ async fn a_scope_that_ends_neither_returns_a_held_failure_nor_waits_for_it() {
     with_client(ConnectOptions::new().clock(&ManualClock::default()), &[], async |client| {
         let (_worker, world) = work(client, |flow, world, _| {
             Box::pin(async move {
-                let invalid = world.succeed_after(flow, "b", "a").then(|_| flow.first::<()>(&[""; 0], None));
+                let invalid = async {
+                    world.succeed_after(flow, "b", "a").await.unwrap();
+                    flow.first::<()>(&[] as &[String], None).await
+                };
                 let _ = tokio::join!(world.fail(flow, "a").inspect(|_| world.note("caught")), invalid);
                 Ok(())
             })
@@ -348,20 +453,50 @@ async fn many_failures_with_fallbacks_wake_each_branch_a_few_times() {
     effects_of(|flow, _, _| {
         Box::pin(async move {
             let branch = async |index| {
-                let mut steps = pin!(async {
-                    flow.step(format!("try {index}"), declined).await.unwrap_err();
-                    flow.step(format!("fallback {index}"), || value(())).await.unwrap();
-                });
-                poll_fn(|context| {
-                    POLLS.fetch_add(1, Relaxed);
-                    steps.as_mut().poll(context)
-                })
-                .await;
+                flow.step(format!("try {index}"), declined).await.unwrap_err();
+                flow.step(format!("fallback {index}"), || value(())).await.unwrap();
             };
-            join_all((0..BRANCHES).map(branch)).await;
+            join_all((0..BRANCHES).map(|index| counting(&POLLS, branch(index)))).await;
             Ok(())
         })
     })
     .await;
     assert!(POLLS.load(Relaxed) < 50 * BRANCHES, "{POLLS:?}");
+}
+
+/// In the second run, a stored result cannot have its turn while the scope stores a value.
+#[tokio::test]
+async fn a_result_that_waits_for_its_turn_does_not_spin() {
+    static POLLS: AtomicU32 = AtomicU32::new(0);
+    let broker = broker(&[]);
+    let proxy = Proxy::start(broker.url()).await;
+    let options = ConnectOptions::new().clock(&ManualClock::default()).request_timeout(HOUR);
+    let client = options.connect(&proxy.url).await.unwrap();
+    let (_worker, world) = work(&client, |flow, world, _| {
+        Box::pin(async move {
+            if world.effects().is_empty() {
+                world.succeed(flow, "stored").await?;
+                flow.sleep("nap", Duration::from_millis(1)).await;
+            }
+            let stored = async {
+                world.seen("storing").await;
+                counting(&POLLS, world.succeed(flow, "stored")).await
+            };
+            tokio::try_join!(stored, world.succeed_after(flow, "new", "held"))?;
+            Ok(())
+        })
+    })
+    .await;
+    let id = send(&client, "").await;
+    eventually(async || (steps(&client, id).await.len() == 2).then_some(())).await;
+    proxy.hold(Some(SET_STEP));
+    world.note("held");
+    eventually(async || (proxy.seen(SET_STEP) == 2).then_some(())).await;
+    world.note("storing");
+    for _ in 0..3 {
+        peek(&client, JOBS).await;
+    }
+    assert!((1..10).contains(&POLLS.load(Relaxed)), "{POLLS:?}");
+    proxy.hold(None);
+    assert_eq!(finished(&client, id).await.state, QueueJobState::Completed);
 }

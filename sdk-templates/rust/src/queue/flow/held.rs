@@ -54,6 +54,7 @@ impl Scope {
         loop {
             let (offer, offered) = oneshot::channel();
             self.update(|state| state.held.waiting.insert(number, Waiting { since, offer }));
+            self.failure_held.notify_one();
             self.answer(offered).await?;
             if self.update(|state| state.accept(Turn::Failure(number))) {
                 return Ok(());
@@ -69,11 +70,14 @@ impl Scope {
         let _ = offer.send(()); // its call may have been dropped
     }
 
-    /// Releases held failures from calls that are no longer polled or take too long, until it is dropped.
+    /// Releases held failures from calls that are no longer polled or take too long, until it is dropped. It must not
+    /// use [`until`](Self::until): each poll of a result that waits for its turn would then wake the task again.
     pub(super) async fn watch_held_failures(&self) {
         loop {
-            self.until(|state| state.delayed_failure().is_some()).await;
-            self.watch_delay().await;
+            self.failure_held.notified().await;
+            while self.view(|state| !state.held.waiting.is_empty()) {
+                self.watch_delay().await;
+            }
         }
     }
 
@@ -84,8 +88,9 @@ impl Scope {
         loop {
             let asked = self.call_roll();
             clock.sleep(ROLL_CALL_INTERVAL).await;
+            let has_ended = self.ended.happened();
             let delayed = self.update(|state| {
-                state.held.waiting.retain(|_, failure| !failure.offer.is_closed() && !self.ended.happened());
+                state.held.waiting.retain(|_, failure| !has_ended && !failure.offer.is_closed());
                 state.delayed_failure().map(|(number, since, step)| (number, since, step.to_owned()))
             });
             let Some((number, since, step)) = delayed else { return };

@@ -53,6 +53,8 @@ pub(crate) struct Scope {
     pub(super) ended: Once<Error>,
     /// Asks the calls that are being polled to answer in [`State::running`].
     pub(super) roll_call: Notify,
+    /// Is notified when a failure is added to [`State::held`].
+    pub(super) failure_held: Notify,
     state: Mutex<State>,
     changed: Notify,
 }
@@ -112,6 +114,7 @@ impl Scope {
             listed: HashMap::new(),
             ended: Once::new(),
             roll_call: Notify::new(),
+            failure_held: Notify::new(),
             state: Mutex::default(),
             changed: Notify::new(),
         };
