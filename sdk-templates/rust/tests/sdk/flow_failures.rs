@@ -35,6 +35,12 @@ impl World {
         self.effects.subscribe().wait_for(|effects| effects.iter().any(|seen| seen == effect)).await.unwrap();
     }
 
+    /// Returns so long after an effect that the scope would have returned a failure which it does not hold.
+    async fn well_after(&self, effect: &str) {
+        self.seen(effect).await;
+        tokio::spawn(linger()).await.unwrap();
+    }
+
     fn effects(&self) -> String {
         self.effects.borrow().join(" ")
     }
@@ -45,7 +51,7 @@ impl World {
 
     /// Is a step that succeeds once another effect has happened.
     async fn succeed_after(&self, flow: &Flow, name: &str, other: &str) -> Result<(), StepFailed> {
-        flow.step(name, || self.seen(other).then(|()| value(())).inspect(|_| self.note(name))).await
+        flow.step(name, || self.well_after(other).then(|()| value(())).inspect(|_| self.note(name))).await
     }
 
     async fn fail(&self, flow: &Flow, name: &str) -> Result<(), StepFailed> {
@@ -53,7 +59,14 @@ impl World {
     }
 
     async fn fail_after(&self, flow: &Flow, name: &str, other: &str) -> Result<(), StepFailed> {
-        flow.step(name, || self.seen(other).then(|()| declined()).inspect(|_| self.note(name))).await
+        flow.step(name, || self.well_after(other).then(|()| declined()).inspect(|_| self.note(name))).await
+    }
+}
+
+/// Lets the other tasks run until they have nothing left to do without the broker.
+async fn linger() {
+    for _ in 0..200 {
+        tokio::task::yield_now().await;
     }
 }
 
@@ -273,7 +286,10 @@ async fn a_failure_waits_for_a_step_that_awaits_a_spawned_task() {
         Box::pin(async move {
             let charge = || {
                 let mut effects = world.effects.subscribe();
-                tokio::spawn(async move { effects.wait_for(|effects| !effects.is_empty()).await.is_ok() })
+                tokio::spawn(async move {
+                    effects.wait_for(|effects| !effects.is_empty()).await.unwrap();
+                    linger().await;
+                })
             };
             let pay = async {
                 flow.step("charge", charge).await?;
