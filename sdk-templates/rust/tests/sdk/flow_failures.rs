@@ -438,7 +438,7 @@ async fn a_slow_step_is_logged_after_30_seconds_and_no_longer_awaited_after_an_h
                 world.fail(flow, "undo").await.unwrap_err();
             };
             tokio::select! {
-                _ = world.succeed_after(flow, name, &open).then(|_| pending::<()>()) => unreachable!(),
+                () = world.succeed_after(flow, name, &open).then(|_| pending::<()>()) => unreachable!(),
                 () = undo => Ok(()),
             }
         })
