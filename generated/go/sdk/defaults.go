@@ -121,6 +121,7 @@ const (
 	MessageFlowDuringWait      = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait"
 	MessageFlowUnfinishedWait  = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several"
 	MessageFlowAfterSuspension = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout"
+	MessageFlowBackgroundWait  = "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps"
 	MessageFlowRunningTwice    = "is already running. Put the item's ID into the names of concurrent steps"
 	MessageFlowUnorderedRepeat = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
 	MessageFlowInsideStep      = "is called inside the function of a step. Call it from the flow's own code"

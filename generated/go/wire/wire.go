@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0xe86d3be98d3ec58f
+	SpecFingerprint uint64 = 0x470c6bae23d0160c
 	HelloVersion           = 1
 )
 

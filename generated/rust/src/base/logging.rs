@@ -82,6 +82,8 @@ pub(crate) const STEP_AFTER_FAILURE: Kind = Kind(
 );
 pub(crate) const STEP_OVERDUE: Kind =
     Kind(name::QUEUE_STEP_OVERDUE, Some("step still runs, but its job no longer waits for it; it may run again"));
+#[cfg(feature = "typed")]
+pub(crate) const FAILURE_HELD: Kind = Kind(name::QUEUE_STEP_OVERDUE, Some("step delays the failure of another"));
 pub(crate) const REFRESH_FAILED: Kind =
     Kind(name::TOKEN_REFRESH_FAILED, Some("the token was not refreshed, so the broker will end the session"));
 pub(crate) const RESENT: Kind = Kind(name::OUTBOX_RESENT, Some("outbox resends messages that may already be stored"));

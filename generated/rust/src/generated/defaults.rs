@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.5.0";
-pub const SPEC_FINGERPRINT: u64 = 0xe86d3be98d3ec58f;
+pub const SPEC_FINGERPRINT: u64 = 0x470c6bae23d0160c;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -84,6 +84,7 @@ pub const OBSERVER_PAGE: u32 = 500; // OB-12
 pub const FLOW_DURING_WAIT_MESSAGE: &str = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait";
 pub const FLOW_UNFINISHED_WAIT_MESSAGE: &str = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several";
 pub const FLOW_AFTER_SUSPENSION_MESSAGE: &str = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout";
+pub const FLOW_BACKGROUND_WAIT_MESSAGE: &str = "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps";
 pub const FLOW_RUNNING_TWICE_MESSAGE: &str = "is already running. Put the item's ID into the names of concurrent steps";
 pub const FLOW_UNORDERED_REPEAT_MESSAGE: &str = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name";
 pub const FLOW_INSIDE_STEP_MESSAGE: &str = "is called inside the function of a step. Call it from the flow's own code";

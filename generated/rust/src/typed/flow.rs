@@ -77,6 +77,11 @@ impl QueueMessage {
 /// Steps may run concurrently under different names, as in `try_join!`, and a `select!` of steps has the same winner in
 /// every run. No call may begin during a wait or inside a step's function.
 ///
+/// A step returns a new failure only when no other step or send runs, so the code that handles it knows all that it
+/// must undo. The other branches of a `try_join!` finish first, and `buffer_unordered` keeps starting items while it
+/// has a free slot. A failing step loses a `select!` of steps, unless all fail. A branch that pauses outside a step is
+/// not waited for, and calls that the code no longer polls delay the failure by about 3 seconds.
+///
 /// After a step has failed, the function of a later step or send first waits for those that were running at the
 /// failure, so that an undo never overtakes them. Keep polling them, as `join!` does, or drop them, as `try_join!`
 /// does. Otherwise the job becomes a dead letter, as when the body of a loop over a buffered stream makes such a call.
@@ -117,6 +122,10 @@ impl Flow {
     ///
     /// The last try has failed. Once the flow acts on that, with another call or by succeeding, the failure is stored
     /// and every later run gets it.
+    ///
+    /// A new failure is returned only when no other step or send runs, so give a timeout to a step that can hang. The
+    /// worker logs a warning after 30 seconds (`queue_failure_join_max`), and returns the failure after an hour
+    /// (`queue_wait_join_max`).
     pub async fn step<T, E, F>(&self, name: impl AsRef<str>, run: impl FnMut() -> F) -> Result<T, StepFailed>
     where
         T: Serialize + DeserializeOwned + 'static,

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0xe86d3be98d3ec58fn;
+export const specFingerprint = 0x470c6bae23d0160cn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -81,6 +81,7 @@ export const observerPage = 500; // OB-12
 export const flowDuringWaitMessage = 'begins during a wait. Wait for one thing after another, use first for one of several, use a step\'s timeout for a time limit, or send children for branches that wait';
 export const flowUnfinishedWaitMessage = 'is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several';
 export const flowAfterSuspensionMessage = 'begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout';
+export const flowBackgroundWaitMessage = 'has suspended the job while the flow\'s code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps';
 export const flowRunningTwiceMessage = 'is already running. Put the item\'s ID into the names of concurrent steps';
 export const flowUnorderedRepeatMessage = 'is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item\'s ID into the name';
 export const flowInsideStepMessage = 'is called inside the function of a step. Call it from the flow\'s own code';

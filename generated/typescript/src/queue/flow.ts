@@ -66,7 +66,7 @@ export interface FlowSignal<T = unknown, Name extends string = string> {
   readonly value: T;
 }
 
-type StepResult = { readonly value: StoredValue } | { readonly failure: QueueStepFailure } | NewFailure;
+type StepResult = { readonly value: StoredValue } | { readonly failure: QueueStepFailure };
 
 /**
  * The calls of a flow, which a message's `flow` passes to its function. Each takes a step by name. Names are counted,
@@ -98,8 +98,14 @@ export class Flow {
    * rejects with `StepFailed`. If the flow continues after that, the failure is stored, and later runs get it too. If
    * it escapes the handler first, the job's retry runs the step again.
    *
-   * After a failure, the function of a later step or send first waits for those that were still running, for at most an
-   * hour (queue_wait_join_max). So an undo does not overtake the work that it undoes.
+   * The call rejects only when no other step or send runs. So the other branches of a `Promise.all` finish first, and a
+   * `catch` knows all the work that it must undo. In a `Promise.race`, a slower value beats a failure. Give `timeoutMs`
+   * to a step that can hang: it delays another's failure for up to an hour (queue_wait_join_max), with a warning after
+   * 30 s (queue_failure_join_max). A branch that pauses outside a step can still continue after the `catch`, so await
+   * such branches with `Promise.allSettled`.
+   *
+   * A stored failure is not delayed. After any failure, the function of a later step or send first waits for the calls
+   * that had not returned, also for at most an hour. So an undo does not overtake the work that it undoes.
    *
    * The signal aborts at `timeoutMs`, when the handler is cancelled, and when the flow stops waiting for the function.
    */
@@ -116,24 +122,26 @@ export class Flow {
   ): Promise<StoredJson<T>>;
   step<T>(name: string, fn: (signal: AbortSignal) => PromiseLike<T> | T, options: FlowStepOptions<T> = {}): Promise<T> {
     const run = this.#run;
-    return run.call(String(name), async (detach) => {
+    return run.call(String(name), async (call) => {
       checkFunction(fn);
       checkFlowOptions(options, ['type', 'attempts', 'timeoutMs']);
       checkTryOptions(options);
       const values = new FlowValues(options.type);
       const step = this.#names.step(name);
-      const prepare = run.preparation();
+      const prepare = run.preparation(call);
       const listed = run.store.listed.get(step);
       const rank = listed?.closed ? listed.rank : unlisted;
       let result = resultOf(listed?.closed ? listed : await run.store.read(step));
       if (result === undefined) {
         await prepare();
         const tried = await tryStep(run, step, fn, options);
-        if ('failure' in tried) result = tried;
-        else result = { value: await run.store.setValue(step, await values.encode(step, tried.value)) };
+        if ('failure' in tried) {
+          await run.calls.holdFailure(call);
+          this.#throwFailure(name, step, tried.failure, tried);
+        }
+        result = { value: await run.store.setValue(step, await values.encode(step, tried.value)) };
       } else if ('failure' in result && result.failure.abandoned) {
-        await undefined; // the call is registered
-        detach();
+        run.calls.end(call);
         await run.outlastFetches(Number(result.failure.ranFor) + flowAbandonedGraceMs);
         throw new Unreplayable(step, flowNotAbandonedMessage);
       }
@@ -141,21 +149,25 @@ export class Flow {
     });
   }
 
-  /** Returns a step's value or throws its failure, when that is next in order. */
+  /** Returns a step's value or throws its stored failure, when that is next in order. */
   #return<T>(name: string, step: string, rank: number, result: StepResult, values: FlowValues<T>): Promise<T> {
     const run = this.#run;
     return this.#order.add(rank, async () => {
-      if ('failure' in result) {
-        run.check();
-        this.#names.returned(name);
-        run.noteFailure();
-        throw run.failures.returnFailure(step, result.failure, 'cause' in result ? result : undefined);
-      }
+      if ('failure' in result) this.#throwFailure(name, step, result.failure);
       const value = await values.decode(step, await this.#read(result.value));
       this.#names.returned(name);
       run.failures.returnValue(step);
       return value;
     });
+  }
+
+  /** Throws a step's failure, or another error if the scope or its code has ended. */
+  #throwFailure(name: string, step: string, failure: QueueStepFailure, fresh?: NewFailure): never {
+    const run = this.#run;
+    run.check();
+    this.#names.returned(name);
+    run.calls.noteFailure();
+    throw run.failures.returnFailure(step, failure, fresh);
   }
 
   /** Returns the bytes of a value. A scope that has ended fetches no large one. */
@@ -174,19 +186,19 @@ export class Flow {
   send(name: string, fn: (parent: QueueParent, signal: AbortSignal) => unknown): Promise<void>;
   send(name: string, fn: (parent: QueueParent, signal: AbortSignal) => unknown, options = {}): Promise<void> {
     const run = this.#run;
-    return run.call(String(name), async () => {
+    return run.call(String(name), async (call) => {
       if (typeof fn !== 'function')
         throw invalid('send takes a function, such as (parent) => jobs.send(job, { parent })');
       checkFlowOptions(options, []);
       const step = this.#names.send(name);
       if (run.store.listed.get(incompleteMark(step))?.failure) throw new Unreplayable(step, flowSentInPartMessage);
-      const prepare = run.preparation();
+      const prepare = run.preparation(call);
       const listed = run.store.listed.get(step);
       const known = listed !== undefined && (listed.closed || listed.jobs > 0);
       if (!isSent(known ? listed : await run.store.read(step))) {
         await prepare();
         const parent = stringifiable(run.engine, { route: run.message.route, id: run.message.id, step });
-        await run.invoke((signal) => fn(parent, signal)).catch((error: unknown) => this.#failSend(step, error));
+        await run.invoke(step, (signal) => fn(parent, signal)).catch((error: unknown) => this.#failSend(step, error));
         run.checkNotEnded();
         if (!isSent(await run.store.read(step))) throw new Unreplayable(step, flowSentNothingMessage);
       }
@@ -218,10 +230,10 @@ export class Flow {
    */
   wait<T = unknown>(name: string, options: FlowWaitOptions<T> = {}): Promise<FlowSignal<T> | undefined> {
     const run = this.#run;
-    return run.call(String(name), async () => {
+    return run.call(String(name), async (call) => {
       const [timeout, values] = this.#readWaitOptions(options);
       const step = this.#names.wait(name);
-      return await run.wait(step, async () => {
+      return await run.wait(call, step, async () => {
         const stored = await this.#await(step, timeout);
         return stored && { name, value: await values.decode(step, await this.#read(stored)) };
       });
@@ -232,11 +244,11 @@ export class Flow {
   sleep(name: string, durationMs: number): Promise<void>;
   sleep(name: string, durationMs: number, options = {}): Promise<void> {
     const run = this.#run;
-    return run.call(String(name), async () => {
+    return run.call(String(name), async (call) => {
       const timeout = waitOf(durationMs, 'durationMs');
       checkFlowOptions(options, []);
       const step = this.#names.wait(name);
-      await run.wait(step, () => this.#await(step, timeout));
+      await run.wait(call, step, () => this.#await(step, timeout));
     });
   }
 
@@ -249,10 +261,10 @@ export class Flow {
     options: FlowWaitOptions<T> = {},
   ): Promise<FlowSignal<T, Name> | undefined> {
     const run = this.#run;
-    return run.call(`first:${String(names)}`, async () => {
+    return run.call(`first:${String(names)}`, async (call) => {
       const [timeout, values] = this.#readWaitOptions(options);
       const { step, candidates } = this.#names.first(names);
-      return await run.wait(step, async () => {
+      return await run.wait(call, step, async () => {
         const decided = await this.#await(step, timeout, [...candidates.keys()]);
         if (decided === undefined) return undefined;
         const name = candidates.get(new TextDecoder().decode(await this.#read(decided))) as Name | undefined;
@@ -277,7 +289,7 @@ export class Flow {
     const listed = run.store.listed.get(name);
     if (listed?.failure !== undefined) throw new Unreplayable(name, flowOtherKindMessage);
     if (listed?.closed) return listed.timedOut ? undefined : listed;
-    await run.failures.store(run.failures.unstored, () => run.check());
+    await run.failures.store(() => run.check());
     run.check();
     const { route, id: messageId, delivery } = run.message;
     const request = { route, messageId, token: delivery.token, name, timeout, any, resetAttempts: true };

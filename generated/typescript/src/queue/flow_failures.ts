@@ -21,6 +21,8 @@ export interface NewFailure {
 interface Unstored extends NewFailure {
   /** The step whose result was returned before it. */
   readonly follows: string | undefined;
+  /** How many failures were returned before it. */
+  readonly position: number;
 }
 
 export class FlowFailures {
@@ -36,9 +38,9 @@ export class FlowFailures {
     this.#store = store;
   }
 
-  /** The failures on which a call that begins now may be acting. */
-  get unstored(): StepFailed[] {
-    return [...this.#unstored.keys()];
+  /** How many failures have been returned. A call that begins now may be acting on them. */
+  get count(): number {
+    return this.#returned.size;
   }
 
   /** Notes that a step's value is returned. */
@@ -49,20 +51,20 @@ export class FlowFailures {
   /** Returns the error of a step that has failed in this run, or of one whose failure is stored. */
   returnFailure(step: string, failure: QueueStepFailure, fresh?: NewFailure): StepFailed {
     const error = new StepFailed(step, failure);
-    if (fresh !== undefined) this.#unstored.set(error, { ...fresh, follows: this.#previous });
+    if (fresh !== undefined) this.#unstored.set(error, { ...fresh, follows: this.#previous, position: this.count });
     this.unseen.delete(step);
     this.#returned.set(error, fresh?.cause);
     this.#previous = step;
     return error;
   }
 
-  /** Stores these failures in order, unless they are stored. `check` throws if nothing more is to be stored. */
-  async store(errors: readonly StepFailed[], check: () => void): Promise<void> {
-    if (errors.length === 0) return;
+  /** Stores the first `count` failures in order, unless they are stored. `check` throws if no more is to be stored. */
+  async store(check: () => void, count: number = this.count): Promise<void> {
+    const [oldest] = this.#unstored.values();
+    if (oldest === undefined || oldest.position >= count) return;
     this.#latest = this.#latest.then(async () => {
-      for (const error of errors) {
-        const unstored = this.#unstored.get(error);
-        if (unstored === undefined) continue;
+      for (const [error, unstored] of this.#unstored) {
+        if (unstored.position >= count) break;
         check();
         await this.#store.setFailure(error.step, unstored, unstored.follows);
         this.#unstored.delete(error);

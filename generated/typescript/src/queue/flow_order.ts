@@ -19,8 +19,9 @@ export class ResultOrder {
   add<T>(rank: number, produce: () => T | Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const deliver = (): Promise<void> => Promise.resolve().then(produce).then(resolve, reject);
-      const at = this.#pending.findIndex((other) => other.rank > rank);
-      this.#pending.splice(at < 0 ? this.#pending.length : at, 0, { rank, deliver });
+      let at = this.#pending.length;
+      while ((this.#pending[at - 1]?.rank ?? rank) > rank) at--;
+      this.#pending.splice(at, 0, { rank, deliver });
       if (!this.#draining) void this.#drain();
     });
   }

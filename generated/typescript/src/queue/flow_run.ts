@@ -11,16 +11,19 @@ import type { Engine } from '../core/engine.js';
 import {
   flowAfterSuspensionMessage,
   flowDuringWaitMessage,
+  flowFailureHeldMessage,
   flowInsideStepMessage,
   flowOpenedTwiceMessage,
   flowSwallowedErrorsMax,
   flowUnfinishedWaitMessage,
   queueFailureJoinMaxMs,
-  queueWaitJoinMaxMs,
+  queueTimeoutGraceMs,
 } from '../gen/defaults.js';
 import { chainOf } from './causes.js';
+import { type Call, FlowCalls } from './flow_calls.js';
 import { StepFailed, Unreplayable } from './flow_errors.js';
 import { FlowFailures } from './flow_failures.js';
+import { FlowPromises } from './flow_promises.js';
 import { FlowStore } from './flow_store.js';
 import type { Handling, QueueMessage } from './message.js';
 import { reportHandler } from './reporter.js';
@@ -32,34 +35,13 @@ interface Invocation {
   distrusted: boolean;
 }
 
-/**
- * The promise of a call, or one that is chained to it. It notes whether the code has awaited it, or has given it a
- * callback. The scope's end is never an unhandled rejection in the chain, because that would end a Node process.
- */
-class CallResult<T> extends Promise<T> {
-  observed = false;
-  readonly #isEnd: (error: unknown) => boolean;
-
-  constructor(source: Promise<T>, isEnd: (error: unknown) => boolean) {
-    super((resolve, reject) => void source.then(resolve, reject));
-    this.#isEnd = isEnd;
-    source.catch((error: unknown) => {
-      if (isEnd(error)) super.then(undefined, () => {});
-    });
-  }
-
-  static override get [Symbol.species](): PromiseConstructor {
-    return Promise;
-  }
-
-  // biome-ignore lint/suspicious/noThenProperty: it is a promise
-  override then<A = T, B = never>(
-    onValue?: ((value: T) => A | PromiseLike<A>) | null,
-    onError?: ((error: unknown) => B | PromiseLike<B>) | null,
-  ): Promise<A | B> {
-    this.observed = true;
-    return new CallResult(super.then(onValue, onError), this.#isEnd);
-  }
+/** Why a scope has ended. */
+interface End {
+  readonly cause: unknown;
+  /** The cause is a call that could not be replayed. */
+  readonly rejected: boolean;
+  /** The step of the wait that was in flight. */
+  readonly wait: string | undefined;
 }
 
 export class FlowRun {
@@ -68,10 +50,9 @@ export class FlowRun {
   readonly steps: Steps;
   readonly store: FlowStore;
   readonly failures: FlowFailures;
+  readonly calls: FlowCalls;
   readonly #handling: Handling;
-  readonly #calls: Set<Promise<void>> = new Set(); // the ends of the calls in flight
-  readonly #unfinishedAtFailure: Set<Promise<void>> = new Set(); // those that ran when a failure was returned
-  readonly #failedSteps: Map<CallResult<unknown>, StepFailed> = new Map();
+  readonly #promises: FlowPromises = new FlowPromises((error) => this.#isEnd(error));
   readonly #unbegun: Set<string> = new Set(); // the names of the calls that were made after the code had returned
   readonly #invocations: Set<Invocation> = new Set();
   readonly #over: Deferred<void> = new Deferred(); // resolves when the scope has ended, or its code has
@@ -80,10 +61,11 @@ export class FlowRun {
   readonly #cancellation: AbortController = new AbortController(); // of the functions
   /** While it is `returning`, calls that have begun may still store failures and make their first try. */
   #code: 'running' | 'returning' | 'closed' = 'running';
+  #returned = false; // the code has returned a value
   #finished = false; // the code has returned, and its failures are stored
   #left = false; // `perform` has settled
-  #lateCallReported = false; // a call has followed the suspension
-  #end: { readonly cause: unknown } | undefined;
+  #backgroundWaitReported = false;
+  #end: End | undefined;
   #closedError: FitzError | undefined;
   #waiting: string | undefined;
   #failedCalls = 0; // since the scope or its code has ended
@@ -94,6 +76,12 @@ export class FlowRun {
     this.steps = steps;
     this.store = new FlowStore(engine, message, handling);
     this.failures = new FlowFailures(this.store);
+    this.calls = new FlowCalls(engine.clock, {
+      stopped: this.#stopped.promise,
+      warnOfHeldFailure: (busy) =>
+        handling.warn('fitz.queue.step_overdue', () => `step ${quote(busy)} ${flowFailureHeldMessage}`, 'failureHeld'),
+      warnOfOverdueCalls: () => this.#warnOfOverdueStep('queue_wait_join_max'),
+    });
     this.#handling = handling;
   }
 
@@ -108,16 +96,14 @@ export class FlowRun {
         } catch (error) {
           result = { error };
         }
-        this.#code = 'value' in result ? 'returning' : 'closed';
-        if (this.#code === 'returning' && this.#waiting !== undefined) {
-          this.fail(new Unreplayable(this.#waiting, flowUnfinishedWaitMessage));
-        }
+        this.#codeEnded('value' in result);
       }
       this.#over.resolve();
       this.#unwound.resolve();
     };
     void run();
     await this.#over.promise;
+    this.calls.stopHolding();
     if (this.#code === 'returning') await this.#finish();
     await this.#join();
     stopListening();
@@ -127,18 +113,46 @@ export class FlowRun {
       this.#reportUnseenFailures();
       return result.value;
     }
+    const escaping = chainOf(result?.error);
+    this.#promises.reportUncaught((error) => {
+      if (!escaping.includes(error)) this.#report(error);
+    });
     this.failures.escape(result?.error, this.message);
     throw result?.error;
   }
 
+  /** Notes that the code has returned or thrown. It cannot have awaited a wait that is unfinished. */
+  #codeEnded(returned: boolean): void {
+    this.#returned = returned;
+    this.#code = returned ? 'returning' : 'closed';
+    if (this.#suspended) this.#reportBackgroundWait(this.#end?.wait ?? '', flowUnfinishedWaitMessage);
+    else if (returned && this.#waiting !== undefined) {
+      this.fail(new Unreplayable(this.#waiting, flowUnfinishedWaitMessage));
+    }
+  }
+
+  #report(error: unknown): void {
+    reportHandler(this.engine, this.message, error);
+  }
+
+  /** Reports the first sign that the code has not awaited the wait which has suspended the job. */
+  #reportBackgroundWait(name: string, sentence: string): void {
+    if (this.#backgroundWaitReported) return;
+    this.#backgroundWaitReported = true;
+    this.#report(new Error(`step ${quote(name)} ${sentence}`));
+  }
+
+  /** Reports a call that is made after the code has returned, once for each name. */
+  #reportUnbegun(name: string): void {
+    if (this.#unbegun.has(name)) return;
+    this.#unbegun.add(name);
+    this.#report(new Error(`step ${quote(name)} has not run, because the flow's code returned without awaiting it`));
+  }
+
   /** Reports the failures of steps that the code has not awaited, because the job completes despite them. */
   #reportUnseenFailures(): void {
-    const ignored = [...this.#failedSteps].filter(([result]) => !result.observed).map(([, error]) => error);
-    for (const error of [...ignored, ...this.failures.unseenErrors()]) reportHandler(this.engine, this.message, error);
-    for (const name of this.#unbegun) {
-      const text = `step ${quote(name)} has not run, because the flow's code returned without awaiting it`;
-      reportHandler(this.engine, this.message, new Error(text));
-    }
+    this.#promises.reportUncaught((error) => this.#report(error));
+    for (const error of this.failures.unseenErrors()) this.#report(error);
   }
 
   /** Follows the handler's return. If the flow still runs, it rejects the job and returns true. */
@@ -163,7 +177,7 @@ export class FlowRun {
   /** Stores the failures that the code has survived. Code that has settled its job has no reservation for that. */
   async #finish(): Promise<void> {
     try {
-      if (!this.#settled) await this.failures.store(this.failures.unstored, () => this.checkBegun());
+      if (!this.#settled) await this.failures.store(() => this.checkBegun());
       this.#finished = true;
     } catch (error) {
       this.fail(error);
@@ -181,9 +195,9 @@ export class FlowRun {
 
   /** Lets running functions store their values, and the code run its `finally` blocks. Then it cancels the rest. */
   async #join(): Promise<void> {
-    const all = Promise.all([...this.#calls, this.#suspended || this.#unwound.promise]);
+    const all = Promise.all([...this.calls.ends, this.#suspended || this.#unwound.promise]);
     await atMost(this.engine.clock, queueFailureJoinMaxMs, all);
-    if (this.#calls.size > 0) this.#warnOfOverdueStep('queue_failure_join_max');
+    if (this.calls.ends.length > 0) this.#warnOfOverdueStep('queue_failure_join_max');
     this.#code = 'closed';
     this.#stopped.resolve();
     if (this.#invocations.size > 0) this.#cancellation.abort(new DOMException('the flow has ended', 'AbortError'));
@@ -203,9 +217,9 @@ export class FlowRun {
     return this.steps.suspension !== undefined && this.#end?.cause === this.steps.suspension;
   }
 
-  #endWith(cause: unknown): void {
+  #endWith(cause: unknown, rejected = false): void {
     if (this.#end !== undefined) return;
-    this.#end = { cause };
+    this.#end = { cause, rejected, wait: this.#waiting };
     this.#handling.flowEnded(cause);
     this.#over.resolve();
     this.#stopped.resolve();
@@ -233,7 +247,7 @@ export class FlowRun {
   #reject(text: string, cause?: unknown): FitzError {
     const error = failure('config.invalid', text, cause);
     this.#handling.rejectFlow(error);
-    this.#endWith(error);
+    this.#endWith(error, true);
     return error;
   }
 
@@ -284,21 +298,14 @@ export class FlowRun {
 
   /**
    * Runs one call of the flow. `work` begins at once, and any error but its step's failure ends the scope. Waits and
-   * the scope's end hold back for it until it settles or calls `detach`.
+   * the scope's end hold back for it until it settles or `work` ends it in `calls`.
    */
-  call<T>(name: string, work: (detach: () => void) => Promise<T>): Promise<T> {
-    const done = new Deferred<void>();
-    const detach = (): void => {
-      this.#calls.delete(done.promise);
-      this.#unfinishedAtFailure.delete(done.promise);
-      done.resolve();
-    };
+  call<T>(name: string, work: (call: Call) => Promise<T>): Promise<T> {
     const run = async (): Promise<T> => {
+      const call = this.calls.begin(name);
       try {
         this.#admit(name);
-        const working = work(detach);
-        this.#calls.add(done.promise); // only now, so that a wait does not hold back for itself
-        const value = await working;
+        const value = await work(call);
         this.checkNotEnded();
         return value;
       } catch (error) {
@@ -306,100 +313,91 @@ export class FlowRun {
         this.fail(error, name);
         return this.#failCall();
       } finally {
-        detach();
+        this.calls.end(call);
       }
     };
-    return this.#watch(run());
+    return this.#promises.watch(run());
   }
 
-  /** Returns a call's promise. No closure of `call` may hold it, or a suspended scope would not be collected. */
-  #watch<T>(call: Promise<T>): Promise<T> {
-    const result = new CallResult(call, (error) => this.#isEnd(error));
-    // Code that starts two calls and awaits each may never reach the second, so this is no unhandled rejection.
-    result.catch((error: unknown) => error instanceof StepFailed && this.#failedSteps.set(result, error));
-    result.observed = false;
-    return result;
-  }
-
-  /** Whether an error is or wraps the one with which calls fail after the scope or its code has ended. */
+  /** Whether an error is the one with which calls fail after the scope or its code has ended. */
   #isEnd(error: unknown): boolean {
-    return chainOf(error).some((one) => one !== undefined && (one === this.#end?.cause || one === this.#closedError));
+    return error !== undefined && (error === this.#end?.cause || error === this.#closedError);
+  }
+
+  /** Whether the caller is known to be the function of a step or a send. */
+  get #calledByFunction(): boolean {
+    return [...this.#invocations].some((invocation) => isInScope(invocation));
   }
 
   #admit(name: string): void {
-    if (this.#suspended && !this.#lateCallReported) {
-      this.#lateCallReported = true;
-      reportHandler(this.engine, this.message, new Error(`step ${quote(name)} ${flowAfterSuspensionMessage}`));
-    }
-    if (this.#code === 'returning') this.#unbegun.add(name);
+    if (this.#suspended) this.#reportBackgroundWait(name, flowAfterSuspensionMessage);
+    else if (this.#returned && this.#end === undefined) this.#reportUnbegun(name);
     this.check();
-    if ([...this.#invocations].some((invocation) => isInScope(invocation))) {
+    if (this.#calledByFunction) {
       this.distrustCaller();
       throw new Unreplayable(name, flowInsideStepMessage);
     }
     if (this.#waiting !== undefined) throw new Unreplayable(name, flowDuringWaitMessage);
   }
 
-  /** Fails a call after the end. It never settles after a suspension, or in a loop that ignores errors. */
-  #failCall(): Promise<never> {
+  /**
+   * Fails a call after the end. It rejects only for a function, which the scope waits for, or if the code may await it.
+   * Otherwise it never settles, because a rejection in an async function that nothing awaits ends a Node process. Nor
+   * does it settle in a loop that ignores errors.
+   */
+  async #failCall(): Promise<never> {
+    const byFunction = this.#calledByFunction;
+    await new Promise<void>(nextTurn); // the code may be about to end
     this.#failedCalls++;
-    if (!this.#suspended && this.#failedCalls <= flowSwallowedErrorsMax) {
-      return Promise.reject(this.#end === undefined ? this.#closed() : this.#end.cause);
+    // A rejected call is often one that the code does not await, and its job is a dead letter whatever the code does.
+    const resumesCode = this.#code === 'running' && !this.#end?.rejected;
+    if ((byFunction || resumesCode) && !this.#suspended && this.#failedCalls <= flowSwallowedErrorsMax) {
+      throw this.#end === undefined ? this.#closed() : this.#end.cause;
     }
     this.#unwound.resolve();
-    return new Promise(() => {});
+    return await new Promise<never>(() => {});
   }
 
   /** Runs the requests of a wait, after the running calls have returned and the code has reacted to them. */
-  async wait<T>(step: string, requests: () => Promise<T>): Promise<T> {
+  async wait<T>(call: Call, step: string, requests: () => Promise<T>): Promise<T> {
     this.#waiting = step;
     try {
-      await this.#holdBack([...this.#calls], () => this.check());
+      await this.calls.awaitEarlier(call);
+      await new Promise<void>(nextTurn);
+      this.check();
       return await requests();
     } finally {
       this.#waiting = undefined;
     }
   }
 
-  /** Waits until these calls have returned or are overdue, and the code has reacted to them (Q-157). */
-  async #holdBack(calls: readonly Promise<void>[], check: () => void): Promise<void> {
-    if (calls.length > 0) {
-      await atMost(this.engine.clock, queueWaitJoinMaxMs, Promise.race([Promise.all(calls), this.#stopped.promise]));
-      check();
-      if (calls.some((call) => this.#calls.has(call))) this.#warnOfOverdueStep('queue_wait_join_max');
-      for (const call of calls) this.#unfinishedAtFailure.delete(call); // or each later function would wait as long
-    }
-    await new Promise<void>(nextTurn);
-    check();
-  }
-
-  /** Notes that a failure is returned, so that the functions of later calls wait for the calls in flight (Q-172). */
-  noteFailure(): void {
-    for (const call of this.#calls) this.#unfinishedAtFailure.add(call);
-  }
-
   /**
    * Returns what a call that begins now must run before its function (Q-172). It waits for the work that the
    * function may undo, stores the failures on which it may be acting, and checks that it may still begin.
    */
-  preparation(): () => Promise<void> {
-    const [seen, unfinished] = [this.failures.unstored, [...this.#unfinishedAtFailure]];
+  preparation(call: Call): () => Promise<void> {
+    const [seen, mustWait] = [this.failures.count, this.calls.isClosed(call.undoable)];
     const check = (): void => this.checkBegun();
     return async () => {
-      if (unfinished.length > 0) await this.#holdBack(unfinished, check);
-      await this.failures.store(unfinished.length > 0 ? this.failures.unstored : seen, check);
+      if (mustWait) {
+        await this.calls.awaitUndoable(call);
+        await new Promise<void>(nextTurn); // the code reacts to their results
+      }
+      await this.failures.store(check, mustWait ? this.failures.count : seen);
       check();
     };
   }
 
   /** Calls the function of a step or a send. `life` is aborted when the scope cancels its functions. */
   async invoke<T>(
+    step: string,
     work: (signal: AbortSignal) => PromiseLike<T> | T,
     life: AbortController = new AbortController(),
   ): Promise<T> {
     const invocation = { distrusted: false };
     const { signal } = this.#cancellation;
     const stopListening = onAbort(signal, () => life.abort(signal.reason));
+    const stopWatching = onAbort(life.signal, () => this.#watchCancelled(step, invocation));
     this.#invocations.add(invocation);
     try {
       const value = await runInScope(invocation, () => work(life.signal));
@@ -408,7 +406,15 @@ export class FlowRun {
     } finally {
       this.#invocations.delete(invocation);
       stopListening();
+      stopWatching();
     }
+  }
+
+  /** Warns if a function outlasts its cancellation by queue_timeout_grace, because its effect may yet happen (Q-173). */
+  #watchCancelled(step: string, invocation: Invocation): void {
+    this.engine.later(queueTimeoutGraceMs, () => {
+      if (this.#invocations.has(invocation)) this.#handling.warnOfRunningFunction(step);
+    });
   }
 
   /**

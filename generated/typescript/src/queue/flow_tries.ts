@@ -44,7 +44,7 @@ export async function tryStep<T>(
   const { attempts = Math.min(flowStepAttempts, message.maxAttempts || flowStepAttempts), timeoutMs } = options;
   const startedAt = engine.clock.now();
   for (let tries = 1; ; tries++) {
-    const result = await tryOnce(run, work, timeoutMs);
+    const result = await tryOnce(run, step, work, timeoutMs);
     if ('value' in result) {
       run.failures.unseen.delete(step);
       return result;
@@ -62,7 +62,12 @@ export async function tryStep<T>(
   }
 }
 
-async function tryOnce<T>(run: FlowRun, work: Work<T>, timeoutMs?: number): Promise<{ value: T } | FailedTry> {
+async function tryOnce<T>(
+  run: FlowRun,
+  step: string,
+  work: Work<T>,
+  timeoutMs?: number,
+): Promise<{ value: T } | FailedTry> {
   const { clock } = run.engine;
   const life = new AbortController();
   const ended = new Deferred<void>();
@@ -71,7 +76,7 @@ async function tryOnce<T>(run: FlowRun, work: Work<T>, timeoutMs?: number): Prom
     result = how;
     ended.resolve();
   };
-  run.invoke(work, life).then(
+  run.invoke(step, work, life).then(
     (value) => end({ value }),
     (error: unknown) => end({ error }),
   );

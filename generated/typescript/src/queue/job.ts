@@ -2,10 +2,11 @@
 
 import { Deferred, lookFirst } from '../base/clock.js';
 import { codeOf, failure } from '../base/failures.js';
+import { quote } from '../base/logging.js';
 import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { handleTraced } from '../durable/propagation.js';
-import { queueKeepAfterMs, queueStepPauseMs, queueTimeoutGraceMs } from '../gen/defaults.js';
+import { flowStillRunningMessage, queueKeepAfterMs, queueStepPauseMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
 import { isLarge } from '../transfer/values.js';
 import type { Alarm } from './alarm.js';
@@ -14,7 +15,7 @@ import { uploadResult } from './large_values.js';
 import type { Handling, QueueMessage } from './message.js';
 import type { Outcomes } from './outcomes.js';
 import { never, Renewal, type Reserved, timerSlackMs } from './renewal.js';
-import { type Reporter, reasonOf, reportHandler } from './reporter.js';
+import { type Reporter, reasonOf, reportHandler, type Topic } from './reporter.js';
 import type { ReservationTime } from './reservation.js';
 import {
   reservationEnded,
@@ -425,8 +426,15 @@ export class Job implements Handling {
     this.#flowEnd = { cause };
   }
 
-  warn(name: StepWarning, describe: () => string): void {
-    this.#shop.reporter.reportOnce(name, this.message, describe);
+  warn(name: StepWarning, describe: () => string, topic?: Topic): void {
+    this.#shop.reporter.reportOnce(name, this.message, describe, topic);
+  }
+
+  warnOfRunningFunction(step: string): void {
+    const { message } = this;
+    const error = new Error(`job ${message.id}: step ${quote(step)} was cancelled. ${flowStillRunningMessage}`);
+    const warning = { name: 'fitz.queue.step_overdue', route: message.route, error } as const;
+    this.#shop.reporter.report(warning, message, 'stillRunning');
   }
 
   failCancelledWait(error: Error): void {

@@ -116,6 +116,8 @@ export interface Handling extends StepSupervisor {
   rejectFlow(error: Error): void;
   /** Notes why the flow has ended before its code has finished (Q-175). */
   flowEnded(cause: unknown): void;
+  /** Reports a function that has outlasted its cancellation. It does so for every job, which may need a repair. */
+  warnOfRunningFunction(step: string): void;
 }
 
 /** An error that makes the job a dead letter if it escapes the handler. */
@@ -482,6 +484,10 @@ export class QueueMessage {
    * reject, no further step begins, and this call rejects whatever the function does. After an outage or a full quota,
    * the job is redelivered in 5 s (queue_step_pause) without using an attempt. Steps that still run when the flow or
    * its function ends get 30 s (queue_failure_join_max) to finish.
+   *
+   * Await every call. Once the function has ended, or a call has made the job a dead letter, a call that would reject
+   * never settles instead. A `StepFailed` that no chain of `then` catches is logged. But while the function runs, a
+   * call can reject inside an async function that nothing awaits, and Node ends the process for that.
    *
    * A handler opens one flow. This call rejects with `config.invalid` for a message of `receive`, and with
    * `conn.unsupported` if the broker lacks the capability flow_scope.

@@ -22,60 +22,69 @@ const texts = {
   'fitz.queue.step_after_failure':
     'step begins after another failed; a retry runs the failed step again, so return its failure as a value',
   'fitz.queue.step_overdue': 'step still runs, but its job no longer waits for it; it may run again',
+  failureHeld: 'step delays the failure of another step',
+  stillRunning: 'step still runs after its cancellation',
   'fitz.outbox.resent': 'outbox resends messages that may already be stored',
   'fitz.outbox.abandoned': 'outbox abandoned messages',
 } as const;
 
-type Warning = FitzEvent & { readonly name: keyof typeof texts; readonly route: string };
+/** What a warning is about: its event, or a case of an event that has its own log message and limits. */
+export type Topic = keyof typeof texts;
+
+type Warning = FitzEvent & { readonly name: Topic; readonly route: string };
 
 /** Makes events for one consumer or outbox, or logs them at a limited rate if the program has no hook for events. */
 export class Reporter {
   readonly #engine: Engine;
-  readonly #kinds: Map<Warning['name'], { readonly route: string; readonly nextAt: number; omitted: number }> =
-    new Map();
-  readonly #reportedOnce: Set<Warning['name']> = new Set();
+  readonly #kinds: Map<Topic, { readonly route: string; readonly nextAt: number; omitted: number }> = new Map();
+  readonly #reportedOnce: Set<Topic> = new Set();
 
   constructor(engine: Engine) {
     this.#engine = engine;
   }
 
-  report(warning: Warning, message?: QueueMessage): void {
+  report(warning: Warning, message?: QueueMessage, topic: Topic = warning.name): void {
     const engine = this.#engine;
     const { name, route } = warning;
     engine.event(warning);
     // A loss is always logged: the process may exit before a hook runs.
-    if (name === 'fitz.outbox.abandoned') return log(warning, 0);
+    if (name === 'fitz.outbox.abandoned') return log(topic, warning, 0);
     if (replacesLog(engine.hooks)) return;
-    const [now, kind] = [engine.clock.now(), this.#kinds.get(name)];
+    const [now, kind] = [engine.clock.now(), this.#kinds.get(topic)];
     if (kind !== undefined && now < kind.nextAt) {
       kind.omitted++;
       return;
     }
-    this.#kinds.set(name, { route, nextAt: now + queueLogIntervalMs, omitted: 0 });
-    log(warning, kind?.omitted ?? 0, message);
+    this.#kinds.set(topic, { route, nextAt: now + queueLogIntervalMs, omitted: 0 });
+    log(topic, warning, kind?.omitted ?? 0, message);
   }
 
-  /** Reports the first warning of its kind, and no later one. */
-  reportOnce(name: Warning['name'], message: QueueMessage, describe: () => string): void {
-    if (this.#reportedOnce.has(name)) return;
-    this.#reportedOnce.add(name);
-    this.report({ name, route: message.route, error: new Error(`job ${message.id}: ${describe()}`) }, message);
+  /** Reports the first warning of its topic, and no later one. */
+  reportOnce(name: Warning['name'], message: QueueMessage, describe: () => string, topic: Topic = name): void {
+    if (this.#reportedOnce.has(topic)) return;
+    this.#reportedOnce.add(topic);
+    this.report({ name, route: message.route, error: new Error(`job ${message.id}: ${describe()}`) }, message, topic);
   }
 
   /** Logs how many records were omitted since the last one of each kind. */
   flush(): void {
-    for (const [name, { route, omitted }] of this.#kinds) if (omitted > 0) log({ name, route }, omitted);
+    for (const [topic, { route, omitted }] of this.#kinds) if (omitted > 0) log(topic, { route }, omitted);
     this.#kinds.clear();
   }
 }
 
-function log({ name, route, count, error }: Warning, omitted: number, message?: QueueMessage): void {
+function log(
+  topic: Topic,
+  { route, count, error }: Omit<Warning, 'name'>,
+  omitted: number,
+  message?: QueueMessage,
+): void {
   const fields = [`route=${quote(route)}`];
   if (message !== undefined) fields.push(`id=${message.id} attempt=${message.attempt}`);
   if (count !== undefined) fields.push(`count=${count}`);
   if (error !== undefined) fields.push(`error=${quote(reasonOf(error))}`);
   if (omitted > 0) fields.push(`omitted=${omitted}`);
-  console.warn(`fitz: ${texts[name]}: ${fields.join(' ')}`);
+  console.warn(`fitz: ${texts[topic]}: ${fields.join(' ')}`);
 }
 
 /** Makes an event of a handler's failure, or logs it if the program has no hook for events. */

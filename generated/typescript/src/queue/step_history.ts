@@ -4,6 +4,7 @@
 
 import { failure, textOf } from '../base/failures.js';
 import { quote } from '../base/logging.js';
+import type { Topic } from './reporter.js';
 
 /** A likely mistake of a handler, which changes no behaviour. */
 export type StepWarning = 'fitz.queue.step_repeated' | 'fitz.queue.step_after_failure' | 'fitz.queue.step_overdue';
@@ -12,8 +13,8 @@ export type StepWarning = 'fitz.queue.step_repeated' | 'fitz.queue.step_after_fa
 export interface StepSupervisor {
   /** Fixes the delivery's outcome, because a call was rejected after this error had interrupted a step. */
   postpone(cause: unknown): void;
-  /** Reports a mistake, unless the consumer has reported one of its kind. */
-  warn(name: StepWarning, describe: () => string): void;
+  /** Reports a mistake, unless the consumer has reported one of its topic, which defaults to the name. */
+  warn(name: StepWarning, describe: () => string, topic?: Topic): void;
 }
 
 export class StepHistory {

@@ -56,8 +56,26 @@ public sealed class Flow
     /// function runs again if the worker stops before its value is stored, so make its effect idempotent.
     /// </summary>
     /// <remarks>
-    /// After a step has failed, the function of a later step or send first waits for the steps and sends that were
-    /// still running, so that an undo does not overtake them. It waits at most an hour (<c>queue_wait_join_max</c>).
+    /// <para>
+    /// A step's failure is thrown only when no other step or send is running. So concurrent branches finish first, and
+    /// a <c>catch</c> knows all the work that it must undo. In <c>Task.WhenAny</c>, a step that fails loses to every
+    /// step that succeeds. Give a timeout to a step that can hang: it delays the failure for up to an hour
+    /// (<c>queue_wait_join_max</c>), with a warning after 30 seconds (<c>queue_failure_join_max</c>).
+    /// </para>
+    /// <para>
+    /// A branch that pauses outside a step can still continue after the <c>catch</c>, for example after
+    /// <c>Task.Delay</c>, <c>ConfigureAwait(false)</c>, or <c>SemaphoreSlim.WaitAsync</c> with a token or timeout.
+    /// Undo such branches after <c>Task.WhenAll</c> or <c>Parallel.ForEachAsync</c>, which wait for all of them.
+    /// </para>
+    /// <para>
+    /// A token that a <c>catch</c> or <c>Parallel.ForEachAsync</c> cancels after the failure stops no running step. To
+    /// stop the other steps early, cancel their token inside the function that fails.
+    /// </para>
+    /// <para>
+    /// A failure that an earlier run has stored is thrown without that delay. After any failure, the function of a
+    /// later step or send first waits up to an hour for the steps and sends that were still running, so that an undo
+    /// does not overtake them.
+    /// </para>
     /// </remarks>
     /// <param name="name">The step's name.</param>
     /// <param name="run">
@@ -124,7 +142,9 @@ public sealed class Flow
     /// </summary>
     /// <remarks>
     /// Running steps finish first. No other call may begin during a wait, so use <c>FirstAsync</c> instead of
-    /// <c>Task.WhenAny</c>.
+    /// <c>Task.WhenAny</c>. A wait cannot run in the background: a call or a return during it makes the job a dead
+    /// letter, and code that pauses outside a step stops at the suspension. The worker logs that, unless the pause ends
+    /// within 50 ms or the handler's token cancels it.
     /// </remarks>
     /// <param name="name">The name of the send or signal.</param>
     /// <param name="timeout">

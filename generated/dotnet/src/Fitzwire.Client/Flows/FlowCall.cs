@@ -21,9 +21,6 @@ internal sealed class FlowCall(string name, bool isOrdered, Action<FlowCall, Exc
     /// <summary>How many failures had been returned when it began, or after it waited for other calls.</summary>
     public int FailuresSeen { get; set; }
 
-    /// <summary>Whether a failure was returned while it ran, so that later functions wait for it .</summary>
-    public bool RanDuringFailure { get; set; }
-
     /// <summary>The step's value. It is null after a wait's timeout.</summary>
     public byte[]? Value { get; set; }
 

@@ -9,7 +9,8 @@ namespace Fitzwire;
 /// <param name="isSuspended">
 /// Once this is true nothing more runs, so the cancellation of the handler's token reaches no catch block.
 /// </param>
-internal sealed class FlowContext(Func<bool> isSuspended) : SynchronizationContext, IThreadPoolWorkItem
+/// <param name="dropped">Is called, on any thread, for code that would continue after the suspension.</param>
+internal sealed class FlowContext(Func<bool> isSuspended, Action dropped) : SynchronizationContext, IThreadPoolWorkItem
 {
     private readonly Queue<Action> _pieces = new(); // also the lock
     private readonly Queue<Action> _whenIdle = new();
@@ -17,7 +18,11 @@ internal sealed class FlowContext(Func<bool> isSuspended) : SynchronizationConte
 
     public override SynchronizationContext CreateCopy() => this;
 
-    public override void Post(SendOrPostCallback d, object? state) => Add(_pieces, () => d(state));
+    public override void Post(SendOrPostCallback d, object? state)
+    {
+        if (isSuspended()) dropped();
+        else Add(_pieces, () => d(state));
+    }
 
     /// <summary>Starts code with the caller's async locals, such as its activity.</summary>
     public void Start(Func<Task> code)

@@ -6,7 +6,7 @@ namespace Fitzwire;
 
 /// <summary>
 /// The results of a flow in the order that every run sees: the listed ones, and then new ones as they are stored or
-/// fail. All of it runs on the loop.
+/// their failure is no longer held. All of it runs on the loop.
 /// </summary>
 internal sealed class FlowJournal(Job job)
 {
@@ -25,6 +25,9 @@ internal sealed class FlowJournal(Job job)
 
     /// <summary>How many new failures have been returned.</summary>
     public int FailureCount => _failures.Count;
+
+    /// <summary>Whether no call is queued.</summary>
+    public bool IsEmpty => _ready.Count == 0;
 
     private Reservation Held => job.Reservation;
 

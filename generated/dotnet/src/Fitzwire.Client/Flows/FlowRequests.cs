@@ -44,7 +44,7 @@ internal sealed class FlowRequests(FlowScope scope)
         (byte[]? value, call.Failure) = await tries.RunAsync();
         if (value is null)
         {
-            Journal.AddNew(call);
+            scope.HoldFailure(call);
             return;
         }
         await Journal.WriteAsync(async () =>
@@ -58,7 +58,7 @@ internal sealed class FlowRequests(FlowScope scope)
     {
         if (stored.Failure is { Abandoned: true } abandoned)
         {
-            call.Kind = FlowCallKind.Abandoned;
+            scope.MarkAbandoned(call);
             await OutlastFetchesAsync(Units.Time(abandoned.RanFor, 1) + Defaults.FlowAbandonedGrace);
             throw FlowCall.Rejection(call.Step, Defaults.FlowNotAbandonedMessage);
         }
@@ -115,7 +115,7 @@ internal sealed class FlowRequests(FlowScope scope)
         call.SentAfter = Journal.ResultCount;
         if (stored is null || IsUnused(stored))
         {
-            (Task<bool> run, _) = await scope.RunFunctionAsync(SendChildrenAsync, TimeSpan.Zero);
+            (Task<bool> run, _) = await scope.RunFunctionAsync(call, SendChildrenAsync, TimeSpan.Zero);
             try
             {
                 await run;

@@ -13,8 +13,12 @@ internal sealed class FlowScope
 {
     private static readonly AsyncLocal<FlowScope?> Inside = new();
 
+    /// <summary>How long after the handler's cancellation correct code may still be woken by it.</summary>
+    private static readonly TimeSpan ReactionTime = TimeSpan.FromMilliseconds(50);
+
     private readonly FlowContext _context;
     private readonly HashSet<FlowCall> _calls = []; // they have not returned
+    private readonly RunningSteps _steps; // the steps and sends among them
     private readonly List<FlowCall> _mayBeUnseen = []; // they have failed, or had not returned when the code did
     private readonly Life _open = new(); // ends with the scope or its code; nothing begins afterwards
     private readonly Life _working = new(); // ends when running functions are cancelled
@@ -24,16 +28,18 @@ internal sealed class FlowScope
     private Exception? _codeError;
     private IDisposable? _joinLimit;
     private FlowCall? _wait;
-    private int _busy; // calls whose function or request has not ended
+    private int _inFlight; // calls whose function or request has not ended
     private int _lateCalls;
-    private bool _reportsNextCall; // a suspension has ended the scope, and no call has begun since
+    private bool _reportsLateCode; // a suspension has ended the scope, and no code that continues has been reported
+    private TimeSpan? _cancelledAt; // when the handler's token has woken the code
 
     public FlowScope(Job job)
     {
         Job = job;
         Journal = new(job);
-        _context = new(() => job.Reservation.IsSuspended);
+        _context = new(() => job.Reservation.IsSuspended, ReportDroppedCode);
         _changed = new(Engine.Loop);
+        _steps = new(job.Steps, Engine.Clock, NoticeProgress);
     }
 
     public Job Job { get; }
@@ -57,10 +63,12 @@ internal sealed class FlowScope
         Job.Steps.CheckNoFlow();
         Engine.Latest!.Require(Capability.FlowScope);
         Job.Steps.RejectBesideFlow = RejectBesideFlow;
-        using IDisposable cancelled = Job.Working.OnCancelled(Engine.Loop, () =>
+        // This outlasts the scope. A token calls its newest callback first, so those of the code have run before it.
+        _ = Job.Working.OnCancelled(Engine.Loop, () =>
         {
             NoticeEnd();
             _working.End();
+            _cancelledAt = Engine.Clock.Now;
         });
         await WorkAsync(null, Journal.LoadAsync);
         NoticeEnd();
@@ -70,7 +78,7 @@ internal sealed class FlowScope
             await _codeEnded.Task;
         }
         if (_cause is null && _codeError is null && !Job.HasOutcome) await StoreLastFailuresAsync();
-        while (_busy > 0) await _changed.WaitAsync(default);
+        while (_inFlight > 0) await _changed.WaitAsync(default);
         _joinLimit?.Dispose();
         _cause?.Throw();
         if (_codeError is not null) ExceptionDispatchInfo.Throw(StepFailedException.WithCauses(_codeError));
@@ -90,6 +98,22 @@ internal sealed class FlowScope
             _ => null,
         };
         if (error is not null) Report(error);
+    }
+
+    /// <summary>Logs code that would continue well after a suspension, as it does if its wait is not awaited.</summary>
+    private void ReportDroppedCode()
+    {
+        TimeSpan now = Engine.Clock.Now;
+        Engine.Loop.Post(() => // the caller may hold any lock
+        {
+            if (now - _cancelledAt > ReactionTime) ReportLateCode(_wait?.Step, Defaults.FlowBackgroundWaitMessage);
+        });
+    }
+
+    private void ReportLateCode(string? step, string sentence)
+    {
+        if (_reportsLateCode) Report(FlowCall.Rejection(step, sentence));
+        _reportsLateCode = false;
     }
 
     private void Report(Exception error)
@@ -140,7 +164,7 @@ internal sealed class FlowScope
 
     /// <summary>Begins a call of the program, from any thread.</summary>
     /// <param name="name">The call's name.</param>
-    /// <param name="run">Gets the result and queues it in the journal. Its error ends the scope.</param>
+    /// <param name="run">Gets the result, and queues or holds it. Its error ends the scope.</param>
     /// <param name="decode">Makes the program's value, off the loop. Its error ends the scope too.</param>
     public Task<T> CallAsync<T>(string? name, Func<FlowCall, Task> run, Func<FlowCall, T> decode)
     {
@@ -172,8 +196,7 @@ internal sealed class FlowScope
         NoticeEnd();
         if (_open.IsOver)
         {
-            if (_reportsNextCall) Report(FlowCall.Rejection(call.Name, Defaults.FlowAfterSuspensionMessage));
-            _reportsNextCall = false;
+            ReportLateCode(call.Name, Defaults.FlowAfterSuspensionMessage);
             _lateCalls++;
             if (_lateCalls > Defaults.FlowSwallowedErrorsMax) _codeEnded.TrySetResult();
             else if (!Job.Reservation.IsSuspended) call.Throw(ErrorOfCalls);
@@ -192,7 +215,7 @@ internal sealed class FlowScope
 
     private async Task WorkAsync(FlowCall? call, Func<Task> work)
     {
-        _busy++;
+        _inFlight++;
         try
         {
             await work();
@@ -202,7 +225,7 @@ internal sealed class FlowScope
             if (call is not null) call.Error = error;
             Fail(call?.Step, error);
         }
-        _busy--;
+        _inFlight--;
         _changed.Ring();
     }
 
@@ -218,13 +241,13 @@ internal sealed class FlowScope
     {
         if (_calls.Count == 0) return null; // the code may be settling its job as its last act
         NoticeEnd();
-        if (_open.IsOver || Journal.TakeNext() is not { } call) return null;
+        if (_open.IsOver) return null;
+        // The code's reaction to a queued result may begin a step, so a held failure follows them all.
+        if (Journal.IsEmpty && _steps.TakeDueFailure() is { } failed) Journal.AddNew(failed);
+        if (Journal.TakeNext() is not { } call) return null;
         _calls.Remove(call);
-        if (call.Failure is not null)
-        {
-            _mayBeUnseen.Add(call);
-            foreach (FlowCall running in _calls) running.RanDuringFailure = true;
-        }
+        if (call.Kind == FlowCallKind.Function) _steps.Returned(call);
+        if (call.Failure is not null) _mayBeUnseen.Add(call);
         if (_wait == call) _wait = null;
         _changed.Ring();
         return call;
@@ -233,11 +256,29 @@ internal sealed class FlowScope
     /// <summary>Admits a step or a send.</summary>
     public void BeginFunction(FlowCall call)
     {
-        if (_calls.Any(one => one.Kind is FlowCallKind.Function or FlowCallKind.Abandoned && one.Name == call.Name))
-        {
-            throw FlowCall.Rejection(call.Name, Defaults.FlowRunningTwiceMessage);
-        }
+        if (!_steps.TryAdd(call)) throw FlowCall.Rejection(call.Name, Defaults.FlowRunningTwiceMessage);
         call.Kind = FlowCallKind.Function;
+    }
+
+    /// <summary>Holds a step's new failure until no other step is busy .</summary>
+    public void HoldFailure(FlowCall call)
+    {
+        if (!_open.IsOver) _steps.Hold(call);
+    }
+
+    /// <summary>Notes that an earlier run has cancelled a step, so that nothing waits for it .</summary>
+    public void MarkAbandoned(FlowCall call)
+    {
+        call.Kind = FlowCallKind.Abandoned;
+        _steps.StopWaitingFor(call);
+        NoticeProgress();
+    }
+
+    /// <summary>Lets a wait and the held failures continue if they waited for a step that no longer counts.</summary>
+    private void NoticeProgress()
+    {
+        _changed.Ring();
+        _context.WhenIdle(ReturnNext);
     }
 
     /// <summary>Begins a wait, and lets running calls return and the code react to them.</summary>
@@ -245,37 +286,38 @@ internal sealed class FlowScope
     {
         call.Kind = FlowCallKind.Wait;
         _wait = call;
-        return JoinAsync(() => _calls.Any(one => one.Kind is FlowCallKind.Function or FlowCallKind.Results));
+        return JoinAsync(UntilReturnedAsync(), atLimit: null);
+
+        async Task UntilReturnedAsync()
+        {
+            while (!_steps.IsEmpty || !Journal.IsEmpty) await _changed.WaitAsync(Open);
+        }
     }
 
     /// <summary>
     /// Lets the steps and sends return that were running when a failure was returned, because this call may undo them
-    /// . It must run as the call begins: a call that waited for a later one could form a cycle.
+    /// . It must run as the call begins, which counts as busy until then.
     /// </summary>
     public async Task JoinCallsBeforeFailureAsync(FlowCall call)
     {
-        FlowCall[] earlier = [.. _calls.Where(one => one.RanDuringFailure)];
-        if (!AreRunning()) return;
-        await JoinAsync(AreRunning);
+        if (_steps.WaitAtBarrier(call) is not { } passed) return;
+        await JoinAsync(passed, () => _steps.SkipBarrier(call));
         call.FailuresSeen = Journal.FailureCount;
-
-        bool AreRunning() => earlier.Any(one => one.Kind == FlowCallKind.Function && _calls.Contains(one));
     }
 
     /// <summary>Waits a limited time for calls to return, and then for the code to react to them .</summary>
-    private async Task JoinAsync(Func<bool> areRunning)
+    private async Task JoinAsync(Task returned, Action? atLimit)
     {
-        if (areRunning()) await Engine.Clock.AtMost(Defaults.QueueWaitJoinMax, UntilReturnedAsync());
-        if (areRunning()) Job.Steps.Outlasted("queue_wait_join_max");
+        if (!returned.IsCompleted) await Engine.Clock.AtMost(Defaults.QueueWaitJoinMax, returned, Open);
+        if (!returned.IsCompleted)
+        {
+            Job.Steps.Outlasted("queue_wait_join_max");
+            atLimit?.Invoke();
+        }
         var idle = new Deferred();
         _context.WhenIdle(idle.SetResult);
         await Engine.Clock.OrCancelled(idle.Task, Open);
         CheckOpen();
-
-        async Task UntilReturnedAsync()
-        {
-            while (areRunning()) await _changed.WaitAsync(Open);
-        }
     }
 
     /// <summary>
@@ -283,7 +325,7 @@ internal sealed class FlowScope
     /// positive, or with <see cref="Working"/>. The returned task is incomplete if it has outlasted the grace period.
     /// </summary>
     public async Task<(Task<T> Run, bool WasCancelled)> RunFunctionAsync<T>(
-        Func<CancellationToken, Task<T>> function, TimeSpan timeout)
+        FlowCall call, Func<CancellationToken, Task<T>> function, TimeSpan timeout)
     {
         CheckOpen();
         var stop = new CancellationTokenSource(); // its callbacks are code of the program
@@ -301,6 +343,7 @@ internal sealed class FlowScope
         {
             _ = stop.CancelAsync();
             await clock.AtMost(Defaults.QueueTimeoutGrace, ended);
+            if (!run.IsCompleted) Job.Steps.StillRuns(call.Step);
         }
         // A function that has settled its job, or was cancelled with it, may have stopped early.
         if (Job.HasOutcome) throw Reservation.Stale();
@@ -323,7 +366,7 @@ internal sealed class FlowScope
     {
         if (Job.Reservation.IsSuspended) _codeEnded.TrySetResult();
         if (_open.IsOver) return;
-        _reportsNextCall = Job.Reservation.IsSuspended;
+        _reportsLateCode = Job.Reservation.IsSuspended;
         if (Job.Reservation.IsSuspended) End(null, StepWait.Suspension(Job.Reservation, Job, _wait?.Step ?? ""));
         else if (Job.Working.IsCancellationRequested) End(null, new OperationCanceledException(Job.Working));
         else if (Job.HasOutcome) End(null, Reservation.Stale());
@@ -375,10 +418,11 @@ internal sealed class FlowScope
         Exception error = ErrorOfCalls;
         foreach (FlowCall call in _calls) _context.Post(_ => call.Throw(error), null);
         _calls.Clear();
-        if (_busy == 0) return;
+        _steps.DropFailures();
+        if (_inFlight == 0) return;
         _joinLimit = Engine.Clock.After(Defaults.QueueFailureJoinMax, () =>
         {
-            if (_busy > 0) Job.Steps.Outlasted("queue_failure_join_max");
+            if (_inFlight > 0) Job.Steps.Outlasted("queue_failure_join_max");
             _working.End();
         });
     }

@@ -35,7 +35,8 @@ internal sealed class StepTries
         TimeSpan began = clock.Now;
         for (int attempt = 1; ; attempt++)
         {
-            (Task<Func<byte[]>> run, bool timedOut) = await _scope.RunFunctionAsync(_function, _options.Timeout);
+            (Task<Func<byte[]>> run, bool timedOut) =
+                await _scope.RunFunctionAsync(_call, _function, _options.Timeout);
             bool stillRunning = !run.IsCompleted;
             Exception? error = stillRunning ? null : await ErrorOfAsync(run);
             if (!stillRunning && error is null) return (await Task.Run(await run), null);

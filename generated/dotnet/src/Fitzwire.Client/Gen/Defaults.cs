@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0xe86d3be98d3ec58f;
+    public const ulong SpecFingerprint = 0x470c6bae23d0160c;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -95,6 +95,7 @@ internal static class Defaults
     public const string FlowDuringWaitMessage = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait";
     public const string FlowUnfinishedWaitMessage = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several";
     public const string FlowAfterSuspensionMessage = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout";
+    public const string FlowBackgroundWaitMessage = "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps";
     public const string FlowRunningTwiceMessage = "is already running. Put the item's ID into the names of concurrent steps";
     public const string FlowUnorderedRepeatMessage = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name";
     public const string FlowInsideStepMessage = "is called inside the function of a step. Call it from the flow's own code";

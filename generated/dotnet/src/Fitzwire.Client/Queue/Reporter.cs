@@ -20,9 +20,11 @@ internal sealed class Reporter(Engine engine)
         public (FitzEvent Event, string Text) Latest { get; set; }
     }
 
-    public void Add(FitzEvent happened, string text)
+    /// <summary>Reports a problem. Its kind is the key, which by default is the event's name.</summary>
+    public void Add(FitzEvent happened, string text, string? key = null)
     {
-        if (!_kinds.TryGetValue(happened.Name, out Kind? kind)) _kinds[happened.Name] = kind = new();
+        key ??= happened.Name;
+        if (!_kinds.TryGetValue(key, out Kind? kind)) _kinds[key] = kind = new();
         kind.Latest = (happened, text);
         engine.Event(happened);
         if (engine.Clock.Now >= kind.Next) Write(kind, kind.Omitted);
@@ -30,9 +32,9 @@ internal sealed class Reporter(Engine engine)
     }
 
     /// <summary>Reports only the first problem of its kind.</summary>
-    public void AddOnce(FitzEvent happened, string text)
+    public void AddOnce(FitzEvent happened, string text, string? key = null)
     {
-        if (!_kinds.ContainsKey(happened.Name)) Add(happened, text);
+        if (!_kinds.ContainsKey(key ?? happened.Name)) Add(happened, text, key);
     }
 
     public void RequestFailed(string route, Exception error) =>

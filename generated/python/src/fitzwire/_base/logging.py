@@ -30,7 +30,7 @@ WARNINGS: Final[dict[EventName, str]] = {
         "step begins after another failed; a retry runs the failed step again, "
         "so return its failure as a value: {error}"
     ),
-    "fitz.queue.step_overdue": "step still runs, but its job no longer waits for it; it may run again: {error}",
+    "fitz.queue.step_overdue": "{error}",
     "fitz.token.refresh_failed": "the token was not refreshed, so the broker will end the session: {error}",
     "fitz.kv.key_permanent": "key is permanent: nobody can hold it until it is deleted",
     "fitz.outbox.resent": "outbox resends messages that may already be stored (count {count})",

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0xE86D3BE98D3EC58F
+SPEC_FINGERPRINT: Final = 0x470C6BAE23D0160C
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -85,6 +85,7 @@ OBSERVER_PAGE: Final = 500  # OB-12
 FLOW_DURING_WAIT_MESSAGE: Final = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait"
 FLOW_UNFINISHED_WAIT_MESSAGE: Final = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several"
 FLOW_AFTER_SUSPENSION_MESSAGE: Final = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout"
+FLOW_BACKGROUND_WAIT_MESSAGE: Final = "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps"
 FLOW_RUNNING_TWICE_MESSAGE: Final = "is already running. Put the item's ID into the names of concurrent steps"
 FLOW_UNORDERED_REPEAT_MESSAGE: Final = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
 FLOW_INSIDE_STEP_MESSAGE: Final = "is called inside the function of a step. Call it from the flow's own code"

@@ -447,9 +447,14 @@ class Job:
         event = FitzEvent(name="fitz.queue.request_failed", route=self._message.route, error=error)
         self._consumer.reporter.report(event, self._message.detail)
 
-    def warn_once(self, name: EventName, error: FitzError) -> None:
-        """Reports an error in the handler's code, unless its consumer has reported one of that kind."""
-        self._consumer.reporter.report_once(FitzEvent(name=name, route=self._message.route, error=error))
+    def warn(self, name: EventName, error: FitzError) -> None:
+        """Reports an error in the handler's code."""
+        event = FitzEvent(name=name, route=self._message.route, error=error)
+        self._consumer.reporter.report(event, self._message.detail)
+
+    def warn_once(self, name: EventName, error: FitzError, kind: str = "") -> None:
+        """Is `warn`, unless the consumer has reported an error with that name and kind."""
+        self._consumer.reporter.report_once(FitzEvent(name=name, route=self._message.route, error=error), kind)
 
     def report_error(self, error: Exception) -> None:
         """Reports an error of the handler's code that does not fail the job."""

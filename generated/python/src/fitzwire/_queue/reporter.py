@@ -21,12 +21,12 @@ class Reporter:
         self._engine = engine
         self._quiet_until: dict[EventName, Seconds] = {}
         self._omitted: Counter[EventName] = Counter()
-        self._reported: set[EventName] = set()
+        self._reported: set[tuple[EventName, str]] = set()
 
-    def report_once(self, event: FitzEvent) -> None:
-        """Reports the first event of a name, and no other."""
-        if event.name not in self._reported:
-            self._reported.add(event.name)
+    def report_once(self, event: FitzEvent, kind: str = "") -> None:
+        """Reports the first event of a name and kind, and no other."""
+        if (event.name, kind) not in self._reported:
+            self._reported.add((event.name, kind))
             self._engine.warn(event)
 
     def report(self, event: FitzEvent, detail: str = "") -> None:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from .._base.error import FitzError
 from .._base.failures import code_of, failure, invalid, is_transient
+from .._gen.defaults import FLOW_FAILURE_HELD_MESSAGE, FLOW_STILL_RUNNING_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE
 
 if TYPE_CHECKING:
     from .job import Job
@@ -77,7 +78,25 @@ class StepHistory:
     def outlasted(self, limit: str) -> None:
         if self._job is not None:
             text = f"a step of job {self._message.delivery.message_id} has outlasted {limit}"
+            text += ". It still runs, but its job no longer waits for it, so it may run again"
             self._job.warn_once("fitz.queue.step_overdue", invalid(text))
+
+    def delays_failure(self, name: str) -> None:
+        if self._job is not None:
+            text = f'job {self._message.delivery.message_id}: step "{name}" {FLOW_FAILURE_HELD_MESSAGE}'
+            self._job.warn_once("fitz.queue.step_overdue", invalid(text), kind="held failure")
+
+    def outlasted_cancellation(self, name: str) -> None:
+        """Reports every such step, because its job's effects may need a repair."""
+        if self._job is not None:
+            text = f'step "{name}" was abandoned. {FLOW_STILL_RUNNING_MESSAGE}'
+            self._job.warn("fitz.queue.step_overdue", invalid(text))
+
+    def suspended_in_background(self, name: str) -> None:
+        if self._job is not None:
+            text = f"job {self._message.delivery.message_id} was suspended while other code of its flow was running"
+            text += f': step "{name}" {FLOW_UNFINISHED_WAIT_MESSAGE}'
+            self._job.warn_once("fitz.queue.handler_failed", invalid(text))
 
     def function_returned(self, name: str) -> None:
         self._failed.pop(name, None)

@@ -99,6 +99,10 @@ class Flow(Handle[Run]):
         """Returns a step's stored value, after calling fn if there is none: see `fitzwire.Flow.step`.
 
         fn runs in this thread. With a timeout it runs in another one, and should check `cancelled`.
+
+        While steps or sends run in other threads, a new failure is raised only when none has run for 50 ms. A thread
+        may pause for longer between its steps, and a stored failure is raised at once. So join your threads before you
+        undo their work.
         """
         closure = Closure(name, fn)
 

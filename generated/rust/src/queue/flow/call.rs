@@ -11,7 +11,8 @@ use std::time::Duration;
 use super::failure::StepFailed;
 use super::names::Names;
 use super::order::Write;
-use super::scope::{Ended, NewFailure, Scope, State};
+use super::running::Progress;
+use super::scope::{Ended, NewFailure, Scope};
 use crate::core::method::whole_millis;
 use crate::generated::bounds::QUEUE_RETRY_DELAY_MS_MAX;
 use crate::generated::defaults::{
@@ -25,10 +26,10 @@ use crate::queue::traces::Traces;
 use crate::transfer::attachment::Attachment;
 
 /// How often a call that holds back asks whether the running calls are still polled.
-const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(1);
+pub(super) const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How many roll calls in a row they may miss. One can pass while the task is blocked.
-const MISSED_ROLL_CALLS_MAX: u32 = 3;
+pub(super) const MISSED_ROLL_CALLS_MAX: u32 = 3;
 
 const STALLED: &str = "waits for a step that the code no longer polls, such as the loser of a race or the rest of a \
     stream. Drop that future or await it first, or race with select!";
@@ -38,7 +39,7 @@ tokio::task_local! {
     static MADE_CALL: Cell<bool>;
 }
 
-/// Holds back waits, functions that follow a failure and the scope's end until it is dropped.
+/// Holds back waits, failures, functions that follow a failure and the scope's end until it is dropped.
 pub(super) struct Working<'a> {
     scope: &'a Scope,
     number: usize,
@@ -46,7 +47,7 @@ pub(super) struct Working<'a> {
 
 impl Drop for Working<'_> {
     fn drop(&mut self) {
-        self.scope.update(|state| state.working.remove(&self.number));
+        self.scope.update(|state| state.running.end(self.number));
     }
 }
 
@@ -75,8 +76,8 @@ impl Scope {
         Ok(step)
     }
 
-    pub(super) fn work(&self, number: usize) -> Working<'_> {
-        self.update(|state| state.working.insert(number, 0));
+    pub(super) fn work(&self, number: usize, step: &str) -> Working<'_> {
+        self.update(|state| state.running.begin(number, step, state.roll_calls));
         Working { scope: self, number }
     }
 
@@ -91,13 +92,27 @@ impl Scope {
             tokio::select! {
                 biased;
                 result = &mut call => return result,
-                () = self.roll_call.notified() => self.update(|state| {
-                    if let Some(answered) = state.working.get_mut(&number) {
-                        *answered = state.roll_calls;
-                    }
-                }),
+                () = self.roll_call.notified() => self.update(|state| state.running.answer(number, state.roll_calls)),
             }
         }
+    }
+
+    /// Asks which calls are being polled, and returns the roll call's number. All that ask within one interval share a
+    /// roll call, because each one wakes every call.
+    pub(super) fn call_roll(&self) -> u64 {
+        let now = self.engine().clock().now();
+        let (number, is_new) = self.update(|state| {
+            let is_new = now >= state.next_roll_call;
+            if is_new {
+                state.roll_calls += 1;
+                state.next_roll_call = now + ROLL_CALL_INTERVAL;
+            }
+            (state.roll_calls, is_new)
+        });
+        if is_new {
+            self.roll_call.notify_waiters();
+        }
+        number
     }
 
     /// Returns once the calls with a number below `before` have finished or are overdue (Q-157).
@@ -112,23 +127,17 @@ impl Scope {
     /// Returns once the calls with a number below `before` have finished. It rejects the step if they never will,
     /// because the scope's code keeps their futures without polling them.
     async fn join(&self, step: &str, before: usize) -> Result<(), Ended> {
-        let finished = |state: &State| state.working.range(..before).next().is_none();
+        let Some(mut joined) = self.update(|state| state.running.join(before)) else { return Ok(()) };
         let mut missed = 0;
-        while !self.view(finished) {
-            if missed == MISSED_ROLL_CALLS_MAX {
-                self.update(|state| state.stalled = true);
-                return Err(self.reject(Some(step), STALLED));
+        while missed < MISSED_ROLL_CALLS_MAX {
+            let asked = self.call_roll();
+            if self.engine().clock().at_most(ROLL_CALL_INTERVAL, &mut joined).await.is_some() {
+                return Ok(());
             }
-            let asked = self.update(|state| {
-                state.roll_calls += 1;
-                state.roll_calls
-            });
-            self.roll_call.notify_waiters();
-            self.engine().clock().at_most(ROLL_CALL_INTERVAL, self.until(finished)).await;
-            let polled = self.view(|state| state.working.range(..before).any(|(_, answered)| *answered >= asked));
-            missed = if polled { 0 } else { missed + 1 };
+            missed = if self.view(|state| state.running.any_awaited_answered(before, asked)) { 0 } else { missed + 1 };
         }
-        Ok(())
+        self.update(|state| state.stalled = true);
+        Err(self.reject(Some(step), STALLED))
     }
 
     /// Stores the failures that the scope's code had seen when a call began, before that call has an effect.
@@ -195,12 +204,12 @@ impl<'a> Call<'a> {
             scope,
             name,
             number,
+            working: Some(scope.work(number, &step)),
             step,
             began: scope.engine().clock().now(),
             begun_before_failure: scope.view(|state| state.begun_before_failure).min(number),
             failures_before,
             returned_before,
-            working: Some(scope.work(number)),
             dropped: Dropped::Abandons,
         })
     }
@@ -210,11 +219,26 @@ impl<'a> Call<'a> {
     pub async fn act(&self) -> Result<(), Ended> {
         let before = self.begun_before_failure;
         if before > 0 {
+            self.set_progress(Progress::HoldsBack); // it may wait for a held failure, which must not wait for it
             self.scope.hold_back(&self.step, before).await?;
+            self.set_progress(Progress::Busy);
             self.scope.write(Write::Nothing).await?; // a write follows every result that is ready
         }
         let last = self.scope.view(|state| state.failures.iter().rposition(|failure| failure.call < before));
         self.scope.act_on(last.map_or(0, |index| index + 1).max(self.failures_before)).await
+    }
+
+    fn set_progress(&self, progress: Progress) {
+        self.scope.update(|state| state.running.set_progress(self.number, progress));
+    }
+
+    /// Waits for the turn of a new failure. Until then, waits and undos hold back for this call.
+    pub async fn hold_failure(&mut self) -> Result<(), Ended> {
+        self.set_progress(Progress::HoldsBack);
+        self.scope.hold_failure().await?;
+        self.working = None;
+        self.dropped = Dropped::Nothing;
+        Ok(())
     }
 
     /// Waits for the turn of a result, which has a position in the listing or takes the next one.

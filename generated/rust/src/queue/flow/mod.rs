@@ -8,8 +8,10 @@
 
 mod call;
 pub(crate) mod failure;
+mod held;
 mod names;
 mod order;
+mod running;
 pub(crate) mod scope;
 mod send;
 pub(crate) mod step;

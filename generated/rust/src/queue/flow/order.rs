@@ -14,7 +14,7 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use tokio::sync::oneshot;
 
-use super::scope::{Ended, Scope};
+use super::scope::{Ended, Scope, State};
 use crate::base::codec::Record;
 use crate::base::error::{Error, failure};
 use crate::base::mutex::lock;
@@ -34,11 +34,28 @@ const YIELDS_MAX: u32 = 32;
 pub(super) struct Order {
     /// The calls that have a result, by its position.
     ready: BTreeMap<usize, Waker>,
-    /// The position whose call may return. If that call is not being polled, the offer passes to the next.
-    offered: Option<usize>,
+    /// The turn whose call may return. If that call is not being polled, the offer passes to the next.
+    pub offered: Option<Turn>,
     writes: VecDeque<(Write, oneshot::Sender<Written>)>,
     /// The listed large values that calls have reached, by their positions. Each is fetched before its turn.
     unfetched: BTreeMap<usize, Unfetched>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Turn {
+    /// The result at this position.
+    Result(usize),
+    /// The held failure with this number.
+    Failure(usize),
+}
+
+impl State {
+    /// Takes a turn and counts its result as returned. False: that turn is not on offer.
+    pub(super) fn accept(&mut self, turn: Turn) -> bool {
+        let accepted = self.order.offered.take_if(|offered| *offered == turn).is_some();
+        self.returned += usize::from(accepted);
+        accepted
+    }
 }
 
 struct Unfetched {
@@ -113,8 +130,7 @@ impl Scope {
     pub(super) async fn turn(&self, position: usize) {
         poll_fn(|context| {
             self.update(|state| {
-                if state.order.offered.take_if(|offered| *offered == position).is_some() {
-                    state.returned += 1;
+                if state.accept(Turn::Result(position)) {
                     return Poll::Ready(());
                 }
                 state.order.ready.insert(position, context.waker().clone());
@@ -144,24 +160,31 @@ impl Scope {
         self.answer(answered)
     }
 
-    async fn answer<T>(&self, answered: oneshot::Receiver<T>) -> Result<T, Ended> {
+    pub(super) async fn answer<T>(&self, answered: oneshot::Receiver<T>) -> Result<T, Ended> {
         answered.await.map_err(|_| self.end(failure(Code::RequestCancelled, "the flow has ended")))
     }
 
-    /// Offers turns and performs writes until it is dropped. After the scope's end it still stores values.
+    /// Offers turns and performs writes until it is dropped. Held failures come last, because any other result may make
+    /// the code begin another call. After the scope's end it still stores values.
     pub(super) async fn serve(&self, activity: &Activity) {
         let mut position = self.listed.len();
         loop {
             self.until(|state| {
-                state.order.offered.is_some() || !state.order.ready.is_empty() || !state.order.writes.is_empty()
+                let Order { offered, ready, writes, .. } = &state.order;
+                offered.is_some() || !ready.is_empty() || !writes.is_empty() || state.can_release_failure()
             })
             .await;
             activity.idle().await;
             if self.fetch_next().await || self.offer_next() {
                 continue;
             }
-            let next = self.update(|state| state.order.writes.pop_front());
-            let Some((write, mut answer)) = next.filter(|(_, answer)| !answer.is_closed()) else { continue };
+            let Some((write, mut answer)) = self.update(|state| state.order.writes.pop_front()) else {
+                self.offer_failure();
+                continue;
+            };
+            if answer.is_closed() {
+                continue;
+            }
             let stored = match write {
                 Write::Value { step, value } => self.store_value(&step, value, &mut answer).await,
                 Write::Fetch { step, file } => unless_dropped(&mut answer, self.fetch(&step, file)).await,
@@ -198,7 +221,7 @@ impl Scope {
         });
         let Some((position, call)) = next else { return false };
         if self.check().is_ok() {
-            self.update(|state| state.order.offered = Some(position));
+            self.update(|state| state.order.offered = Some(Turn::Result(position)));
             call.wake();
         }
         true

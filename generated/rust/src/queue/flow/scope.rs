@@ -2,16 +2,19 @@
 
 //! Opens a scope, runs its code, and ends it.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::fmt::Display;
 use std::future::pending;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use tokio::sync::Notify;
 
 use super::failure::StepFailed;
+use super::held::Held;
 use super::names::Names;
 use super::order::{Activity, Order};
+use super::running::Running;
 use crate::base::clock::Once;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::mutex::lock;
@@ -50,8 +53,10 @@ pub(crate) struct Scope {
     /// The steps that the job had when the scope was opened, each with its position in the listing.
     pub(super) listed: HashMap<String, (usize, QueueStep)>,
     pub(super) ended: Once<Error>,
-    /// Asks the calls that are being polled to answer in [`State::working`].
+    /// Asks the calls that are being polled to answer in [`State::running`].
     pub(super) roll_call: Notify,
+    /// Is notified when a failure is added to [`State::held`].
+    pub(super) failure_held: Notify,
     state: Mutex<State>,
     changed: Notify,
 }
@@ -66,11 +71,13 @@ pub(super) struct State {
     pub begun: usize,
     /// How many of them had begun when the last failure was returned, whether new or replayed.
     pub begun_before_failure: usize,
-    /// The calls that may still run a function or store a value, by number, each with its last answered roll call.
-    pub working: BTreeMap<usize, u64>,
+    pub running: Running,
+    pub held: Held,
     /// The number of the last roll call.
     pub roll_calls: u64,
-    /// The scope's code no longer polls the working calls, so they cannot finish.
+    /// The earliest time for another roll call.
+    pub next_roll_call: Duration,
+    /// The scope's code no longer polls the running calls, so they cannot finish.
     pub stalled: bool,
     /// The number of results that calls have returned.
     pub returned: usize,
@@ -109,6 +116,7 @@ impl Scope {
             listed: HashMap::new(),
             ended: Once::new(),
             roll_call: Notify::new(),
+            failure_held: Notify::new(),
             state: Mutex::default(),
             changed: Notify::new(),
         };
@@ -169,6 +177,7 @@ impl Scope {
             () = Box::pin(self.finish_after_end()) => None,
             result = activity.watch(code) => Some(result),
             () = Box::pin(self.serve(&activity)) => None,
+            () = Box::pin(self.watch_held_failures()) => None,
         };
         let closed = Box::pin(self.close(matches!(result, Some(Ok(_))))).await;
         self.note_escapes();
@@ -188,7 +197,7 @@ impl Scope {
                 self.end(handler_cancelled());
             }
         }
-        let finished = self.until(|state| state.working.is_empty() || state.stalled);
+        let finished = self.until(|state| !state.running.any_active() || state.stalled);
         if self.engine().clock().at_most(QUEUE_FAILURE_JOIN_MAX, finished).await.is_none() {
             warn_of_overdue_step(&self.job, "queue_failure_join_max");
         }

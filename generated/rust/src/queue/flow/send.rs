@@ -77,7 +77,7 @@ impl Scope {
     pub async fn results(&self, number: usize, name: &str) -> Result<Vec<QueueStepJob>, Ended> {
         self.admit(name)?;
         let step = self.step_of(name, |names, name| names.results(name))?;
-        let _working = self.work(number);
+        let _working = self.work(number, &step);
         let options = QueueStepJobsOptions::default();
         let mut pages = self.client.step_jobs(self.route(), self.job.reservation.id, &step, options);
         let mut jobs = Vec::new();

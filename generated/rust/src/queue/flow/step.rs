@@ -148,7 +148,7 @@ impl Scope {
         Stored { step: call.step.clone(), value }
     }
 
-    /// Returns a new failure in its turn, and keeps it until the scope's code acts on it.
+    /// Returns a new failure once no other call is busy, and keeps it until the scope's code acts on it.
     async fn return_failure(
         &self,
         call: &mut Call<'_>,
@@ -156,7 +156,7 @@ impl Scope {
         has_own_attempts: bool,
     ) -> Result<StepFailed, Ended> {
         failed.failure.ran_for = call.ran_for();
-        call.take_turn(None).await?;
+        call.hold_failure().await?;
         let (error, is_permanent) = (StepFailed::new(&call.step, failed.failure), failed.is_final || has_own_attempts);
         let traced = failed.source.as_deref().filter(|_| self.job.consumer.options.traces);
         let traces = traced.map_or(Traces::NONE, |source| Traces::of_error(source, None));

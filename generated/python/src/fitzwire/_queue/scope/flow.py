@@ -81,13 +81,17 @@ class Flow:
         too. If it escapes the handler before that, the job is retried, or becomes a dead letter if the error was a
         `FinalError` or `attempts` was set and is used up. A stored failure that escapes makes a dead letter.
 
-        After a failure, fn first waits for the steps and sends that were running then, so that an undo cannot overtake
-        the work that it undoes.
+        A new failure is raised only when no other step or send runs. Concurrent branches therefore finish first, and an
+        `except` block knows all that it must undo. Give a timeout to a step that can hang: it delays the failure for up
+        to an hour (queue_wait_join_max), with a warning after 30 s. A branch that pauses outside a step is not waited
+        for. After any failure, fn first waits for the steps and sends that were running then.
 
         For concurrent steps, bind a loop's variable with `functools.partial`. A lambda would see its last value, and is
         rejected.
 
-        A step that the handler cancels, as `asyncio.timeout` does, must be cancelled in every later run too.
+        A step that the handler cancels, as `asyncio.timeout` does, must be cancelled in every later run too. The next
+        function waits up to 5 s for the cancelled one, and the worker warns if that still runs then. A function in
+        `asyncio.to_thread` is cancelled only after those 5 s. Other threads, as of `run_in_executor`, are not seen.
 
         attempts: How often fn is tried, with exponential backoff. The default is 3, or the job's `max_attempts` if that
         is lower. No try follows a `FinalError`.
@@ -122,7 +126,8 @@ class Flow:
 
         Until then the job is suspended, and gets back its used attempts. Running steps finish first, and no other call
         may begin during a wait. Do not race or cancel it: use the timeout, or `first`. A wait in a task that nothing
-        awaits is rejected.
+        awaits is rejected. The worker warns of one that suspends the job while another branch is paused outside a step,
+        because that branch is cancelled.
 
         The timeout counts from the first run that reaches this wait, is rounded up to milliseconds, and is at most a
         year.

@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Awaitable, Callable, Container, Coroutine
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar
 
@@ -14,6 +14,7 @@ from ..._base.error import FitzError
 from ..._base.failures import failure, invalid, is_transient, named
 from ..._gen.defaults import FLOW_SWALLOWED_ERRORS_MAX
 from ..._gen.queue import QueueOutcome
+from .background import awaits_only, is_unawaited
 from .errors import Rejected, Stopped
 
 if TYPE_CHECKING:
@@ -65,7 +66,8 @@ class Lifetime:
         self._settled_by: str | None = None  # the step whose function has done that
         self._outcome_cause: Exception | None = None
         self._callers = set[asyncio.Future[Any]]()
-        self._workers = set[asyncio.Task[None]]()
+        self._workers: dict[asyncio.Task[None], str | None] = {}  # with their steps
+        self._punctual = set[asyncio.Task[None]]()  # the workers that are not overdue
         self._changed = Bell()
 
     # Ending.
@@ -184,12 +186,12 @@ class Lifetime:
         return inside[1] if inside is not None and inside[0] is self else None
 
     def is_detached(self, task: asyncio.Task[Any] | None) -> bool:
-        """Whether a task of the scope's code runs in the background, with nothing that awaits it.
+        """Whether a task of the scope's code runs in the background, with nothing that awaits it."""
+        return self._owner is not None and task is not self._owner and is_unawaited(task)
 
-        `await`, `gather`, `wait` and `TaskGroup` all add a done-callback, which asyncio has no public way to list. A
-        task without the private attribute counts as awaited.
-        """
-        return self._owner is not None and task is not self._owner and not getattr(task, "_callbacks", True)
+    def has_code_beside(self, task: asyncio.Task[Any] | None) -> bool:
+        """Whether a task is a branch of the scope's code, and another branch awaits something other than a call."""
+        return self._owner is not None and task is not self._owner and not awaits_only(self._owner, self._callers)
 
     def spawn(self, step: str | None, work: Callable[[], Awaitable[None]]) -> asyncio.Task[None]:
         """Starts the work of a call. Its error ends the scope."""
@@ -201,15 +203,22 @@ class Lifetime:
                 self.end_for(error, step)
 
         def ended(task: asyncio.Task[None]) -> None:
-            self._workers.remove(task)
+            del self._workers[task]
+            self._punctual.discard(task)
             self._changed.ring()
             if task.cancelled():  # the event loop shuts down
                 self.end_for_cancellation()
 
         task = start(run())
         task.add_done_callback(ended)
-        self._workers.add(task)
+        self._workers[task] = step
+        self._punctual.add(task)
         return task
+
+    def note_overdue(self, steps: Container[str | None]) -> None:
+        """Notes that no wait holds back for the running work of these steps."""
+        self._punctual.difference_update(task for task, step in self._workers.items() if step in steps)
+        self._changed.ring()
 
     async def receive(self, result: asyncio.Future[T]) -> T:
         """Awaits the result of a call, unless the scope ends first."""
@@ -231,10 +240,11 @@ class Lifetime:
         for function in list(self.functions):
             self.cancel_function(function)
 
-    async def join(self, limit: Seconds, needless: Callable[[], bool]) -> bool:
+    async def join(self, limit: Seconds, needless: Callable[[], bool], overdue_too: bool = True) -> bool:
         """Waits for the work of all other calls. Returns false if the limit comes first."""
         until, own = self.clock.now() + limit, asyncio.current_task()
-        while len(self._workers) > (own in self._workers) and not needless():
+        workers = self._workers if overdue_too else self._punctual
+        while len(workers) > (own in workers) and not needless():
             if self.clock.reached(until):
                 return False
             await first(self.clock, until - self.clock.now(), self._changed.next)

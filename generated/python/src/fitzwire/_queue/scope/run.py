@@ -25,9 +25,10 @@ from ..flow import StepRequests, check_function, timeout_ms
 from .closures import Closure, Closures
 from .errors import Rejected, Stopped
 from .failures import Failures
+from .held import HeldFailures
 from .lifetime import Lifetime
 from .names import Names
-from .order import REACTION_TURNS, Order
+from .order import REACTION_PAUSE, REACTION_TURNS, Order
 from .running import Running
 from .steps import StepCall, send
 from .tries import Limits
@@ -85,13 +86,17 @@ class Run:
         reaction_turns = 0 if blocking else REACTION_TURNS  # threads do not react in turns
         self.order: Order = Order(turns_of(self.engine), reaction_turns)
         self.failures: Failures = Failures(self.life, requests)
-        self.running: Running = Running()
+        self.running: Running = Running(self.life, requests.history)
+        pause = REACTION_PAUSE if blocking else 0
+        self.held: HeldFailures = HeldFailures(self.life, self.running, self.order, requests.history, pause)
         self.storing: asyncio.Lock = asyncio.Lock()
         """Makes the broker list new values in the order in which the handler gets them."""
         self.listed: dict[str, QueueStep] = {}
         self.positions: dict[str, int] = {}
         self.waiting: str | None = None
         """The step of the wait that has not returned."""
+        self.suspended_by_thread: tuple[str, Seconds] | None = None
+        """The step and the time of a suspension by another thread than the one that has opened a blocking flow."""
         self.unbegun: list[str] = []
         """The calls whose functions could not begin, because the code had returned."""
         self._message = message
@@ -103,10 +108,19 @@ class Run:
         """Rejects a second scope or a deprecated call, and returns the error."""
         return self.life.reject(Rejected(None, defaults.FLOW_OPENED_TWICE_MESSAGE))
 
+    def _check_background_wait(self) -> None:
+        """Warns if the scope's thread continues long after a suspension. One that joins the wait continues at once."""
+        if self.suspended_by_thread is not None:
+            (step, at), self.suspended_by_thread = self.suspended_by_thread, None
+            if self.life.clock.reached(at + REACTION_PAUSE):
+                self.requests.history.suspended_in_background(step)
+
     @asynccontextmanager
     async def _calling(self, name: object, ordered: bool) -> AsyncGenerator[None]:
         """Admits a call. Apart from StepFailed, its errors end the scope, and its caller sees only a cancellation."""
         life = self.life
+        if ordered:
+            self._check_background_wait()
         try:
             life.check_live()
             if life.current_step() is not None:
@@ -163,13 +177,13 @@ class Run:
         async with self._calling(name, ordered):
             check_name(name)
             values, ms = Values(kind, self._message.route), None if timeout is None else timeout_ms("timeout", timeout)
-            return signal_of(await WaitCall(self, self.names.take(name, ordered), ms).one(name), values)
+            return signal_of(await WaitCall(self, self.names.take(name, ordered), ms, ordered).one(name), values)
 
     async def sleep(self, name: str, duration: Seconds | timedelta, ordered: bool = True) -> None:
         async with self._calling(name, ordered):
             check_name(name)
             ms = timeout_ms("duration", duration)
-            await WaitCall(self, self.names.take(name, ordered), ms).one(name)
+            await WaitCall(self, self.names.take(name, ordered), ms, ordered).one(name)
 
     async def first(
         self, names: Iterable[str], timeout: Seconds | timedelta | None, kind: object, ordered: bool = True
@@ -183,7 +197,7 @@ class Run:
         async with self._calling(own, ordered):
             values, ms = Values(kind, self._message.route), None if timeout is None else timeout_ms("timeout", timeout)
             steps = {self.names.awaitable(name): name for name in names}
-            return signal_of(await WaitCall(self, self.names.use(own, ordered), ms).first(steps, ordered), values)
+            return signal_of(await WaitCall(self, self.names.use(own, ordered), ms, ordered).first(steps), values)
 
     async def results(self, name: str, kind: object, ordered: bool = True) -> list[StepJob[Any]]:
         async with self._calling(name, ordered):
@@ -205,6 +219,7 @@ class Run:
         life.leave_block()
         try:
             if error is None:
+                self._check_background_wait()
                 await self._finish_code()
             else:
                 life.stop()

@@ -62,18 +62,18 @@ class Admission:
         self._run = run
         self._step = step
         self._failures_before = run.failures.count
-        self.number, self._barrier = run.running.begin()
+        self.number, self._barrier = run.running.begin(step)
 
     async def wait(self, function: Function) -> None:
         """Waits for the calls that were running at those failures, and stores the failures of both."""
         run, count = self._run, self._failures_before
         if (barrier := self._barrier) is not None:
+            run.running.note_behind(self.number, barrier)
             await function.hold_back(QUEUE_WAIT_JOIN_MAX, barrier.cleared)
             if not barrier.cleared.done():
                 if run.life.returned:
                     run.unbegun.append(self._step)
                     raise Stopped
-                run.requests.history.outlasted("queue_wait_join_max")
                 run.running.skip(barrier)
             await run.order.idle()  # the handler may react to their results by failing, or by cancelling this call
             function.check_wanted()
@@ -92,7 +92,7 @@ class StepCall:
         self._run = run
         self._name = name
         self._step = step
-        self._function = Function(run.life, step, fn)
+        self._function = Function(run.life, run.requests.history, step, fn)
         self._values = values
         self._limits = limits
         self._began = run.life.clock.now()
@@ -193,8 +193,7 @@ class StepCall:
         await self._admission.wait(function)
         last = await function.try_until_done(run.engine, self._limits, run.failures.unseen)
         if isinstance(last, Failure):
-            async with run.storing:  # a value in flight comes first, or this failure might make the handler cancel it
-                return run.order.offer(self._result, last)
+            return run.held.add(self._admission.number, self._result, last)
         if run.life.may_have_settled(step):
             return run.life.check_live()
         body, results_before = self._values.encode(step, last.value, value_limit(run.engine)), run.order.returned
@@ -231,7 +230,7 @@ async def send(run: Run, step: str, fn: Callable[[QueueParent], Any]) -> None:
     async def work() -> None:
         run.life.check_live()
         if not has_children(await run.requests.read_step(step)):
-            function = Function(run.life, step, partial(fn, run.requests.parent(step)))
+            function = Function(run.life, run.requests.history, step, partial(fn, run.requests.parent(step)))
             await admission.wait(function)
             sent = await function.try_once(None)
             if is_bad_request(sent.error) and has_children(await run.requests.read_step(step)):

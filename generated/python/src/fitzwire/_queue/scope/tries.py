@@ -13,6 +13,7 @@ from typing import Any
 from ..._base.clock import Seconds, first
 from ..._core.engine import Engine
 from ..._gen.defaults import FLOW_STEP_BACKOFF, QUEUE_TIMEOUT_GRACE
+from ..step_history import StepHistory
 from .errors import FinalError, Stopped, wrapped
 from .failures import Failure, raised, timed_out
 from .lifetime import INSIDE, Lifetime, start
@@ -53,8 +54,9 @@ def awaits_thread(task: asyncio.Task[Any]) -> bool:
 class Function:
     """The function of one call. Each try is a task, so that the scope can stop waiting for it."""
 
-    def __init__(self, life: Lifetime, step: str, fn: Callable[[], Any]) -> None:
+    def __init__(self, life: Lifetime, history: StepHistory, step: str, fn: Callable[[], Any]) -> None:
         self._life = life
+        self._history = history
         self._step = step
         self._fn = fn
         self._abandoned: asyncio.Future[None] = asyncio.get_running_loop().create_future()
@@ -92,14 +94,20 @@ class Function:
         life, task = self._life, start(self._call())
         life.functions.add(task)
         await first(life.clock, timeout, task, self._abandoned)
-        if late := not task.done():
-            if self.abandoned or not awaits_thread(task):
+        late = not task.done()
+        in_thread = late and awaits_thread(task)
+        if late:
+            if not in_thread:
                 life.cancel_function(task)
             await first(life.clock, QUEUE_TIMEOUT_GRACE, task)
             life.cancel_function(task)
         life.functions.discard(task)
         if not task.done():
+            if self.abandoned:  # no StepFailed tells the handler
+                self._history.outlasted_cancellation(self._step)
             return Try(timed_out=True, still_running=True)
+        if in_thread and self.abandoned and life.is_live():  # the handler acts on the cancellation, so no value counts
+            raise Stopped
         result = Try(error=asyncio.CancelledError()) if task.cancelled() else task.result()
         result.timed_out = late
         return result

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from ..._gen.defaults import FLOW_OTHER_KIND_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE, QUEUE_WAIT_JOIN_MAX
@@ -25,8 +26,9 @@ class Received(NamedTuple):
 class WaitCall:
     """One wait. It is the same whether its step is listed or not, apart from the request."""
 
-    def __init__(self, run: Run, step: str, timeout: int | None) -> None:
+    def __init__(self, run: Run, step: str, timeout: int | None, ordered: bool) -> None:
         self._run = run
+        self._ordered = ordered
         self._step = step
         self._timeout = timeout
         self._caller = asyncio.current_task()
@@ -40,7 +42,7 @@ class WaitCall:
         self._run.life.spawn(self._step, work)
         return await self._receive()
 
-    async def first(self, names: dict[str, str], ordered: bool) -> Received:
+    async def first(self, names: dict[str, str]) -> Received:
         """names has the name of each step that can win."""
 
         async def work() -> None:
@@ -49,7 +51,7 @@ class WaitCall:
                 return self._return(Received("", self._step, None))
             if (name := names.get(winner.decode(errors="replace"))) is None:
                 raise Rejected(self._step, FLOW_OTHER_KIND_MESSAGE)
-            step = self._run.names.take(name, ordered)
+            step = self._run.names.take(name, self._ordered)
             self._return(Received(name, step, await self._value(step, None)))
 
         self._run.life.spawn(self._step, work)
@@ -70,8 +72,10 @@ class WaitCall:
     async def _hold_back(self) -> None:
         """Lets running calls finish, and the handler react to them. A suspension would hide its next call or error."""
         life = self._run.life
-        if not await life.join(QUEUE_WAIT_JOIN_MAX, life.winding_down.done):
-            self._run.requests.history.outlasted("queue_wait_join_max")
+        join = partial(life.join, QUEUE_WAIT_JOIN_MAX, life.winding_down.done, overdue_too=False)
+        if not await join():
+            self._run.running.skip_busy()
+            await join()  # the handler gets the failures that were held for those calls
         await self._run.order.let_handler_run()
 
     def _check_wanted(self) -> None:
@@ -90,6 +94,12 @@ class WaitCall:
         self._check_wanted()
         if run.life.is_detached(self._caller):  # a suspension would silently cancel the code that runs meanwhile
             raise Rejected(self._step, FLOW_UNFINISHED_WAIT_MESSAGE)
+        # Valid code looks the same if it joins the wait later or through an event, so this is only reported.
+        in_background = run.life.has_code_beside(self._caller)
         reply = await run.requests.await_in_scope(step, timeout, any_of)
+        if reply.state is QueueAwaitState.SUSPENDED and in_background:
+            run.requests.history.suspended_in_background(self._step)
+        elif reply.state is QueueAwaitState.SUSPENDED and not self._ordered:
+            run.suspended_by_thread = self._step, run.life.clock.now()
         run.life.check_live()
         return None if reply.state is QueueAwaitState.TIMED_OUT else await run.requests.value_of(reply)
