@@ -592,12 +592,12 @@ func TestUndoWaitsNeitherForAbandonedStepsNorForLaterOnes(t *testing.T) {
 			loser, cancel := context.WithCancel(ctx)
 			defer cancel()
 			quoted := inBackground(func() error { return flow.Step(loser, "quote", untilCancelled, nil) })
-			_ = flow.Step(ctx, "reserve", x.effect("reserve", errDeclined), once)
 			if runs == 1 {
 				cancel()
 				<-quoted
 				return flow.Sleep(ctx, "nap", time.Hour)
 			}
+			_ = flow.Step(ctx, "reserve", x.effect("reserve", errDeclined), once)
 			mailed := inBackground(func() error {
 				return flow.Step(ctx, "mail", x.slowEffect(time.Second, "mail", nil), nil)
 			})
@@ -611,20 +611,17 @@ func TestUndoWaitsNeitherForAbandonedStepsNorForLaterOnes(t *testing.T) {
 func TestUndoContinuesWithoutAnOverdueStep(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
 		x.noteEvents(sdk.EventQueueStepOverdue)
-		consume(x.T, x.client, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
-			return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
-				inBackground(func() error { return flow.Step(ctx, "charge", untilCancelled, nil) })
-				_ = flow.Step(ctx, "reserve", x.effect("reserve", errDeclined), once)
-				began := time.Now()
-				_ = flow.Step(ctx, "refund", x.effect("refund", nil), nil)
-				_ = flow.Step(ctx, "mail", x.effect("mail", nil), nil)
-				x.note(time.Since(began).Truncate(time.Minute))
-				return nil
-			})
+		r := x.runForAnHour(func(ctx context.Context, flow *fitz.Flow) error {
+			inBackground(func() error { return flow.Step(ctx, "charge", untilCancelled, nil) })
+			abandonStep(ctx, flow, "reserve")
+			began := time.Now()
+			_ = flow.Step(ctx, "refund", x.effect("refund", nil), nil)
+			_ = flow.Step(ctx, "mail", x.effect("mail", nil), nil)
+			x.note(time.Since(began).Truncate(time.Minute))
+			return nil
 		})
-		r := fitztest.RunFlow(x, x.client, jobs, x.id, &fitztest.FlowOptions{Timeout: 3 * time.Hour})
 		overdue := fmt.Sprintf("a step of job %d has outlasted queue_wait_join_max", x.id)
-		x.want(r, "completed 0", "", "reserve", overdue, "refund", "mail", "1h0m0s")
+		x.want(r, "completed 0", "", overdue, "refund", "mail", "1h0m0s")
 	})
 }
 
@@ -636,11 +633,11 @@ func TestUndoThatIsCancelledWhileItWaitsDoesNotBegin(t *testing.T) {
 			inBackground(func() error {
 				return flow.Step(ctx, "charge", x.slowEffect(10*time.Second, "charge", nil), nil)
 			})
-			_ = flow.Step(ctx, "reserve", x.effect("reserve", errDeclined), once)
 			runs++
 			if runs > 1 {
-				return nil
+				return flow.Step(ctx, "reserve", x.effect("reserve", nil), nil)
 			}
+			abandonStep(ctx, flow, "reserve")
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
 			return flow.Send(ctx, "refund", func(context.Context, *fitz.QueueParent) error {
@@ -648,7 +645,7 @@ func TestUndoThatIsCancelledWhileItWaitsDoesNotBegin(t *testing.T) {
 				return nil
 			})
 		})
-		x.want(r, "completed 1", "", "reserve", "charge", "reserve")
+		x.want(r, "completed 1", "", "charge", "reserve")
 	})
 }
 
