@@ -102,7 +102,7 @@ type QueueConsumer struct {
 	outcomes
 	watchdog
 	logged    logLimiter
-	warned    []string // names of the events that are emitted only once
+	warned    []string // names and kinds of the events that are emitted only once
 	failure   error    // that has stopped the consumer
 	timers    []Timer  // that limit the end of the consumer
 	abandoned bool     // handlers are no longer waited for

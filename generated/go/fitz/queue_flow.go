@@ -31,6 +31,9 @@ type Flow struct {
 	opener string                    // the ID of the goroutine that runs the body
 	listed map[string]wire.QueueStep // the job's steps when the scope opened
 
+	positions    map[string]int // of the listed steps, from 1
+	lastUnfailed int            // the position of the last one without a failure
+
 	ctx     context.Context // of requests; its end cancels the running functions
 	cancel  context.CancelCauseFunc
 	active  context.Context // ends when no further try may begin
@@ -57,6 +60,10 @@ type Flow struct {
 	calls         int         // how many steps and sends have begun
 	beforeFailure int         // how many had begun when the last failure was returned
 	running       []*flowCall // for which a function may hold back, in the order of their beginning
+	branched      bool        // another goroutine than the body's has made a call
+
+	newFailures    failureHold // wait for all steps and sends
+	storedFailures failureHold // wait for those that the listing answers
 
 	background backgroundWait
 }
@@ -66,9 +73,9 @@ type Flow struct {
 // finished calls return their stored results. So put every effect, and every value that could differ between runs,
 // into a step. Call Flow once in a handler, and return its error.
 //
-// A step that has failed returns a *StepFailed, on which body may act. The function of a later step or send first waits
-// for those that were running at that failure, for at most an hour (queue_wait_join_max), so that an undo never
-// overtakes the work that it undoes.
+// A step that has failed returns a *StepFailed once no other step runs, and body may act on it. The function of a later
+// step or send first waits for those that were running when a step failed or was cancelled, for at most an hour
+// (queue_wait_join_max), so that an undo never overtakes the work that it undoes.
 //
 // Any other error of a call means that the flow has ended, and body should return it. No further step or child begins,
 // and Flow returns that error whatever body does:
@@ -129,7 +136,10 @@ func (m *QueueMessage) openFlow(ctx context.Context) (*Flow, error) {
 	f := &Flow{
 		job: d.job, queue: serviceOf[*QueueClient](d.session.engine), opener: goroutineID(),
 		listed: map[string]wire.QueueStep{}, storing: make(chan struct{}, 1), functions: map[string]bool{},
+		positions: map[string]int{},
 	}
+	f.newFailures = failureHold{flow: f, busy: map[*flowCall]bool{}}
+	f.storedFailures = failureHold{flow: f, busy: map[*flowCall]bool{}}
 	f.ctx, f.cancel = context.WithCancelCause(context.WithValue(ctx, fetchCountKey{}, &f.fetches))
 	f.active, f.stop = context.WithCancel(f.ctx)
 	if err := d.claimScope(f.reject); err != nil {
@@ -199,6 +209,7 @@ func (f *Flow) admit(ctx context.Context, name string, claim func(inOpener bool)
 	if sentence := claim(caller == f.opener); sentence != "" {
 		return 0, f.rejectLocked(name, sentence)
 	}
+	f.branched = f.branched || caller != f.opener
 	return f.failures, nil
 }
 

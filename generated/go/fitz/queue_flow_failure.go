@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -111,14 +110,19 @@ func (c *flowCall) prepareFunction() error {
 	if !c.holdsBack {
 		return f.storeFailures(c.failures)
 	}
-	f.holdBack(c.ctx, c.earlierReturned)
+	f.gate.update(func() { f.newFailures.markIdle(c) }) // an earlier call's failure must not wait for this one
+	f.holdBack(c.ctx, c.earlier, func() bool { return f.haveReturned(c.earlier) })
+	f.gate.update(func() {
+		if c.counted {
+			f.newFailures.busy[c] = true
+		}
+	})
+	f.pause(c.ctx, reactionTime)
 	if f.inactive() != nil || c.ctx.Err() != nil {
 		return nil
 	}
 	count := c.failures
 	f.gate.update(func() {
-		// An earlier call that still runs is overdue, and must not delay every later function too.
-		f.running = slices.DeleteFunc(f.running, func(other *flowCall) bool { return other.number <= c.earlier })
 		stored := f.failures - len(f.unstored)
 		for i, failure := range f.unstored {
 			if failure.call <= c.earlier {
@@ -129,10 +133,9 @@ func (c *flowCall) prepareFunction() error {
 	return f.storeFailures(count)
 }
 
-// earlierReturned reports whether the calls for which this call's function waits have returned. The lock is held.
-func (c *flowCall) earlierReturned() bool {
-	running := c.flow.running
-	return len(running) == 0 || running[0].number > c.earlier
+// haveReturned reports whether the calls up to a number have returned or are overdue. The lock is held.
+func (f *Flow) haveReturned(number int) bool {
+	return len(f.running) == 0 || f.running[0].number > number
 }
 
 // storeFailures returns once the first count failures of this run are stored. It fails if the scope has ended.

@@ -24,6 +24,10 @@ func (f *Flow) listSteps() error {
 			return f.fail("", err)
 		}
 		f.listed[step.Name] = step
+		f.positions[step.Name] = len(f.listed)
+		if !step.HasFailure {
+			f.lastUnfailed = len(f.listed)
+		}
 	}
 	return nil
 }

@@ -35,8 +35,15 @@ type StepOptions struct {
 // After the last try, or after an error that Final has marked, Step fails with a *StepFailed. If the flow then
 // continues, that failure is stored, and every later run gets it too.
 //
+// The failure is returned only after the other steps and sends, and a pause of 50 ms, so that goroutines finish their
+// steps and the flow knows all that it must undo. It therefore cancels no running step of an errgroup. Give a Timeout
+// to a step that can hang: it delays the failure for up to an hour (queue_wait_join_max), with a warning after 30
+// seconds (queue_failure_join_max). A goroutine that pauses outside a step can still continue after the failure, so
+// wait for it before you undo its work.
+//
 // If the flow's code cancels ctx, Step cancels run and returns the error of ctx. That is stored likewise: in later
-// runs, Step returns only when it is cancelled again. Prefer the option Timeout.
+// runs, Step returns only when it is cancelled again. That also happens to a step whose failure is still waiting for
+// others. Prefer the option Timeout.
 func Step[T any](
 	ctx context.Context, flow *Flow, name string, run func(context.Context) (T, error), o *StepOptions,
 ) (T, error) {
@@ -97,6 +104,8 @@ type flowCall struct {
 	number     int           // among the steps and sends of this run, from 1
 	earlier    int           // the calls up to this number began before a failure that the handler had seen
 	holdsBack  bool          // one of those calls was running when it began
+	changes    int           // of the flow's newFailures when it began
+	heldBy     *failureHold  // has its failure, or nil
 }
 
 // beginCall admits a step or send, which takes its step with claim.
@@ -110,8 +119,13 @@ func (f *Flow) beginCall(
 			f.gate.steps++
 			f.calls++
 			c.number, c.earlier = f.calls, f.beforeFailure
-			c.holdsBack = !c.earlierReturned()
+			c.holdsBack = !f.haveReturned(c.earlier)
 			f.running = append(f.running, c)
+			c.changes = f.newFailures.changes
+			f.newFailures.busy[c] = true
+			if listed := f.listed[c.step]; listed.Closed || listed.Jobs > 0 {
+				f.storedFailures.busy[c] = true
+			}
 		}
 		return sentence
 	})
@@ -127,7 +141,12 @@ func (c *flowCall) finish() {
 
 // uncount lets nothing hold back for the call any longer. The lock is held.
 func (c *flowCall) uncount() {
-	if f := c.flow; c.counted {
+	f := c.flow
+	f.newFailures.remove(c)
+	if f.storedFailures.busy[c] || c.heldBy != nil {
+		f.storedFailures.remove(c)
+	}
+	if c.counted {
 		c.counted = false
 		f.gate.steps--
 		f.running = slices.DeleteFunc(f.running, func(other *flowCall) bool { return other == c })
@@ -164,6 +183,7 @@ func (c *flowCall) checkpoint(o StepOptions, run func(context.Context) ([]byte, 
 	case step.Failure != nil && step.Failure.Abandoned:
 		return nil, c.awaitCancellation(step.Failure.RanFor)
 	case step.Failure != nil:
+		c.holdStoredFailure()
 		return nil, f.replayFailure(c.step, step.Failure)
 	case step.Value != nil:
 		return step.Value, f.deliver(c.step)

@@ -46,21 +46,25 @@ func (c *flowCall) retry(o StepOptions, run func(context.Context) ([]byte, error
 		failure = c.describe(try, o.Timeout)
 		if final || try.stillRunning || attempt == attempts {
 			failure.final = final || attempt == o.Attempts
+			c.holdNewFailure()
+			if c.ctx.Err() != nil {
+				return nil, c.abandon()
+			}
 			return nil, c.noteFailure(failure, failure.public)
 		}
 		engine := f.job.consumer.engine
-		c.pause(engine.delay(sdk.DefaultFlowStepBackoff, attempt-1))
+		f.pause(c.ctx, engine.delay(sdk.DefaultFlowStepBackoff, attempt-1))
 	}
 }
 
-// pause waits until d has passed, the call is cancelled or the scope is no longer active.
-func (c *flowCall) pause(d time.Duration) {
-	passed, stop := after(c.flow.job.consumer.engine.clock, d)
+// pause waits until d has passed, ctx is cancelled or the scope is no longer active.
+func (f *Flow) pause(ctx context.Context, d time.Duration) {
+	passed, stop := after(f.job.consumer.engine.clock, d)
 	defer stop()
 	select {
 	case <-passed:
-	case <-c.ctx.Done():
-	case <-c.flow.active.Done():
+	case <-ctx.Done():
+	case <-f.active.Done():
 	}
 }
 
@@ -87,7 +91,7 @@ func (c *flowCall) try(timeout time.Duration, run func(context.Context) ([]byte,
 	select {
 	case result = <-done:
 	case <-ctx.Done():
-		result = f.awaitCancelled(ctx, done)
+		result = c.awaitCancelled(ctx, done)
 	}
 	if ctx.Err() == nil {
 		return result
@@ -119,7 +123,8 @@ func (f *Flow) runFunction(ctx context.Context, run func(context.Context) ([]byt
 
 // awaitCancelled gives a cancelled function its grace period. That of a cancelled handler has no limit, so that it
 // occupies the handler's slot while it runs.
-func (f *Flow) awaitCancelled(ctx context.Context, done <-chan tryResult) tryResult {
+func (c *flowCall) awaitCancelled(ctx context.Context, done <-chan tryResult) tryResult {
+	f := c.flow
 	passed, stop := after(f.job.consumer.engine.clock, sdk.DefaultQueueTimeoutGrace)
 	defer stop()
 	select {
@@ -127,6 +132,8 @@ func (f *Flow) awaitCancelled(ctx context.Context, done <-chan tryResult) tryRes
 		return result
 	case <-passed:
 	}
+	const sentence = sdk.MessageFlowStillRunning
+	f.job.warnOfStep(sentence, fmt.Errorf("step %q has outlasted queue_timeout_grace. %s", c.step, sentence))
 	if f.job.ctx.Err() != nil {
 		return <-done
 	}
@@ -162,7 +169,7 @@ func (c *flowCall) awaitCancellation(ranFor time.Duration) error {
 	f.gate.update(c.uncount)
 	for again := true; again; {
 		ended := f.fetches.ended.Load()
-		c.pause(ranFor + sdk.DefaultFlowAbandonedGrace)
+		f.pause(c.ctx, ranFor+sdk.DefaultFlowAbandonedGrace)
 		again = f.fetches.begun.Load() > ended && c.ctx.Err() == nil && f.active.Err() == nil
 	}
 	if err := f.inactive(); err != nil {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -180,7 +181,8 @@ func (f *Flow) beginWait(
 		return err
 	}
 	if holdsBack {
-		f.holdBack(ctx, func() bool { return false })
+		f.holdBack(ctx, math.MaxInt, func() bool { return false })
+		f.pause(ctx, reactionTime)
 	}
 	if err := f.inactive(); err != nil {
 		return err
@@ -189,19 +191,26 @@ func (f *Flow) beginWait(
 }
 
 // holdBack returns once the running calls have returned or enough of them have, ctx is cancelled, or the scope is no
-// longer active. It calls enough with the lock.
-func (f *Flow) holdBack(ctx context.Context, enough func() bool) {
+// longer active. It calls enough with the lock. After queue_wait_join_max, nothing waits for the calls up to a number
+// again, except for those whose failure is held.
+func (f *Flow) holdBack(ctx context.Context, number int, enough func() bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(f.active, cancel)()
 	engine := f.job.consumer.engine
 	f.gate.mu.Lock()
-	overdue, _ := f.gate.join(ctx, engine, sdk.DefaultQueueWaitJoinMax, enough)
-	f.gate.mu.Unlock()
-	if overdue {
-		f.job.warnOfOverdueStep("queue_wait_join_max")
+	defer f.gate.mu.Unlock()
+	if overdue, _ := f.gate.join(ctx, engine, sdk.DefaultQueueWaitJoinMax, enough); !overdue {
+		return
 	}
-	_ = sleep(ctx, engine.clock, reactionTime) // the caller looks at both contexts
+	f.job.warnOfOverdueStep("queue_wait_join_max")
+	for _, c := range slices.Clone(f.running) {
+		if c.number <= number && c.heldBy == nil {
+			c.uncount()
+		}
+	}
+	f.gate.wake()
+	_ = f.gate.until(ctx, func() bool { return f.haveReturned(number) }) // the caller looks at both contexts
 }
 
 // await returns the result of a step from the listing if that is closed, and otherwise sends AWAIT_STEP.

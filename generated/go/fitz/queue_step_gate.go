@@ -92,9 +92,12 @@ func (j *job) finishSteps(failed bool) {
 
 // warnOfOverdueStep warns that a step has outlasted the limit of this name.
 func (d *delivery) warnOfOverdueStep(limit string) {
-	d.inHandler(func(j *job) {
-		j.warnOnce(sdk.EventQueueStepOverdue, fmt.Errorf("a step of job %d has outlasted %s", j.id, limit))
-	})
+	d.warnOfStep("", fmt.Errorf("a step of job %d has outlasted %s", d.id, limit))
+}
+
+// warnOfStep emits fitz.queue.step_overdue, once for each kind of warning.
+func (d *delivery) warnOfStep(kind string, err error) {
+	d.inHandler(func(j *job) { j.warnOnceOf(sdk.EventQueueStepOverdue, kind, err) })
 }
 
 func (g *stepGate) endWait() {
@@ -106,6 +109,11 @@ func (g *stepGate) update(change func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	change()
+	g.wake()
+}
+
+// wake wakes the callers of until. The caller holds mu.
+func (g *stepGate) wake() {
 	if g.changed != nil {
 		close(g.changed)
 		g.changed = nil

@@ -55,8 +55,13 @@ func (d *delivery) inHandler(f func(*job)) {
 
 // warnOnce emits an event with a warning, unless the consumer has emitted one of that name. The lock is held.
 func (j *job) warnOnce(event string, err error) {
-	if k := j.consumer; !slices.Contains(k.warned, event) {
-		k.warned = append(k.warned, event)
+	j.warnOnceOf(event, "", err)
+}
+
+// warnOnceOf is warnOnce for an event with several kinds, which do not suppress each other.
+func (j *job) warnOnceOf(event, kind string, err error) {
+	if k := j.consumer; !slices.Contains(k.warned, event+kind) {
+		k.warned = append(k.warned, event+kind)
 		k.engine.alert(Event{Name: event, Route: j.route, Err: err})
 	}
 }
