@@ -401,6 +401,34 @@ async def test_a_native_timeout_ends_a_step_in_every_run(site: Site, how: str) -
 
 
 @pytest.mark.asyncio
+async def test_a_timer_that_fires_in_a_slow_replay_does_not_change_the_branch(site: Site) -> None:
+    effects: list[str] = []
+    runs = 0
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        nonlocal runs
+        runs += 1
+
+        async def order(name: str, timer: asyncio.Timeout) -> None:
+            await flow.step(name, lambda: None)
+            if runs == 2:
+                site.faults.clock.advance(1)
+                timer.reschedule(0)
+
+        try:
+            async with asyncio.timeout(None) as timer:
+                await asyncio.gather(order("charge", timer), order("reserve", timer))
+        except TimeoutError:
+            await flow.step("refund", lambda: effects.append("refund"))
+        else:
+            await flow.step("ship", lambda: effects.append("ship"))
+        await flow.sleep("nap", 60)
+
+    assert (await site.finish(scoped(body))).state == "completed"
+    assert (effects, runs) == (["ship"], 3)
+
+
+@pytest.mark.asyncio
 async def test_an_abandoned_step_that_is_not_cancelled_again_is_rejected(site: Site) -> None:
     runs, resumed = 0, asyncio.Event()
 

@@ -6,13 +6,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::Context;
-use fitzwire::testing::{RunFlowOptions, run_flow};
+use fitzwire::testing::{ManualClock, RunFlowOptions, run_flow};
 use fitzwire::typed::{self, Codec};
 use fitzwire::{
     Code, Commit, ConnectOptions, ConsumeOptions, Error, FinalError, PauseOptions, QueueGetOptions, QueueJobState,
     QueueMessage, QueueSignalOptions, ReceiveOptions, SendManyOptions, SendOptions, StepFailed, StepOptions, handler,
 };
-use futures_util::future::select;
+use futures_util::future::{select, try_join};
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use tokio::sync::{Notify, mpsc};
 
@@ -498,6 +498,44 @@ async fn combinators_see_the_same_order_in_every_run() {
         assert_eq!(run(client, "").await.state, QueueJobState::Completed);
         let runs = RUNS.lock().unwrap();
         assert_eq!(*runs, [(); 4].map(|()| runs[0].clone()));
+    })
+    .await;
+}
+
+///
+#[tokio::test]
+async fn a_timer_that_fires_in_a_slow_replay_does_not_change_the_branch() {
+    static RUNS: AtomicU32 = AtomicU32::new(0);
+    static EFFECTS: Mutex<Vec<&str>> = Mutex::new(Vec::new());
+    let clock = ManualClock::default();
+    with_client(ConnectOptions::new().clock(&clock), &[], async |client| {
+        let clock = clock.clone();
+        let order = handler(async move |job: QueueMessage| {
+            let is_slow = RUNS.fetch_add(1, Relaxed) == 1;
+            job.flow(async |flow| {
+                let timer = Notify::new();
+                let step = async |name| {
+                    flow.step(name, || value(())).await?;
+                    if is_slow {
+                        clock.advance(Duration::from_secs(1));
+                        timer.notify_one();
+                    }
+                    Ok::<_, StepFailed>(())
+                };
+                let branch = tokio::select! {
+                    biased;
+                    () = timer.notified() => "refund",
+                    result = try_join(step("charge"), step("reserve")) => result.map(|_| "ship")?,
+                };
+                flow.step(branch, || value(()).inspect(|_| EFFECTS.lock().unwrap().push(branch))).await?;
+                flow.sleep("nap", HOUR).await;
+                Ok::<_, Failure>(())
+            })
+            .await
+        });
+        let _worker = client.queue().consume(JOBS, order, ConsumeOptions::default()).await.unwrap();
+        assert_eq!(run(client, "").await.state, QueueJobState::Completed);
+        assert_eq!((EFFECTS.lock().unwrap().clone(), RUNS.load(Relaxed)), (vec!["ship"], 3));
     })
     .await;
 }
