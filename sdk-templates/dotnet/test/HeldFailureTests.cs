@@ -61,6 +61,23 @@ public sealed partial class InterruptedStepTests
         Assert.Equal((QueueJobState.Completed, ""), (record.State, record.LastError));
     }
 
+    /// <summary>Is <see cref="CompleteAsync"/> with a clock that moves, so that quiet pauses end.</summary>
+    private async Task CompleteInTimeAsync(Func<Flow, Task> body)
+    {
+        Task completed = CompleteAsync(body);
+        await PassTimeUntilAsync(completed);
+        await completed;
+    }
+
+    private async Task PassTimeUntilAsync(Task task)
+    {
+        while (!task.IsCompleted)
+        {
+            await _sender.Queue.InfoAsync(Jobs);
+            _time.Advance(TimeSpan.FromMilliseconds(5));
+        }
+    }
+
     private async Task<string> NextErrorAsync() =>
         (await _log.Errors.ReadAsync().AsTask().WaitAsync(Patience)).Message;
 
@@ -159,7 +176,7 @@ public sealed partial class InterruptedStepTests
     {
         var soldOut = new WatchedException();
         var hotelBegun = new Deferred();
-        await CompleteAsync(async flow =>
+        await CompleteInTimeAsync(async flow =>
         {
             using var semaphore = new SemaphoreSlim(2);
             using var stop = new CancellationTokenSource();
@@ -208,6 +225,51 @@ public sealed partial class InterruptedStepTests
             await hotelBegun.Task;
             throw soldOut;
         }
+    }
+
+    [Fact]
+    public async Task AStoredFailureLetsAParallelLoopReplayItsOtherItems()
+    {
+        ulong id = await SendAsync();
+        List<string> lists = [];
+        Deferred booked = new(), flightCalled = new();
+        Task<QueueJobRecord> first = DeliverAsync(HandleAsync, id);
+        await PassTimeUntilAsync(first);
+        await _sender.Queue.SignalAsync(Jobs, id, "approved");
+        (booked, flightCalled) = (new(), new());
+        Task<QueueJobRecord> replay = DeliverAsync(HandleAsync, id);
+        await Task.WhenAny(booked.Task, replay).WaitAsync(Patience);
+        await PassTimeUntilAsync(replay);
+        Assert.Equal(["hotel car boat", "hotel car boat"], lists);
+
+        Task HandleAsync(QueueMessage job, CancellationToken cancelled) => job.FlowAsync(async flow =>
+        {
+            List<string> done = [];
+            string[] items = ["flight", "hotel", "car", "boat"];
+            Task bookings = Parallel.ForEachAsync(items, new ParallelOptions { MaxDegreeOfParallelism = 2 }, BookAsync);
+            await CatchAsync(bookings, () => Task.CompletedTask);
+            lists.Add(string.Join(' ', done));
+            await flow.WaitAsync("approved");
+
+            async ValueTask BookAsync(string item, CancellationToken token)
+            {
+                if (item == "flight")
+                {
+                    Task flight = flow.StepAsync(item, async _ =>
+                    {
+                        await booked.Task;
+                        throw new FinalException("sold out");
+                    });
+                    flightCalled.SetResult();
+                    await flight;
+                }
+                await flightCalled.Task;
+                await _sender.Queue.InfoAsync(Jobs, cancellationToken: CancellationToken.None); // slower than a replay
+                await flow.StepAsync(item, Done);
+                done.Add(item);
+                if (item == "boat") booked.SetResult();
+            }
+        });
     }
 
     [Theory]

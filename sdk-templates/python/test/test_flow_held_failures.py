@@ -366,6 +366,42 @@ def test_a_blocking_failure_waits_for_the_next_step_of_another_thread(broker: di
     assert (finish_blocking(broker, handle, clock=clock).state, seen) == ("completed", ["receipt", "caught"])
 
 
+def test_a_stored_failure_lets_a_pool_replay_its_other_items(broker: dict[str, str]) -> None:
+    lists, clock = list[list[str]](), ThreadClock()
+
+    def handle(job: sync.QueueMessage) -> None:
+        booked, failed = list[str](), threading.Event()
+        clock.pausing.clear()
+        with job.flow() as flow:
+
+            def book(item: str) -> None:
+                if item == "flight":
+                    try:
+                        return flow.step(item, decline if lists else partial(decline_after, failed))
+                    finally:
+                        clock.pausing.set()
+                if lists and item == "hotel":
+                    clock.pausing.wait(60)  # in the replay this thread is slower than the failure
+                flow.step(item, lambda: None)
+                booked.append(item)
+                if item == "boat":
+                    failed.set()
+                    clock.pausing.wait(60)
+                    clock.advance_from_thread(REACTION_PAUSE)
+
+            with suppress(StepFailed), ThreadPoolExecutor(2) as pool:
+                list(pool.map(book, ["flight", "hotel", "car", "boat"]))
+            lists.append(booked)
+            flow.sleep("nap", 60)
+
+    def decline_after(event: threading.Event) -> None:
+        event.wait(60)
+        decline()
+
+    assert finish_blocking(broker, handle, clock=clock).state == "completed"
+    assert lists == [["hotel", "car", "boat"]] * 2
+
+
 def test_a_lone_blocking_failure_takes_no_time(broker: dict[str, str]) -> None:
     def handle(job: sync.QueueMessage) -> None:
         with job.flow() as flow:

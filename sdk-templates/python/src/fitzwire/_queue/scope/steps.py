@@ -89,8 +89,11 @@ class Admission:
 class StepCall:
     """One call of `step`."""
 
-    def __init__(self, run: Run, name: str, step: str, fn: Callable[[], Any], values: Values, limits: Limits) -> None:
+    def __init__(
+        self, run: Run, name: str, step: str, fn: Callable[[], Any], values: Values, limits: Limits, ordered: bool
+    ) -> None:
         self._run = run
+        self._ordered = ordered
         self._name = name
         self._step = step
         self._function = Function(run.life, run.requests.history, step, fn)
@@ -171,6 +174,8 @@ class StepCall:
         if isinstance(result, Failure) and result.details.abandoned:
             self._admission.end()
             self._expect_cancellation(result.details.ran_for / SECOND_MS + FLOW_ABANDONED_GRACE)
+        elif isinstance(result, Failure) and not self._ordered:  # a pool would skip the items that it ran last time
+            self._run.held.add(self._admission.number, self._result, result)
         elif result is not None:
             self._run.order.offer(self._result, result, position)
         return result is not None
