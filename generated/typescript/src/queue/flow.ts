@@ -101,8 +101,8 @@ export class Flow {
    * The call rejects only when no other step or send runs. So the other branches of a `Promise.all` finish first, and a
    * `catch` knows all the work that it must undo. In a `Promise.race`, a slower value beats a failure. Give `timeoutMs`
    * to a step that can hang: it delays another's failure for up to an hour (queue_wait_join_max), with a warning after
-   * 30 s (queue_failure_join_max). A branch that pauses outside a step can still continue after the `catch`, so await
-   * such branches with `Promise.allSettled`.
+   * 30 s (queue_failure_join_max). A branch that has a fallback, waits for a limiter or pauses outside a step can still
+   * continue after the `catch`, so await such branches with `Promise.allSettled`.
    *
    * A stored failure is not delayed. After any failure, the function of a later step or send first waits for the calls
    * that had not returned, also for at most an hour. So an undo does not overtake the work that it undoes.

@@ -29,6 +29,9 @@ internal sealed class FlowJournal(Job job)
     /// <summary>Whether no call is queued.</summary>
     public bool IsEmpty => _ready.Count == 0;
 
+    /// <summary>Whether the call that returns next has failed.</summary>
+    public bool NextIsFailure => _ready.TryPeek(out FlowCall? call, out _) && call.Failure is not null;
+
     private Reservation Held => job.Reservation;
 
     /// <summary>Lists the job's steps.</summary>

@@ -19,6 +19,7 @@ internal sealed class FlowScope
     private readonly FlowContext _context;
     private readonly HashSet<FlowCall> _calls = []; // they have not returned
     private readonly RunningSteps _steps; // the steps and sends among them
+    private readonly QuietPause _quiet;
     private readonly List<FlowCall> _mayBeUnseen = []; // they have failed, or had not returned when the code did
     private readonly Life _open = new(); // ends with the scope or its code; nothing begins afterwards
     private readonly Life _working = new(); // ends when running functions are cancelled
@@ -40,6 +41,7 @@ internal sealed class FlowScope
         _context = new(() => job.Reservation.IsSuspended, ReportDroppedCode);
         _changed = new(Engine.Loop);
         _steps = new(job.Steps, Engine.Clock, NoticeProgress);
+        _quiet = new(Engine.Clock, NoticeProgress);
     }
 
     public Job Job { get; }
@@ -204,6 +206,7 @@ internal sealed class FlowScope
         }
         call.FailuresSeen = Journal.FailureCount;
         _calls.Add(call);
+        _quiet.Restart(call);
         _ = WorkAsync(call, async () =>
         {
             if (Inside.Value == this) throw FlowCall.Rejection(call.Name, Defaults.FlowInsideStepMessage);
@@ -243,9 +246,11 @@ internal sealed class FlowScope
         NoticeEnd();
         if (_open.IsOver) return null;
         // The code's reaction to a queued result may begin a step, so a held failure follows them all.
-        if (Journal.IsEmpty && _steps.TakeDueFailure() is { } failed) Journal.AddNew(failed);
+        if (Journal.IsEmpty && _quiet.HasPassed && _steps.TakeDueFailure() is { } failed) Journal.AddNew(failed);
+        if (Journal.NextIsFailure && !_quiet.HasPassed) return null;
         if (Journal.TakeNext() is not { } call) return null;
         _calls.Remove(call);
+        _quiet.Restart(call);
         if (call.Kind == FlowCallKind.Function) _steps.Returned(call);
         if (call.Failure is not null) _mayBeUnseen.Add(call);
         if (_wait == call) _wait = null;
@@ -419,6 +424,7 @@ internal sealed class FlowScope
         foreach (FlowCall call in _calls) _context.Post(_ => call.Throw(error), null);
         _calls.Clear();
         _steps.DropFailures();
+        _quiet.Stop();
         if (_inFlight == 0) return;
         _joinLimit = Engine.Clock.After(Defaults.QueueFailureJoinMax, () =>
         {

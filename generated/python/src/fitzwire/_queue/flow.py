@@ -185,6 +185,11 @@ class StepRequests:
             self._fetches -= 1
             self._fetched_at = self._engine.clock.now()
 
+    @property
+    def fetched_at(self) -> Seconds:
+        """When the last fetch ended."""
+        return self._fetched_at
+
     def has_fetched_after(self, instant: Seconds) -> bool:
         return self._fetches > 0 or self._fetched_at > instant
 

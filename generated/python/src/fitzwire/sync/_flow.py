@@ -100,9 +100,9 @@ class Flow(Handle[Run]):
 
         fn runs in this thread. With a timeout it runs in another one, and should check `cancelled`.
 
-        While steps or sends run in other threads, a new failure is raised only when none has run for 50 ms. A thread
-        may pause for longer between its steps, and a stored failure is raised at once. So join your threads before you
-        undo their work.
+        While steps or sends run in other threads, a failure is raised only when none has run for 50 ms. A thread may
+        pause for longer between its steps, and the flow's own thread gets a stored failure at once. So join your
+        threads before you undo their work.
         """
         closure = Closure(name, fn)
 

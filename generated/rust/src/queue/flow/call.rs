@@ -31,6 +31,9 @@ pub(super) const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(1);
 /// How many roll calls in a row they may miss. One can pass while the task is blocked.
 pub(super) const MISSED_ROLL_CALLS_MAX: u32 = 3;
 
+/// The time in which a replay decides a race of listed steps. A call that is dropped later is taken to have timed out.
+const RACE_TIME: Duration = Duration::from_millis(250);
+
 const STALLED: &str = "waits for a step that the code no longer polls, such as the loser of a race or the rest of a \
     stream. Drop that future or await it first, or race with select!";
 
@@ -170,7 +173,7 @@ impl Scope {
 /// What dropping a call means.
 enum Dropped {
     Abandons,
-    /// Its result is listed, so it has lost a race if another result was returned since it began.
+    /// Its result is listed, so it may have lost a race.
     MayAbandon,
     Nothing,
 }
@@ -283,6 +286,13 @@ impl<'a> Call<'a> {
         self.scope.reject(Some(&self.step), FLOW_NOT_ABANDONED_MESSAGE)
     }
 
+    /// Whether the call is dropped for another's result, and not by a timer that a slow replay has outlasted. That timer
+    /// did not fire in the run that stored the result, so the code must not act on it.
+    fn has_lost_race(&self) -> bool {
+        let (returned, fetched_at) = self.scope.view(|state| (state.returned, state.fetched_at));
+        returned > self.returned_before && self.scope.engine().clock().now() < self.began.max(fetched_at) + RACE_TIME
+    }
+
     /// Returns how long the call has run, as a failure stores it.
     pub fn ran_for(&self) -> u64 {
         whole_millis(self.scope.engine().clock().now().saturating_sub(self.began)).min(QUEUE_RETRY_DELAY_MS_MAX)
@@ -293,7 +303,7 @@ impl Drop for Call<'_> {
     fn drop(&mut self) {
         let abandons = match self.dropped {
             Dropped::Abandons => true,
-            Dropped::MayAbandon => self.scope.view(|state| state.returned) == self.returned_before,
+            Dropped::MayAbandon => !self.has_lost_race(),
             Dropped::Nothing => false,
         };
         self.scope.update(|state| state.names.end(self.name));

@@ -209,6 +209,8 @@ impl Scope {
         let Some(Unfetched { step, file, mut answer }) = next else { return false };
         if let Some(Ok(value)) = unless_dropped(&mut answer, self.fetch(&step, file)).await {
             let _ = answer.send(value);
+            let now = self.engine().clock().now();
+            self.update(|state| state.fetched_at = now);
         }
         true
     }

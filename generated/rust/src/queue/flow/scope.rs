@@ -81,6 +81,8 @@ pub(super) struct State {
     pub stalled: bool,
     /// The number of results that calls have returned.
     pub returned: usize,
+    /// When the fetch of a listed value last ended.
+    pub fetched_at: Duration,
     /// The step whose result was returned last.
     pub last_step: Option<String>,
     /// This run's failures in their order. The first `stored` of them are stored.

@@ -83,8 +83,9 @@ class Flow:
 
         A new failure is raised only when no other step or send runs. Concurrent branches therefore finish first, and an
         `except` block knows all that it must undo. Give a timeout to a step that can hang: it delays the failure for up
-        to an hour (queue_wait_join_max), with a warning after 30 s. A branch that pauses outside a step is not waited
-        for. After any failure, fn first waits for the steps and sends that were running then.
+        to an hour (queue_wait_join_max), with a warning after 30 s. A branch that has a fallback, waits for a semaphore
+        or pauses outside a step can continue after the `except` block, so run such branches in a `TaskGroup`. After any
+        failure, fn first waits for the steps and sends that were running then.
 
         For concurrent steps, bind a loop's variable with `functools.partial`. A lambda would see its last value, and is
         rejected.

@@ -26,7 +26,7 @@ class Held(NamedTuple):
 
 
 class HeldFailures:
-    """The new failures that the handler has not got, in the order of failing.
+    """The failures that the handler has not got, in the order of failing.
 
     One worker returns them all, so a wait holds back for them, and a cancelled call leaves no work behind.
     """
@@ -42,7 +42,8 @@ class HeldFailures:
     def add(self, call: int, result: asyncio.Future[Any], failure: Failure) -> None:
         """Holds the failure of the call with a number."""
         self._running.note_waiting(call)
-        pause = 0 if self._running.has_run_alone(call) else self._pause  # another thread may be between two steps
+        # Another thread may be between two steps, or in a replay be about to make its first call.
+        pause = 0 if self._running.has_run_alone(call) and not failure.stored else self._pause
         if not self._held:
             self._life.spawn(None, self._return_all)
         self._held.append(Held(result, failure, self._life.clock.now(), pause))

@@ -157,7 +157,8 @@ class Run:
             )
             values = Values(kind, self._message.route)
             with self._closures.using(closure):
-                return await StepCall(self, name, self.names.begin_step(name, ordered), fn, values, limits).result()
+                step = self.names.begin_step(name, ordered)
+                return await StepCall(self, name, step, fn, values, limits, ordered).result()
 
     async def send(self, name: str, fn: Callable[[QueueParent], Any], closure: Closure, ordered: bool = True) -> None:
         async with self._calling(name, ordered):

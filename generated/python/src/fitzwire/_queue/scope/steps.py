@@ -33,6 +33,9 @@ from .values import Values
 if TYPE_CHECKING:
     from .run import Run
 
+RACE_TIME: Final = 0.25
+"""The seconds in which a replay decides a race of listed steps. A later cancellation is taken for a timer's."""
+
 
 class Result(asyncio.Future[bytes | Failure]):
     """Reports its cancellation at once, because the handler's next call can begin in the same turn."""
@@ -88,8 +91,11 @@ class Admission:
 class StepCall:
     """One call of `step`."""
 
-    def __init__(self, run: Run, name: str, step: str, fn: Callable[[], Any], values: Values, limits: Limits) -> None:
+    def __init__(
+        self, run: Run, name: str, step: str, fn: Callable[[], Any], values: Values, limits: Limits, ordered: bool
+    ) -> None:
         self._run = run
+        self._ordered = ordered
         self._name = name
         self._step = step
         self._function = Function(run.life, run.requests.history, step, fn)
@@ -140,17 +146,25 @@ class StepCall:
         if self._result.on_cancel is None:
             return
         self._finish()
-        lost_race = self._worker is None and run.order.returned > self._results_before
         if not run.life.is_live():
             return
         if self._stop_timer is not None:  # an earlier run has stored this failure
             return run.running.note_failure()
-        if lost_race:
+        if self._has_lost_race():
             return
         self._function.abandon()
         cancelled = abandoned(run.life.clock.now() - self._began)
         run.running.note_failure()
         run.failures.add(Failure(self._step, cancelled, unwinding=self._worker), self._admission.number, run.order.last)
+
+    def _has_lost_race(self) -> bool:
+        """Whether a listed step is cancelled for another's result, and not by a timer that a slow replay has outlasted.
+
+        That timer did not fire in the run that stored the result, so the handler must not act on it.
+        """
+        run = self._run
+        in_time = not run.life.clock.reached(max(self._began, run.requests.fetched_at) + RACE_TIME)
+        return self._worker is None and run.order.returned > self._results_before and in_time
 
     def _answer(self, stored: QueueStep, position: int | None) -> bool:
         """Offers a step's stored result. Returns false if it has none."""
@@ -162,6 +176,8 @@ class StepCall:
         if isinstance(result, Failure) and result.details.abandoned:
             self._admission.end()
             self._expect_cancellation(result.details.ran_for / SECOND_MS + FLOW_ABANDONED_GRACE)
+        elif isinstance(result, Failure) and not self._ordered:  # a pool would skip the items that it ran last time
+            self._run.held.add(self._admission.number, self._result, result)
         elif result is not None:
             self._run.order.offer(self._result, result, position)
         return result is not None
