@@ -235,7 +235,7 @@ public sealed partial class InterruptedStepTests
         Deferred booked = new(), flightCalled = new();
         Task<QueueJobRecord> first = DeliverAsync(HandleAsync, id);
         await PassTimeUntilAsync(first);
-        await _sender.Queue.SignalAsync(Jobs, id, "approved");
+        await _sender.Queue.SignalAsync(Jobs, id, "approved", "true"u8.ToArray());
         (booked, flightCalled) = (new(), new());
         Task<QueueJobRecord> replay = DeliverAsync(HandleAsync, id);
         await Task.WhenAny(booked.Task, replay).WaitAsync(Patience);
