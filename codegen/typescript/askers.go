@@ -33,25 +33,15 @@ func checkBodies(m *descriptor.Method) error {
 	return nil
 }
 
-// resends reports whether a method is resent after a lost session, like a send with a key.
-func resends(m *descriptor.Method) bool { return m.Domain.Name == "queue" && len(m.Idempotent) > 0 }
-
-// checkResending reports such a method that no function of the SDK would resend.
-func checkResending(m *descriptor.Method) error {
-	if resends(m) && largeValueKey(m.Request) == "" && !m.SendsMessages() {
-		return descriptor.Errorf(m.Pos, "the TypeScript SDK resends only queue methods with a value or with messages")
-	}
-	return nil
-}
-
 // asker returns the function that carries out a method, and its arguments after the signal. The list of files never
 // shows: that function fills or reads it.
 func (f *file) asker(m *descriptor.Method) (function string, arguments []string) {
 	if m.Attaches() {
 		arguments = append(arguments, "options.attachment")
 	}
+	resends := m.Domain.Name == "queue" && len(m.Idempotent) > 0 // like a send with a key
 	switch body, value := bodyOf(m.Request), largeValueKey(m.Request); {
-	case value != "" && resends(m):
+	case value != "" && resends:
 		return f.use(valuesModule, "askWithValue"), []string{value, f.use("../durable/resend.js", "exchangeKeyed")}
 	case value != "":
 		return f.use(valuesModule, "askWithValue"), []string{value}
@@ -69,6 +59,8 @@ func (f *file) asker(m *descriptor.Method) (function string, arguments []string)
 		return f.use("../transfer/bodies.js", "askBody"), []string{"($r) => $r." + property(filesOf(m.Reply))}
 	case m.WaitsForWriter:
 		return f.use("../durable/writing.js", "askWriting"), nil
+	case resends:
+		return f.use("../durable/resend.js", "askResending"), nil
 	}
 	return f.use("../core/method.js", "ask"), nil
 }

@@ -1,7 +1,6 @@
 package typescript
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -19,7 +18,7 @@ func (f *file) methods(d *descriptor.Domain) error {
 		f.declare(t)
 	}
 	for _, m := range d.Methods() {
-		if err := cmp.Or(checkBodies(m), checkResending(m)); err != nil {
+		if err := checkBodies(m); err != nil {
 			return err
 		}
 		f.options(m)

@@ -7,6 +7,17 @@ import type { Operation } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
 import { queueKeyedResendMs, retryBackoff } from '../gen/defaults.js';
 
+/** Is `ask` for an idempotent request. */
+export function askResending<Q, A>(
+  engine: Engine,
+  op: Operation<Q, A>,
+  route: string,
+  make: () => Q,
+  signal: AbortSignal | undefined,
+): Promise<A> {
+  return engine.operation(op, route, () => exchangeKeyed(engine, op, make(), signal));
+}
+
 /**
  * Is `exchangeKeyed` that outlasts any outage, until `cancelled` aborts. The first attempt ignores that signal, and an
  * error response ends the attempts, so that a full quota stalls nothing in silence (Q-155).
