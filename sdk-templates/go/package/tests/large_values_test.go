@@ -391,6 +391,7 @@ func TestCancellationDuringTheUploadsOfAResultIsARetry(t *testing.T) {
 		rejected := rejectReplies(x.broker, wire.TypeAttachmentCreate, 0, wire.CodeAttachmentBackendError)
 		k := consume(x.T, x.client, nil, handler)
 		must(x.T, rejected.Await(x.Context(), 2))
+		synctest.Wait() // the client has read that reply, and pauses before its next upload
 		must(x.T, errors.Join(k.Close(), k.Wait(x.Context())))
 		x.want(recordOf(x.T, x.client.Queue(), x.id), "delayed 1", "attachment.backend_error", "ran")
 	})
