@@ -4406,6 +4406,11 @@
       len(owners) > 0
     put: |-
       len(owners) > 0 && !fault("queue.blocked-retry-succeeds")
+  - file: broker/queue/deadletters.go
+    find: |-
+      newer != nil && newer.State() != backlog.Dead
+    put: |-
+      newer != nil && newer.State() != backlog.Dead && !fault("queue.blocked-retry-succeeds")
 
 - id: queue.retry-now-ends-delays
   side: broker
