@@ -68,6 +68,8 @@ defaults:
   flow_step_attempts: {value: 3, unit: attempts, clause: Q-171}   # how often a step's function is tried, unless the job has fewer attempts
   flow_step_backoff: {first: 500, cap: 30000, factor: 2, unit: ms, jitter: equal, clause: Q-171}   # the pauses between those tries
   flow_abandoned_grace: {value: 30, unit: s, clause: Q-173}       # how much later than before a handler may cancel an abandoned step
+  flow_race_time: {value: 250, unit: ms, clause: Q-173}           # in which a replay decides a race of listed steps
+  flow_reaction_pause: {value: 50, unit: ms, clause: Q-172}       # in which another thread normally reacts to a result
   flow_swallowed_errors_max: {bound: queue_steps_max}
   flow_test_timeout: {value: 30, unit: s, clause: Q-179}          # how long a test kit runs a flow
   flow_test_poll: {value: 10, unit: ms, clause: Q-179}            # how often it looks at the flow's jobs
@@ -83,7 +85,11 @@ messages:                           # what a flow's errors say after `step "NAME
   flow_during_wait: "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait"
   flow_unfinished_wait: "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several"
   flow_after_suspension: "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout"
-  flow_background_wait: "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps"
+  flow_background_wait: "has suspended the job while the flow's code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps"
+  flow_wait_in_thread: "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout"
+  flow_timer_around_wait: "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several"
+  flow_stray_branch: "has had its effect after its Promise.all or gather had failed, so an undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
+  flow_not_reached: "is stored, but the run that finished the flow did not reach it. Unless it is a signal or the handler was changed, runs have taken different paths, and may have repeated an effect. Put the time, random values and races with timers into steps"
   flow_running_twice: "is already running. Put the item's ID into the names of concurrent steps"
   flow_unordered_repeat: "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
   flow_inside_step: "is called inside the function of a step. Call it from the flow's own code"
@@ -224,6 +230,7 @@ telemetry:                          # what traces, metrics and events are called
     queue_step_repeated: {name: fitz.queue.step_repeated, doc: "A handler used the name of a step twice, and got the first result again."}
     queue_step_after_failure: {name: fitz.queue.step_after_failure, doc: "A handler began a step after another had failed, although a retry runs the failed step again."}
     queue_step_overdue: {name: fitz.queue.step_overdue, doc: "A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again."}
+    queue_step_unreached: {name: fitz.queue.step_unreached, doc: "A flow has finished without reaching a stored step, so its handler has changed or is not deterministic."}
     outbox_resent: {name: fitz.outbox.resent, doc: An outbox resends messages that may already be stored; the count is how many.}
     outbox_abandoned: {name: fitz.outbox.abandoned, doc: An outbox abandoned messages that may not be stored; the count is how many.}
     unknown_option: {name: fitz.unknown_option, doc: A JavaScript program passed an option that does not exist.}

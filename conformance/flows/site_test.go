@@ -75,6 +75,7 @@ type site struct {
 	sdk    sdk
 	broker *brokerproc.Broker
 	queue  *fitz.QueueClient
+	log    *workerLog // of the worker that was started last
 }
 
 func startSite(t *testing.T, s sdk, brokerArgs ...string) *site {
@@ -103,8 +104,9 @@ func (x *site) url() string { return "tcp://" + x.broker.Address(brokerproc.TCP)
 // startWorker returns once a worker consumes. The test shows its log if it fails.
 func (x *site) startWorker(t *testing.T) (kill func()) {
 	cmd := exec.Command(x.sdk.command[0], append(x.sdk.command[1:], x.url(), x.listener.Addr().String())...)
-	var log strings.Builder
-	cmd.Dir, cmd.Env, cmd.Stderr = root, append(os.Environ(), x.sdk.env...), &log
+	log := &workerLog{grown: make(chan struct{}, 1)}
+	x.log = log
+	cmd.Dir, cmd.Env, cmd.Stderr = root, append(os.Environ(), x.sdk.env...), log
 	_, err := cmd.StdinPipe()
 	check(t, err)
 	out, err := cmd.StdoutPipe()
@@ -117,7 +119,8 @@ func (x *site) startWorker(t *testing.T) (kill func()) {
 	t.Cleanup(func() {
 		kill()
 		if t.Failed() {
-			t.Logf("the end of the worker's log:\n%s", log.String()[max(log.Len()-4000, 0):])
+			text := log.String()
+			t.Logf("the end of the worker's log:\n%s", text[max(len(text)-4000, 0):])
 		}
 	})
 	if line, err := bufio.NewReader(out).ReadString('\n'); strings.TrimSpace(line) != "ready" {

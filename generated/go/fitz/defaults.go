@@ -59,6 +59,8 @@ const (
 	DefaultQueueFailureJoinMax       = 30 * time.Second
 	DefaultFlowStepAttempts          = 3                       // attempts, Q-171
 	DefaultFlowAbandonedGrace        = 30 * time.Second
+	DefaultFlowRaceTime              = 250 * time.Millisecond
+	DefaultFlowReactionPause         = 50 * time.Millisecond
 	DefaultFlowSwallowedErrorsMax    = bounds.QueueStepsMax
 	DefaultFlowTestTimeout           = 30 * time.Second
 	DefaultFlowTestPoll              = 10 * time.Millisecond

@@ -3,6 +3,7 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -62,11 +63,16 @@ func (d *delivery) uploadResult(
 func (d *delivery) uploadUntil(
 	ctx, trying context.Context, value []byte, isFinal func(error) bool,
 ) (wire.QueueValueFile, error) {
+	var last error // of a try that was not cancelled
 	for attempt := 0; ; attempt++ {
 		file, err := d.session.engine.uploadValue(trying, d.route, value)
-		if err == nil || d.job == nil || isFinal(err) || isContext(err) && trying.Err() != nil {
+		if isContext(err) && trying.Err() != nil {
+			return file, cmp.Or(last, err)
+		}
+		if err == nil || d.job == nil || isFinal(err) {
 			return file, err
 		}
+		last = err
 		if err := d.pauseBeforeUpload(ctx, attempt, err); err != nil {
 			return file, err
 		}

@@ -58,6 +58,8 @@ const (
 	DefaultQueueFailureJoinMax       = 30 * time.Second
 	DefaultFlowStepAttempts          = 3                       // attempts, Q-171
 	DefaultFlowAbandonedGrace        = 30 * time.Second
+	DefaultFlowRaceTime              = 250 * time.Millisecond
+	DefaultFlowReactionPause         = 50 * time.Millisecond
 	DefaultFlowSwallowedErrorsMax    = bounds.QueueStepsMax
 	DefaultFlowTestTimeout           = 30 * time.Second
 	DefaultFlowTestPoll              = 10 * time.Millisecond
@@ -121,7 +123,11 @@ const (
 	MessageFlowDuringWait      = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait"
 	MessageFlowUnfinishedWait  = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several"
 	MessageFlowAfterSuspension = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout"
-	MessageFlowBackgroundWait  = "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps"
+	MessageFlowBackgroundWait  = "has suspended the job while the flow's code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps"
+	MessageFlowWaitInThread    = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout"
+	MessageFlowTimerAroundWait = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several"
+	MessageFlowStrayBranch     = "has had its effect after its Promise.all or gather had failed, so an undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
+	MessageFlowNotReached      = "is stored, but the run that finished the flow did not reach it. Unless it is a signal or the handler was changed, runs have taken different paths, and may have repeated an effect. Put the time, random values and races with timers into steps"
 	MessageFlowRunningTwice    = "is already running. Put the item's ID into the names of concurrent steps"
 	MessageFlowUnorderedRepeat = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
 	MessageFlowInsideStep      = "is called inside the function of a step. Call it from the flow's own code"

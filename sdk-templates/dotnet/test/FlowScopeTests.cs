@@ -146,7 +146,7 @@ public sealed partial class FlowScopeTests : IAsyncLifetime
             try
             {
                 await job.FlowAsync(flow => Task.WhenAll(
-                    WatchAsync(Task.Delay(Timeout.Infinite, cancelled)), WatchAsync(flow.WaitAsync("go")), Hold(flow)));
+                    WatchAsync(flow.WaitAsync("go").WaitAsync(cancelled)), Hold(flow)));
             }
             catch (OperationCanceledException error) when (error.InnerException is JobSuspendedException)
             {
@@ -171,6 +171,39 @@ public sealed partial class FlowScopeTests : IAsyncLifetime
                 inner++;
             }
         }
+    }
+
+    [Fact]
+    public async Task APauseThatASuspensionCancelsIsReported()
+    {
+        bool continued = false;
+        await RunAsync(
+            (job, cancelled) => job.FlowAsync(async flow =>
+            {
+                _ = flow.WaitAsync("cancel");
+                await Task.Delay(Timeout.Infinite, cancelled).ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                continued = true;
+            }),
+            new() { Until = "cancel" });
+        Exception report = await _log.Errors.ReadAsync().AsTask().WaitAsync(Patience);
+        Assert.Contains($"\"cancel\" {Defaults.FlowBackgroundWaitMessage}", report.Message, StringComparison.Ordinal);
+        Assert.False(continued);
+    }
+
+    [Theory]
+    [InlineData("two")]
+    [InlineData("three")]
+    [InlineData("timeout")]
+    public async Task ATimerAroundAWaitWithoutATimeoutIsRejected(string form)
+    {
+        QueueJobRecord job = await RunAsync((job, token) => job.FlowAsync(flow => form switch
+        {
+            "two" => Task.WhenAny(flow.WaitAsync("go"), Task.Delay(Hour, token)),
+            "three" => Task.WhenAny(flow.WaitAsync("go"), Task.Delay(Hour, token), Task.Delay(2 * Hour, token)),
+            _ => (Task)flow.WaitAsync("go").WaitAsync(Hour, token),
+        }));
+        AssertDead(job, 1, $"\"go\" {Defaults.FlowTimerAroundWaitMessage}");
     }
 
     [Fact]

@@ -64,8 +64,6 @@ type Flow struct {
 
 	newFailures    failureHold // wait for all steps and sends
 	storedFailures failureHold // wait for those that the listing answers
-
-	background backgroundWait
 }
 
 // Flow runs body as the job's flow, and returns its error. A flow can save its progress, and wait for other jobs, a
@@ -154,7 +152,6 @@ func (f *Flow) close(err error) error {
 	f.gate.mu.Lock()
 	f.returned = true
 	f.stop()
-	f.reportUnawaitedLocked(err)
 	if err == nil && f.waiting != "" {
 		_ = f.rejectLocked(f.waiting, sdk.MessageFlowUnfinishedWait) // it is the cause
 	}
@@ -174,6 +171,9 @@ func (f *Flow) close(err error) error {
 	if !settledByBody && f.checkEnd() != nil {
 		return f.cause
 	}
+	if f.succeeded {
+		f.warnOfUnreachedStep()
+	}
 	return f.job.withOriginalErrors(err)
 }
 
@@ -184,9 +184,6 @@ func (f *Flow) admit(ctx context.Context, name string, claim func(inOpener bool)
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
 	if err := f.checkActive(); err != nil {
-		if caller == f.opener {
-			f.noteReactionLocked(name, sdk.MessageFlowAfterSuspension)
-		}
 		f.swallowed++
 		if f.swallowed == 1 {
 			f.reportUnseenLocked(ctx, name, nil)

@@ -117,7 +117,7 @@ func (c *flowCall) prepareFunction() error {
 			f.newFailures.busy[c] = true
 		}
 	})
-	f.pause(c.ctx, reactionTime)
+	f.pause(c.ctx, sdk.DefaultFlowReactionPause)
 	if f.inactive() != nil || c.ctx.Err() != nil {
 		return nil
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
-// fullPauses is how many held failures get all of reactionTime. Later pauses shrink, so that they add up to three
-// seconds for a thousand failures.
+// fullPauses is how many held failures get all of flow_reaction_pause. Later pauses shrink, so that they add up to
+// three seconds for a thousand failures.
 const fullPauses = 10
 
 // failureHold delays failures until none of its calls is busy, so that the handler knows all the work that it must undo
@@ -109,7 +109,7 @@ func (h *failureHold) review() {
 	}
 	first, clock := h.held[0], f.job.consumer.engine.clock
 	now := clock.Now()
-	due := h.changedAt + reactionTime*fullPauses/time.Duration(max(fullPauses, h.returned+1))
+	due := h.changedAt + sdk.DefaultFlowReactionPause*fullPauses/time.Duration(max(fullPauses, h.returned+1))
 	warnAt, limit := first.since+sdk.DefaultQueueFailureJoinMax, first.since+sdk.DefaultQueueWaitJoinMax
 	switch {
 	case len(h.busy) == 0 && now >= due:

@@ -15,10 +15,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// reactionTime is how long a call that has held back lets other goroutines react to their steps. Go cannot tell when
-// they are idle, and a suspension would hide a step's failure until the wait is over.
-const reactionTime = 50 * time.Millisecond
-
 // FlowSignal is what has ended a wait in time: a signal, or the end of children.
 type FlowSignal[T any] struct {
 	// Name is the name that the flow has waited for, without a count.
@@ -38,7 +34,7 @@ type FlowSignal[T any] struct {
 // If the signal has not arrived, the job is suspended, and Wait fails with job.suspended. Steps that other goroutines
 // have begun finish first, for at most an hour (queue_wait_join_max). No call may begin during a wait, so wait for one
 // thing after another, or use First. A wait cannot watch for a signal in the background, because nothing runs while
-// the job is suspended.
+// the job is suspended. The worker therefore warns of a suspension by another goroutine than the flow's own.
 func Wait[T any](ctx context.Context, flow *Flow, name string, timeout time.Duration) (*FlowSignal[T], error) {
 	return WaitWith(ctx, flow, name, flowCodec[T]{}, timeout)
 }
@@ -169,7 +165,7 @@ func (f *Flow) beginWait(
 	}
 	deadline, _ := ctx.Deadline()
 	if ofRun, _ := f.ctx.Deadline(); !w.timed && !deadline.IsZero() && !deadline.Equal(ofRun) {
-		return f.reject(w.name, "has a context with a deadline, which cannot end a wait. Give the wait a timeout instead")
+		return f.reject(w.name, sdk.MessageFlowTimerAroundWait)
 	}
 	holdsBack := false
 	_, err = f.admit(ctx, w.name, func(inOpener bool) (sentence string) {
@@ -182,7 +178,8 @@ func (f *Flow) beginWait(
 	}
 	if holdsBack {
 		f.holdBack(ctx, math.MaxInt, func() bool { return false })
-		f.pause(ctx, reactionTime)
+		// Go cannot tell when other goroutines have reacted to their steps, and a suspension would hide a failure.
+		f.pause(ctx, sdk.DefaultFlowReactionPause)
 	}
 	if err := f.inactive(); err != nil {
 		return err
@@ -240,16 +237,27 @@ func (f *Flow) await(w flowWait) (waitResult, error) {
 		Name: w.step, Timeout: ceilMs(max(w.timeout, 0)), HasTimeout: w.timed, Any: w.anyOf, HasAny: w.anyOf != nil,
 		ResetAttempts: true, HasResetAttempts: true,
 	})
+	if CodeOf(err) == sdk.CodeJobSuspended && goroutineID() != f.opener {
+		f.warnOfWaitInGoroutine(w.step)
+	}
 	if err != nil {
 		return waitResult{}, f.failToRead(w.step, err)
 	}
 	return waitResult{w.name, w.step, value, !done}, nil
 }
 
+// warnOfWaitInGoroutine reports a suspension that may have cut off a timer or other work. Go cannot tell whether the
+// body only awaits that goroutine, so a worker reports it once.
+func (f *Flow) warnOfWaitInGoroutine(step string) {
+	f.job.inHandler(func(j *job) {
+		j.warnOnce(sdk.EventQueueHandlerFailed, fmt.Errorf("job %d: step %q %s", j.id, step, sdk.MessageFlowWaitInThread))
+	})
+}
+
 // endWait lets calls begin again, if the wait has a result.
 func (f *Flow) endWait(result waitResult, err error) (waitResult, error) {
 	if err != nil {
-		return result, f.noteSuspension(err)
+		return result, err
 	}
 	f.gate.update(func() { f.waiting = "" })
 	return result, f.deliver(result.step)

@@ -6,19 +6,18 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 
 import anyio
 import pytest
 from faults import Faults
-from test_flow_held_failures import ThreadClock
 from test_flow_interruptions import errors
 from test_flow_scope import Site, finish_blocking, hang, scoped, site  # noqa: F401  # pyright: ignore[reportUnusedImport]
 
 from fitzwire import Flow, QueueMessage, sync
 from fitzwire._gen import defaults
 
-REPORT = f'other code of its flow was running: step "cancel" {defaults.FLOW_UNFINISHED_WAIT_MESSAGE}'
+REPORT = f'step "cancel" {defaults.FLOW_BACKGROUND_WAIT_MESSAGE}'
 
 Branch = Callable[[], Awaitable[None]]
 
@@ -146,7 +145,7 @@ async def test_a_wait_is_reported_only_if_other_code_is_paused(
 ) -> None:
     async def body(flow: Flow, _: QueueMessage) -> None:
         async def listen() -> None:
-            await flow.wait("cancel")
+            await flow.wait("cancel", 600)
 
         await shape(listen, hang if paused else lambda: asyncio.sleep(0))
 
@@ -176,20 +175,72 @@ async def test_a_wait_in_the_flows_own_task_is_not_reported(site: Site) -> None:
     assert ((await site.deliver_once(scoped(body)))[0].state, errors(site.faults, "handler_failed")) == ("blocked", [])
 
 
-@pytest.mark.parametrize("then", ["step", "return"])
-@pytest.mark.parametrize("pause", [0, 1])
-def test_a_wait_in_a_thread_is_reported_if_the_flow_continues_later(
-    broker: dict[str, str], then: str, pause: int
+async def under_timeout(wait: Branch) -> None:
+    async with asyncio.timeout(600):
+        await wait()
+
+
+async def under_timeout_in_group(wait: Branch) -> None:
+    async with asyncio.timeout(600), asyncio.TaskGroup() as group:
+        group.create_task(call(wait))
+
+
+async def under_wait_for_itself(wait: Branch) -> None:
+    await asyncio.wait_for(wait(), 600)
+
+
+async def under_wait(wait: Branch) -> None:
+    await asyncio.wait([asyncio.create_task(call(wait))], timeout=600)
+
+
+async def under_anyio_timer(wait: Branch) -> None:
+    with anyio.move_on_after(600):
+        await wait()
+
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize(
+    "shape", [under_timeout, under_timeout_in_group, under_wait_for_itself, under_wait, under_anyio_timer]
+)
+async def test_a_timer_around_a_wait_without_a_timeout_is_rejected(
+    site: Site, shape: Callable[[Branch], Awaitable[None]]
 ) -> None:
-    clock, faults = ThreadClock(), Faults()
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        async def wait() -> None:
+            await flow.wait("go")
+
+        await shape(wait)
+
+    record, _ = await site.deliver_once(scoped(body))
+    assert (record.state, record.last_error) == ("dead", f'step "go" {defaults.FLOW_TIMER_AROUND_WAIT_MESSAGE}')
+
+
+@pytest.mark.asyncio
+async def test_timers_that_are_not_around_the_wait_are_allowed(site: Site) -> None:
+    async def handle(job: QueueMessage) -> None:
+        with anyio.move_on_after(600):
+            async with asyncio.timeout(600), job.flow() as flow:
+                async with asyncio.timeout(600) as ended:
+                    await flow.step("mail", lambda: None)
+                assert not ended.expired()
+                async with asyncio.timeout(None):
+                    await asyncio.wait_for(flow.wait("go"), None)
+
+    assert ((await site.deliver_once(handle))[0].state, errors(site.faults, "handler_failed")) == ("blocked", [])
+
+
+@pytest.mark.parametrize("in_pool", [False, True])
+def test_a_wait_in_another_thread_is_reported_once(broker: dict[str, str], in_pool: bool) -> None:
+    faults = Faults()
 
     def handle(job: sync.QueueMessage) -> None:
         with job.flow() as flow, ThreadPoolExecutor() as pool:
-            with suppress(BaseException):
-                pool.submit(flow.wait, "cancel", 60).result()
-            clock.advance_from_thread(pause)
-            if then == "step":
-                flow.step("ship", lambda: None)
+            for name in ("first", "second"):
+                if in_pool:
+                    pool.submit(flow.wait, name, 60).result(timeout=600)
+                else:
+                    flow.wait(name, 60)
 
-    assert finish_blocking(broker, handle, clock=clock, hooks=faults).state == "completed"
-    assert [one.endswith(REPORT) for one in errors(faults, "handler_failed")] == [True] * pause
+    assert finish_blocking(broker, handle, hooks=faults).state == "completed"
+    report = f'step "first" {defaults.FLOW_WAIT_IN_THREAD_MESSAGE}'
+    assert [one.endswith(report) for one in errors(faults, "handler_failed")] == [True] * in_pool

@@ -5,11 +5,12 @@ from __future__ import annotations
 
 import asyncio
 import threading
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
 
+import anyio.to_thread
 import pytest
 from test_durable import route
 from test_flow_interruptions import errors
@@ -23,11 +24,11 @@ from test_flow_scope import (  # noqa: F401
     scoped,
     site,  # pyright: ignore[reportUnusedImport]
 )
+from test_flows import running
 
 from fitzwire import Flow, QueueMessage, QueueParent, StepFailed, sync
 from fitzwire._gen import defaults
 from fitzwire._gen.queue import QUEUE_FAIL_STEP
-from fitzwire._queue.scope.order import REACTION_PAUSE
 from fitzwire.testing import ManualClock
 
 
@@ -263,12 +264,66 @@ async def test_a_wait_that_reaches_its_limit_does_not_hide_a_held_failure(site: 
     assert (await delivering)[0].last_error == 'step "ship" failed: Declined: no funds'
 
 
-# Functions in `asyncio.to_thread`, whose threads a cancellation does not stop.
+# Branches that `gather` leaves running.
+
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize("cause", ["semaphore", "error", "error and rethrow"])
+@pytest.mark.parametrize("joins", [False, True])
+async def test_a_step_that_outlives_its_gather_is_reported(site: Site, cause: str, joins: bool) -> None:
+    began, caught, shipped = asyncio.Event(), asyncio.Event(), asyncio.Event()
+
+    async def ship() -> None:
+        began.set()
+        await caught.wait()
+        await after_requests(site)
+        shipped.set()
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        slots = asyncio.Semaphore(1 if cause == "semaphore" else 2)
+
+        async def pay() -> None:
+            async with slots:
+                if cause == "semaphore":
+                    await flow.step("pay", decline)
+                await began.wait()
+                raise ValueError("declined")
+
+        async def send() -> None:
+            async with slots:
+                await asyncio.gather(flow.step("ship", ship))
+
+        branches = [asyncio.create_task(pay()), asyncio.create_task(send())]
+        try:
+            await asyncio.gather(*branches)
+        except Exception:
+            caught.set()
+            if joins:
+                await asyncio.gather(*branches, return_exceptions=True)
+            if "rethrow" in cause:
+                raise
+            await flow.step("undo", shipped.wait)
+
+    async with running(site.client, scoped(body)) as run:
+        await run.ends.get()
+    reports = [one for one in errors(site.faults, "handler_failed") if defaults.FLOW_STRAY_BRANCH_MESSAGE in one]
+    assert (shipped.is_set(), ['step "ship"' in one for one in reports]) == (True, [] if joins else [True])
+
+
+# Functions in threads, which a cancellation does not stop.
+
+IN_THREAD: dict[str, Callable[[Callable[[], None]], Awaitable[object]]] = {
+    "to_thread": asyncio.to_thread,
+    "executor": lambda work: asyncio.get_running_loop().run_in_executor(None, work),
+    "gather": lambda work: asyncio.gather(asyncio.to_thread(work)),
+    "anyio": anyio.to_thread.run_sync,
+}
 
 
 @pytest.mark.asyncio
 @pytest.mark.parametrize("cause", ["failure", "error", "timeout", "timeout of a stuck thread"])
-async def test_a_refund_follows_a_charge_in_a_thread_or_a_warning(site: Site, shop: Shop, cause: str) -> None:
+@pytest.mark.parametrize("how", IN_THREAD)
+async def test_a_refund_follows_a_charge_in_a_thread_or_a_warning(site: Site, shop: Shop, cause: str, how: str) -> None:
     loop, began, release = asyncio.get_running_loop(), asyncio.Event(), threading.Event()
 
     def charge() -> None:
@@ -283,7 +338,7 @@ async def test_a_refund_follows_a_charge_in_a_thread_or_a_warning(site: Site, sh
     async def body(flow: Flow, _: QueueMessage) -> None:
         try:
             async with asyncio.timeout(None) as limit, asyncio.TaskGroup() as group:
-                group.create_task(flow.step("charge", lambda: asyncio.to_thread(charge)))
+                group.create_task(flow.step("charge", lambda: IN_THREAD[how](charge)))
                 if cause.startswith("timeout"):
                     await began.wait()
                     limit.reschedule(0)
@@ -323,7 +378,7 @@ class ThreadClock(ManualClock):
 
     def call_later(self, delay: float, callback: Callable[[], object]) -> Callable[[], None]:
         self._loop = asyncio.get_running_loop()
-        if delay == REACTION_PAUSE:
+        if delay == defaults.FLOW_REACTION_PAUSE:
             self.pausing.set()
         return super().call_later(delay, callback)
 
@@ -353,7 +408,7 @@ def test_a_blocking_failure_waits_for_the_next_step_of_another_thread(broker: di
         charged.set()
         clock.pausing.wait(60)
         flow.step("receipt", lambda: seen.append("receipt"))
-        clock.advance_from_thread(REACTION_PAUSE)
+        clock.advance_from_thread(defaults.FLOW_REACTION_PAUSE)
 
     def handle(job: sync.QueueMessage) -> None:
         with job.flow() as flow, ThreadPoolExecutor() as pool:
@@ -387,7 +442,7 @@ def test_a_stored_failure_lets_a_pool_replay_its_other_items(broker: dict[str, s
                 if item == "boat":
                     failed.set()
                     clock.pausing.wait(60)
-                    clock.advance_from_thread(REACTION_PAUSE)
+                    clock.advance_from_thread(defaults.FLOW_REACTION_PAUSE)
 
             with suppress(StepFailed), ThreadPoolExecutor(2) as pool:
                 list(pool.map(book, ["flight", "hotel", "car", "boat"]))

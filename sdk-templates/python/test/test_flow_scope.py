@@ -696,8 +696,10 @@ async def test_a_refund_that_is_left_behind_while_it_waits_is_reported(site: Sit
         returned.set()
 
     assert (await site.finish(scoped(body))).state == "completed"
-    (error,) = errors(site.faults, "handler_failed")
-    assert error == 'step "refund" has not run, because the flow\'s code returned without awaiting it'
+    assert errors(site.faults, "handler_failed") == [
+        f'step "charge" {defaults.FLOW_STRAY_BRANCH_MESSAGE}',
+        'step "refund" has not run, because the flow\'s code returned without awaiting it',
+    ]
 
 
 # Functions that capture variables.

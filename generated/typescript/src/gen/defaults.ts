@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0x470c6bae23d0160cn;
+export const specFingerprint = 0x6c6962fd197148ffn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -68,6 +68,8 @@ export const queueFailureJoinMaxMs = 30000; // Q-157
 export const flowStepAttempts = 3; // Q-171
 export const flowStepBackoff: Backoff = { firstMs: 500, capMs: 30000, factor: 2 }; // Q-171
 export const flowAbandonedGraceMs = 30000; // Q-173
+export const flowRaceTimeMs = 250; // Q-173
+export const flowReactionPauseMs = 50; // Q-172
 export const flowSwallowedErrorsMax = 1024; // queue_steps_max
 export const flowTestTimeoutMs = 30000; // Q-179
 export const flowTestPollMs = 10; // Q-179
@@ -81,7 +83,11 @@ export const observerPage = 500; // OB-12
 export const flowDuringWaitMessage = 'begins during a wait. Wait for one thing after another, use first for one of several, use a step\'s timeout for a time limit, or send children for branches that wait';
 export const flowUnfinishedWaitMessage = 'is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several';
 export const flowAfterSuspensionMessage = 'begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout';
-export const flowBackgroundWaitMessage = 'has suspended the job while the flow\'s code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps';
+export const flowBackgroundWaitMessage = 'has suspended the job while the flow\'s code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps';
+export const flowWaitInThreadMessage = 'has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow\'s own goroutine or thread, and use the wait\'s timeout';
+export const flowTimerAroundWaitMessage = 'is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several';
+export const flowStrayBranchMessage = 'has had its effect after its Promise.all or gather had failed, so an undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup';
+export const flowNotReachedMessage = 'is stored, but the run that finished the flow did not reach it. Unless it is a signal or the handler was changed, runs have taken different paths, and may have repeated an effect. Put the time, random values and races with timers into steps';
 export const flowRunningTwiceMessage = 'is already running. Put the item\'s ID into the names of concurrent steps';
 export const flowUnorderedRepeatMessage = 'is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item\'s ID into the name';
 export const flowInsideStepMessage = 'is called inside the function of a step. Call it from the flow\'s own code';

@@ -185,6 +185,7 @@ export type EventName =
   | 'fitz.queue.step_repeated'
   | 'fitz.queue.step_after_failure'
   | 'fitz.queue.step_overdue'
+  | 'fitz.queue.step_unreached'
   | 'fitz.outbox.resent'
   | 'fitz.outbox.abandoned'
   | 'fitz.unknown_option';

@@ -4,6 +4,7 @@
 // handled in every chain of `then`, `catch` and `finally`, and a failure that no chain catches is reported (Q-178).
 
 import { chainOf } from './causes.js';
+import { isCalledByRace } from './flow_awaits.js';
 import { StepFailed } from './flow_errors.js';
 
 /** The promise of a call, or one that is chained to it. */
@@ -11,12 +12,29 @@ class CallResult<T> extends Promise<T> {
   /** The code has awaited it, or has given it a callback. */
   observed = false;
   readonly #owner: FlowPromises;
+  readonly #onRace: (() => void) | undefined;
 
-  constructor(source: Promise<T>, owner: FlowPromises) {
-    super((resolve, reject) => void source.then(resolve, reject));
-    this.#owner = owner;
-    source.catch((error: unknown) => {
+  constructor(source: Promise<T>, owner: FlowPromises, onRace?: () => void) {
+    let fail: (error: unknown) => void = () => {};
+    // V8's traces follow a promise only if it has one reaction, and that is a plain `resolve`.
+    super((resolve, reject) => {
+      void source.then(resolve, (error: unknown) => {
+        reject(error);
+        fail(error);
+      });
+    });
+    fail = (error) => {
       if (owner.adopt(this, error)) super.then(undefined, () => {});
+    };
+    this.#owner = owner;
+    this.#onRace = onRace;
+    if (onRace === undefined) return;
+    // Reading this property is all that Promise.race does with such a promise before it returns.
+    Object.defineProperty(this, 'constructor', {
+      get: (): unknown => {
+        if (isCalledByRace()) onRace();
+        return CallResult;
+      },
     });
   }
 
@@ -30,7 +48,7 @@ class CallResult<T> extends Promise<T> {
     onError?: ((error: unknown) => B | PromiseLike<B>) | null,
   ): Promise<A | B> {
     this.observed = true;
-    return new CallResult(super.then(onValue, onError), this.#owner);
+    return new CallResult(super.then(onValue, onError), this.#owner, this.#onRace);
   }
 }
 
@@ -45,9 +63,12 @@ export class FlowPromises {
     this.#isEnd = isEnd;
   }
 
-  /** Returns the promise that the code gets. The run must not hold it, or a suspended scope would not be collected. */
-  watch<T>(call: Promise<T>): Promise<T> {
-    return new CallResult(call, this);
+  /**
+   * Returns the promise that the code gets, and calls `onRace` if the code races it. The run must not hold it, or a
+   * suspended scope would not be collected.
+   */
+  watch<T>(call: Promise<T>, onRace?: () => void): Promise<T> {
+    return new CallResult(call, this, onRace);
   }
 
   /** Takes over a promise's rejection and returns true, if the error is or wraps one of the flow's own. */

@@ -14,15 +14,19 @@ import {
   flowFailureHeldMessage,
   flowInsideStepMessage,
   flowOpenedTwiceMessage,
+  flowStrayBranchMessage,
   flowSwallowedErrorsMax,
+  flowTimerAroundWaitMessage,
   flowUnfinishedWaitMessage,
   queueFailureJoinMaxMs,
   queueTimeoutGraceMs,
 } from '../gen/defaults.js';
 import { chainOf } from './causes.js';
+import { awaitFlowCode, StrayBranches } from './flow_awaits.js';
 import { type Call, FlowCalls } from './flow_calls.js';
 import { StepFailed, Unreplayable } from './flow_errors.js';
 import { FlowFailures } from './flow_failures.js';
+import { FlowNames } from './flow_names.js';
 import { FlowPromises } from './flow_promises.js';
 import { FlowStore } from './flow_store.js';
 import type { Handling, QueueMessage } from './message.js';
@@ -51,6 +55,8 @@ export class FlowRun {
   readonly store: FlowStore;
   readonly failures: FlowFailures;
   readonly calls: FlowCalls;
+  readonly names: FlowNames = new FlowNames();
+  readonly branches: StrayBranches = new StrayBranches();
   readonly #handling: Handling;
   readonly #promises: FlowPromises = new FlowPromises((error) => this.#isEnd(error));
   readonly #unbegun: Set<string> = new Set(); // the names of the calls that were made after the code had returned
@@ -92,7 +98,7 @@ export class FlowRun {
     const run = async (): Promise<void> => {
       if (await this.#open()) {
         try {
-          result = { value: await code() };
+          result = { value: await awaitFlowCode(code) };
         } catch (error) {
           result = { error };
         }
@@ -111,6 +117,7 @@ export class FlowRun {
     if (this.#end !== undefined) throw this.#end.cause;
     if (result !== undefined && 'value' in result) {
       this.#reportUnseenFailures();
+      this.#warnOfUnreachedStep();
       return result.value;
     }
     const escaping = chainOf(result?.error);
@@ -124,6 +131,7 @@ export class FlowRun {
   /** Notes that the code has returned or thrown. It cannot have awaited a wait that is unfinished. */
   #codeEnded(returned: boolean): void {
     this.#returned = returned;
+    if (returned) this.branches.noteReturn();
     this.#code = returned ? 'returning' : 'closed';
     if (this.#suspended) this.#reportBackgroundWait(this.#end?.wait ?? '', flowUnfinishedWaitMessage);
     else if (returned && this.#waiting !== undefined) {
@@ -142,6 +150,11 @@ export class FlowRun {
     this.#report(new Error(`step ${quote(name)} ${sentence}`));
   }
 
+  /** Reports a step of a branch that the code no longer awaits, because its job may need a repair. */
+  reportStrayStep(step: string): void {
+    this.#report(new Error(`step ${quote(step)} ${flowStrayBranchMessage}`));
+  }
+
   /** Reports a call that is made after the code has returned, once for each name. */
   #reportUnbegun(name: string): void {
     if (this.#unbegun.has(name)) return;
@@ -153,6 +166,12 @@ export class FlowRun {
   #reportUnseenFailures(): void {
     this.#promises.reportUncaught((error) => this.#report(error));
     for (const error of this.failures.unseenErrors()) this.#report(error);
+  }
+
+  /** Names the first closed step that no call has taken, which shows that an earlier run took another path. */
+  #warnOfUnreachedStep(): void {
+    const step = [...this.store.listed.values()].find(({ name, closed }) => closed && !this.names.isTaken(name));
+    if (step !== undefined) this.#handling.warnOfUnreachedStep(step.name);
   }
 
   /** Follows the handler's return. If the flow still runs, it rejects the job and returns true. */
@@ -300,7 +319,7 @@ export class FlowRun {
    * Runs one call of the flow. `work` begins at once, and any error but its step's failure ends the scope. Waits and
    * the scope's end hold back for it until it settles or `work` ends it in `calls`.
    */
-  call<T>(name: string, work: (call: Call) => Promise<T>): Promise<T> {
+  call<T>(name: string, work: (call: Call) => Promise<T>, onRace?: () => void): Promise<T> {
     const run = async (): Promise<T> => {
       const call = this.calls.begin(name);
       try {
@@ -316,7 +335,13 @@ export class FlowRun {
         this.calls.end(call);
       }
     };
-    return this.#promises.watch(run());
+    return this.#promises.watch(run(), onRace);
+  }
+
+  /** Is `call` for a wait. One without a timeout is rejected if the code races it, because it might never end. */
+  callWait<T>(name: string, options: { timeoutMs?: unknown } | null, work: (call: Call) => Promise<T>): Promise<T> {
+    const reject = (): void => this.fail(new Unreplayable(name, flowTimerAroundWaitMessage));
+    return this.call(name, work, options?.timeoutMs === undefined ? reject : undefined);
   }
 
   /** Whether an error is the one with which calls fail after the scope or its code has ended. */

@@ -6,7 +6,13 @@ import { quote } from '../base/logging.js';
 import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { handleTraced } from '../durable/propagation.js';
-import { flowStillRunningMessage, queueKeepAfterMs, queueStepPauseMs, queueTimeoutGraceMs } from '../gen/defaults.js';
+import {
+  flowNotReachedMessage,
+  flowStillRunningMessage,
+  queueKeepAfterMs,
+  queueStepPauseMs,
+  queueTimeoutGraceMs,
+} from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
 import { isLarge } from '../transfer/values.js';
 import type { Alarm } from './alarm.js';
@@ -435,6 +441,12 @@ export class Job implements Handling {
     const error = new Error(`job ${message.id}: step ${quote(step)} was cancelled. ${flowStillRunningMessage}`);
     const warning = { name: 'fitz.queue.step_overdue', route: message.route, error } as const;
     this.#shop.reporter.report(warning, message, 'stillRunning');
+  }
+
+  warnOfUnreachedStep(step: string): void {
+    const { message } = this;
+    const error = new Error(`job ${message.id}: step ${quote(step)} ${flowNotReachedMessage}`);
+    this.#shop.reporter.report({ name: 'fitz.queue.step_unreached', route: message.route, error }, message);
   }
 
   failCancelledWait(error: Error): void {

@@ -118,6 +118,8 @@ export interface Handling extends StepSupervisor {
   flowEnded(cause: unknown): void;
   /** Reports a function that has outlasted its cancellation. It does so for every job, which may need a repair. */
   warnOfRunningFunction(step: string): void;
+  /** Reports a stored step that the finished flow has not reached, likewise for every job. */
+  warnOfUnreachedStep(step: string): void;
 }
 
 /** An error that makes the job a dead letter if it escapes the handler. */

@@ -649,54 +649,25 @@ func TestUndoThatIsCancelledWhileItWaitsDoesNotBegin(t *testing.T) {
 	})
 }
 
-// Each case is the rest of a run in which another goroutine's wait suspends the job.
-func TestWaitInTheBackgroundIsReportedUnlessItIsAwaited(t *testing.T) {
-	for name, c := range map[string]struct {
-		rest func(step func() error, waited <-chan error) error
-		seen []string
-	}{
-		"continues with steps": {func(step func() error, _ <-chan error) error {
-			pass(time.Second)
-			return errors.Join(step(), step())
-		}, []string{`step "ship" ` + sdk.MessageFlowAfterSuspension}},
-		"returns nil": {func(func() error, <-chan error) error {
-			pass(time.Second)
-			return nil
-		}, []string{`step "cancel" ` + sdk.MessageFlowUnfinishedWait}},
-		"compensates": {rest: func(step func() error, waited <-chan error) error {
-			<-waited
-			return step()
-		}},
-		"awaits late and compensates": {rest: func(step func() error, waited <-chan error) error {
-			pass(time.Second)
-			return errors.Join(<-waited, step())
-		}},
-		"ignores errors": {rest: func(step func() error, waited <-chan error) error {
-			<-waited
-			for range 3 {
-				_ = step()
-				pass(time.Second)
+func TestWaitInAnotherGoroutineIsReportedOnce(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		x.noteEvents(sdk.EventQueueHandlerFailed)
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			for _, nap := range []string{"first", "second"} {
+				select {
+				case err := <-inBackground(func() error { return flow.Sleep(ctx, nap, time.Hour) }):
+					if err != nil {
+						return err
+					}
+				case <-time.After(time.Minute):
+					x.note("timer")
+				}
 			}
 			return nil
-		}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			testFlow(t, func(x *flowTest) {
-				x.noteEvents(sdk.EventQueueHandlerFailed)
-				runs := 0
-				r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
-					runs++
-					if runs > 1 {
-						return nil
-					}
-					waited := inBackground(func() error { return flow.Sleep(ctx, "cancel", time.Hour) })
-					return c.rest(func() error { return flow.Step(ctx, "ship", x.effect("ship", nil), nil) }, waited)
-				})
-				synctest.Wait()
-				x.want(r, "completed 0", "", c.seen...)
-			})
 		})
-	}
+		synctest.Wait()
+		x.want(r, "completed 0", "", fmt.Sprintf(`job %d: step "first" %s`, x.id, sdk.MessageFlowWaitInThread))
+	})
 }
 
 func TestLateCallAfterTheBodysOwnWaitIsNotReported(t *testing.T) {

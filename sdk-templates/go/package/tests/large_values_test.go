@@ -397,6 +397,24 @@ func TestCancellationDuringTheUploadsOfAResultIsARetry(t *testing.T) {
 	})
 }
 
+//
+func TestCancellationDuringARepeatedUploadOfACommitIsARetry(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		rejectReplies(x.broker, wire.TypeAttachmentCreate, 1, wire.CodeAttachmentBackendError)
+		held := x.broker.Network().Hold(fitztest.Filter{Direction: fitztest.ToBroker, Type: wire.TypeAttachmentWrite})
+		k := consume(x.T, x.client, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
+			must(x.T, m.SetResult(largeValue))
+			return completions["Commit"](ctx, m)
+		})
+		must(x.T, held.Await(x.Context(), 1))
+		must(x.T, k.Close())
+		synctest.Wait() // the upload has noticed the cancellation
+		held.Remove()
+		must(x.T, k.Wait(x.Context()))
+		x.want(recordOf(x.T, x.client.Queue(), x.id), "delayed 1", "attachment.backend_error")
+	})
+}
+
 // the handler has looked at its context, but had returned before the cancellation.
 func TestFirstUploadOfAResultOutlastsTheCancellation(t *testing.T) {
 	testFlow(t, func(x *flowTest) {

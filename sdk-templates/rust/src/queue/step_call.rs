@@ -175,7 +175,8 @@ pub(super) fn warn_of_overdue_step(job: &Job, limit: &str) {
     warn(job, STEP_OVERDUE, &format!("a step has outlasted {limit}"));
 }
 
-fn warn(job: &Job, kind: Kind, problem: &str) {
+/// Logs the first problem of its kind that a consumer meets.
+pub(super) fn warn(job: &Job, kind: Kind, problem: &str) {
     let Reservation { route, id, attempt, .. } = &*job.reservation;
     job.consumer.log.once(kind.of(route).job(*id, *attempt).error(format_args!("job {id}: {problem}")));
 }

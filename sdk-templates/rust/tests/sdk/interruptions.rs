@@ -279,6 +279,36 @@ async fn a_wait_that_is_dropped_with_its_cancelled_handler_uses_no_attempt() {
     .await;
 }
 
+/// Q-178: the first job is correct, and the others have a timer around their sleep.
+#[cfg(feature = "typed")]
+#[tokio::test]
+async fn a_consumer_warns_once_of_a_timer_that_a_suspension_drops() {
+    let logged = World::logged(async |world| {
+        let flow = handler(async |message: QueueMessage| {
+            let code = message.flow(async |flow| {
+                if message.body.is_empty() {
+                    let mail = flow.step("mail", || async { Ok::<_, Error>(()) });
+                    tokio::join!(tokio::time::timeout(HOUR, mail), flow.sleep("correct", HOUR)).0.unwrap().unwrap();
+                } else {
+                    tokio::time::timeout(HOUR, flow.sleep("timed", HOUR)).await.unwrap();
+                }
+                Ok::<_, Error>(())
+            });
+            code.await
+        });
+        let _consumer = world.worker.queue().consume(JOBS, flow, ConsumeOptions::default()).await.unwrap();
+        for body in ["", "timer", "timer"] {
+            let (id, options) = (world.send(body).await, crate::support::flows::patient());
+            let job = fitzwire::testing::run_flow(&world.watcher, JOBS, id, options).await.unwrap();
+            assert_eq!(job.state, QueueJobState::Completed);
+        }
+    });
+    if let Some(lines) = logged.await {
+        let [line] = &lines[..] else { panic!("{lines:?}") };
+        assert!(line.contains(r#"step "timed" has suspended the job while the flow's code waited"#), "{line}");
+    }
+}
+
 #[tokio::test]
 async fn a_consumer_warns_once_of_each_mistake_with_steps() {
     let logged = World::logged(async |world| {

@@ -15,7 +15,7 @@ import type { QueueParent, QueueStepJob } from '../gen/queue_methods.js';
 import { chainOf } from './causes.js';
 import { Unreplayable } from './flow_errors.js';
 import type { NewFailure } from './flow_failures.js';
-import { FlowNames } from './flow_names.js';
+import type { FlowNames } from './flow_names.js';
 import { ResultOrder, unlisted } from './flow_order.js';
 import type { FlowRun } from './flow_run.js';
 import { checkTryOptions, tryStep } from './flow_tries.js';
@@ -77,12 +77,13 @@ type StepResult = { readonly value: StoredValue } | { readonly failure: QueueSte
  */
 export class Flow {
   readonly #run: FlowRun;
-  readonly #names: FlowNames = new FlowNames();
+  readonly #names: FlowNames;
   readonly #order: ResultOrder = new ResultOrder();
 
   /** @internal */
   constructor(run: FlowRun) {
     this.#run = run;
+    this.#names = run.names;
   }
 
   /**
@@ -100,7 +101,8 @@ export class Flow {
    * `catch` knows all the work that it must undo. In a `Promise.race`, a slower value beats a failure. Give `timeoutMs`
    * to a step that can hang: it delays another's failure for up to an hour (queue_wait_join_max), with a warning after
    * 30 s (queue_failure_join_max). A branch that has a fallback, waits for a limiter or pauses outside a step can still
-   * continue after the `catch`, so await such branches with `Promise.allSettled`.
+   * continue after the `catch`, so await such branches with `Promise.allSettled`. In Node the worker reports a step
+   * of such a branch.
    *
    * A stored failure is not delayed. After any failure, the function of a later step or send first waits for the calls
    * that had not returned, also for at most an hour. So an undo does not overtake the work that it undoes.
@@ -129,6 +131,7 @@ export class Flow {
       const prepare = run.preparation(call);
       const listed = run.store.listed.get(step);
       const rank = listed?.closed ? listed.rank : unlisted;
+      const isStray = listed?.closed ? undefined : await run.branches.watch(() => run.calls.count === 1);
       let result = resultOf(listed?.closed ? listed : await run.store.read(step));
       if (result === undefined) {
         await prepare();
@@ -137,6 +140,7 @@ export class Flow {
           await run.calls.holdFailure(call);
           this.#throwFailure(name, step, tried.failure, tried);
         }
+        if (isStray?.()) run.reportStrayStep(step);
         result = { value: await run.store.setValue(step, await values.encode(step, tried.value)) };
       } else if ('failure' in result && result.failure.abandoned) {
         run.calls.end(call);
@@ -165,6 +169,7 @@ export class Flow {
     run.check();
     this.#names.returned(name);
     run.calls.noteFailure();
+    run.branches.noteFailure();
     throw run.failures.returnFailure(step, failure, fresh);
   }
 
@@ -224,11 +229,11 @@ export class Flow {
    *
    * Until then the job is suspended: it occupies no worker, and its used attempts are reset. Running steps finish
    * first, for at most an hour (queue_wait_join_max). No other call may begin during a wait, so use `first` instead of
-   * a race.
+   * a race, and `timeoutMs` instead of a timer.
    */
   wait<T = unknown>(name: string, options: FlowWaitOptions<T> = {}): Promise<FlowSignal<T> | undefined> {
     const run = this.#run;
-    return run.call(String(name), async (call) => {
+    return run.callWait(String(name), options, async (call) => {
       const [timeout, values] = this.#readWaitOptions(options);
       const step = this.#names.wait(name);
       return await run.wait(call, step, async () => {
@@ -259,7 +264,7 @@ export class Flow {
     options: FlowWaitOptions<T> = {},
   ): Promise<FlowSignal<T, Name> | undefined> {
     const run = this.#run;
-    return run.call(`first:${String(names)}`, async (call) => {
+    return run.callWait(`first:${String(names)}`, options, async (call) => {
       const [timeout, values] = this.#readWaitOptions(options);
       const { step, candidates } = this.#names.first(names);
       return await run.wait(call, step, async () => {

@@ -49,6 +49,11 @@ export class FlowNames {
     return step;
   }
 
+  /** Reports whether a call has taken a step. The step of a commit's `after` needs none. */
+  isTaken(step: string): boolean {
+    return this.#taken.has(step) || step === 'after';
+  }
+
   returned(name: string): void {
     this.#running.delete(name);
   }

@@ -13,9 +13,6 @@ internal sealed class FlowScope
 {
     private static readonly AsyncLocal<FlowScope?> Inside = new();
 
-    /// <summary>How long after the handler's cancellation correct code may still be woken by it.</summary>
-    private static readonly TimeSpan ReactionTime = TimeSpan.FromMilliseconds(50);
-
     private readonly FlowContext _context;
     private readonly HashSet<FlowCall> _calls = []; // they have not returned
     private readonly RunningSteps _steps; // the steps and sends among them
@@ -32,7 +29,6 @@ internal sealed class FlowScope
     private int _inFlight; // calls whose function or request has not ended
     private int _lateCalls;
     private bool _reportsLateCode; // a suspension has ended the scope, and no code that continues has been reported
-    private TimeSpan? _cancelledAt; // when the handler's token has woken the code
 
     public FlowScope(Job job)
     {
@@ -47,6 +43,8 @@ internal sealed class FlowScope
     public Job Job { get; }
 
     public FlowJournal Journal { get; }
+
+    public FlowNames Names { get; } = new();
 
     public Engine Engine => Job.Reservation.Session.Engine;
 
@@ -65,12 +63,11 @@ internal sealed class FlowScope
         Job.Steps.CheckNoFlow();
         Engine.Latest!.Require(Capability.FlowScope);
         Job.Steps.RejectBesideFlow = RejectBesideFlow;
-        // This outlasts the scope. A token calls its newest callback first, so those of the code have run before it.
+        // This outlasts the scope.
         _ = Job.Working.OnCancelled(Engine.Loop, () =>
         {
             NoticeEnd();
             _working.End();
-            _cancelledAt = Engine.Clock.Now;
         });
         await WorkAsync(null, Journal.LoadAsync);
         NoticeEnd();
@@ -85,6 +82,8 @@ internal sealed class FlowScope
         _cause?.Throw();
         if (_codeError is not null) ExceptionDispatchInfo.Throw(StepFailedException.WithCauses(_codeError));
         foreach (FlowCall call in _mayBeUnseen) ReportIfUnseen(call);
+        // Such a step shows that an earlier run took another path.
+        if (Journal.ClosedSteps.FirstOrDefault(step => !Names.IsTaken(step)) is { } first) Job.Steps.NotReached(first);
     }
 
     /// <summary>Logs a step or send that has not succeeded, unless the code has awaited it .</summary>
@@ -102,15 +101,12 @@ internal sealed class FlowScope
         if (error is not null) Report(error);
     }
 
-    /// <summary>Logs code that would continue well after a suspension, as it does if its wait is not awaited.</summary>
-    private void ReportDroppedCode()
+    /// <summary>Logs code that would continue after a suspension, and so has waited for something else.</summary>
+    private void ReportDroppedCode() => Engine.Loop.Post(() => // the caller may hold any lock
     {
-        TimeSpan now = Engine.Clock.Now;
-        Engine.Loop.Post(() => // the caller may hold any lock
-        {
-            if (now - _cancelledAt > ReactionTime) ReportLateCode(_wait?.Step, Defaults.FlowBackgroundWaitMessage);
-        });
-    }
+        NoticeEnd();
+        ReportLateCode(_wait?.Step, Defaults.FlowBackgroundWaitMessage);
+    });
 
     private void ReportLateCode(string? step, string sentence)
     {
@@ -172,7 +168,7 @@ internal sealed class FlowScope
     {
         // Continuations run inline, or Task.WhenAny would choose its winner on the pool.
         var result = new TaskCompletionSource<T>();
-        var begun = new FlowCall(name ?? "", SynchronizationContext.Current == _context, Complete);
+        var begun = new FlowCall(name ?? "", SynchronizationContext.Current == _context, result.Task, Complete);
         Engine.Loop.Do(() => Begin(begun, run));
         return result.Task;
 
@@ -371,7 +367,7 @@ internal sealed class FlowScope
     {
         if (Job.Reservation.IsSuspended) _codeEnded.TrySetResult();
         if (_open.IsOver) return;
-        _reportsLateCode = Job.Reservation.IsSuspended;
+        _reportsLateCode = Job.Reservation.IsSuspended && _wait is not { IsCancellable: true };
         if (Job.Reservation.IsSuspended) End(null, StepWait.Suspension(Job.Reservation, Job, _wait?.Step ?? ""));
         else if (Job.Working.IsCancellationRequested) End(null, new OperationCanceledException(Job.Working));
         else if (Job.HasOutcome) End(null, Reservation.Stale());
@@ -421,6 +417,7 @@ internal sealed class FlowScope
         if (_open.IsOver) return;
         _open.End();
         Exception error = ErrorOfCalls;
+        if (Job.Reservation.IsSuspended) _calls.Clear(); // their code never continues
         foreach (FlowCall call in _calls) _context.Post(_ => call.Throw(error), null);
         _calls.Clear();
         _steps.DropFailures();

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x470c6bae23d0160c;
+    public const ulong SpecFingerprint = 0x6c6962fd197148ff;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -82,6 +82,8 @@ internal static class Defaults
     public static readonly Backoff FlowStepBackoff =
         new(TimeSpan.FromMilliseconds(500), TimeSpan.FromMilliseconds(30000), 2);
     public static readonly TimeSpan FlowAbandonedGrace = TimeSpan.FromMilliseconds(30000);
+    public static readonly TimeSpan FlowRaceTime = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan FlowReactionPause = TimeSpan.FromMilliseconds(50);
     public const int FlowSwallowedErrorsMax = 1024; // queue_steps_max
     public static readonly TimeSpan FlowTestTimeout = TimeSpan.FromMilliseconds(30000);
     public static readonly TimeSpan FlowTestPoll = TimeSpan.FromMilliseconds(10);
@@ -95,7 +97,11 @@ internal static class Defaults
     public const string FlowDuringWaitMessage = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait";
     public const string FlowUnfinishedWaitMessage = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several";
     public const string FlowAfterSuspensionMessage = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout";
-    public const string FlowBackgroundWaitMessage = "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps";
+    public const string FlowBackgroundWaitMessage = "has suspended the job while the flow's code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps";
+    public const string FlowWaitInThreadMessage = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout";
+    public const string FlowTimerAroundWaitMessage = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several";
+    public const string FlowStrayBranchMessage = "has had its effect after its Promise.all or gather had failed, so an undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup";
+    public const string FlowNotReachedMessage = "is stored, but the run that finished the flow did not reach it. Unless it is a signal or the handler was changed, runs have taken different paths, and may have repeated an effect. Put the time, random values and races with timers into steps";
     public const string FlowRunningTwiceMessage = "is already running. Put the item's ID into the names of concurrent steps";
     public const string FlowUnorderedRepeatMessage = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name";
     public const string FlowInsideStepMessage = "is called inside the function of a step. Call it from the flow's own code";

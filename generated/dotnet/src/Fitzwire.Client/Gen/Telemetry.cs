@@ -451,6 +451,11 @@ public static class FitzTelemetry
     /// </summary>
     public const string QueueStepOverdueEvent = "fitz.queue.step_overdue";
 
+    /// <summary>
+    /// A flow has finished without reaching a stored step, so its handler has changed or is not deterministic.
+    /// </summary>
+    public const string QueueStepUnreachedEvent = "fitz.queue.step_unreached";
+
     /// <summary>An outbox resends messages that may already be stored; the count is how many.</summary>
     public const string OutboxResentEvent = "fitz.outbox.resent";
 

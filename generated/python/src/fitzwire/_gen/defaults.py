@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0x470C6BAE23D0160C
+SPEC_FINGERPRINT: Final = 0x6C6962FD197148FF
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -72,6 +72,8 @@ QUEUE_FAILURE_JOIN_MAX: Final = 30.0  # Q-157
 FLOW_STEP_ATTEMPTS: Final = 3  # Q-171
 FLOW_STEP_BACKOFF: Final = Backoff(first=0.5, cap=30.0, factor=2)  # Q-171
 FLOW_ABANDONED_GRACE: Final = 30.0  # Q-173
+FLOW_RACE_TIME: Final = 0.25  # Q-173
+FLOW_REACTION_PAUSE: Final = 0.05  # Q-172
 FLOW_SWALLOWED_ERRORS_MAX: Final = 1024  # queue_steps_max
 FLOW_TEST_TIMEOUT: Final = 30.0  # Q-179
 FLOW_TEST_POLL: Final = 0.01  # Q-179
@@ -85,7 +87,11 @@ OBSERVER_PAGE: Final = 500  # OB-12
 FLOW_DURING_WAIT_MESSAGE: Final = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait"
 FLOW_UNFINISHED_WAIT_MESSAGE: Final = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several"
 FLOW_AFTER_SUSPENSION_MESSAGE: Final = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout"
-FLOW_BACKGROUND_WAIT_MESSAGE: Final = "has suspended the job while the flow's code waited for something else, and nothing more runs until that wait is done. Await the wait, and put other pauses and requests into steps"
+FLOW_BACKGROUND_WAIT_MESSAGE: Final = "has suspended the job while the flow's code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps"
+FLOW_WAIT_IN_THREAD_MESSAGE: Final = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout"
+FLOW_TIMER_AROUND_WAIT_MESSAGE: Final = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several"
+FLOW_STRAY_BRANCH_MESSAGE: Final = "has had its effect after its Promise.all or gather had failed, so an undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
+FLOW_NOT_REACHED_MESSAGE: Final = "is stored, but the run that finished the flow did not reach it. Unless it is a signal or the handler was changed, runs have taken different paths, and may have repeated an effect. Put the time, random values and races with timers into steps"
 FLOW_RUNNING_TWICE_MESSAGE: Final = "is already running. Put the item's ID into the names of concurrent steps"
 FLOW_UNORDERED_REPEAT_MESSAGE: Final = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
 FLOW_INSIDE_STEP_MESSAGE: Final = "is called inside the function of a step. Call it from the flow's own code"

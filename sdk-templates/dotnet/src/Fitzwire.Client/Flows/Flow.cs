@@ -141,8 +141,8 @@ public sealed class Flow
     /// <remarks>
     /// Running steps finish first. No other call may begin during a wait, so use <c>FirstAsync</c> instead of
     /// <c>Task.WhenAny</c>. A wait cannot run in the background: a call or a return during it makes the job a dead
-    /// letter, and code that pauses outside a step stops at the suspension. The worker logs that, unless the pause ends
-    /// within 50 ms or the handler's token cancels it.
+    /// letter, and code that pauses outside a step stops at the suspension. The worker logs that when the pause
+    /// ends. A timer cannot end a wait, so one without a timeout is rejected in a race or under a timer.
     /// </remarks>
     /// <param name="name">The name of the send or signal.</param>
     /// <param name="timeout">

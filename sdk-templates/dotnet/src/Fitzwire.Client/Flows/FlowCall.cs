@@ -3,8 +3,9 @@ namespace Fitzwire;
 /// <summary>One call of a flow, from its beginning until it returns.</summary>
 /// <param name="name">The name that the program has given.</param>
 /// <param name="isOrdered">Whether it was made in the flow's context.</param>
+/// <param name="task">The task that the program has got.</param>
 /// <param name="complete">Completes the program's task: with an error, or else with this call's result.</param>
-internal sealed class FlowCall(string name, bool isOrdered, Action<FlowCall, Exception?> complete)
+internal sealed class FlowCall(string name, bool isOrdered, Task task, Action<FlowCall, Exception?> complete)
 {
     /// <summary>The name without its count. For <c>first</c> it becomes the winner's.</summary>
     public string Name { get; set; } = name;
@@ -13,6 +14,11 @@ internal sealed class FlowCall(string name, bool isOrdered, Action<FlowCall, Exc
     public string Step { get; set; } = name;
 
     public bool IsOrdered => isOrdered;
+
+    public Task Task => task;
+
+    /// <summary>Whether the code awaits this wait with a token, so that the suspension itself may wake it.</summary>
+    public bool IsCancellable { get; set; }
 
     public FlowCallKind Kind { get; set; }
 

@@ -40,6 +40,9 @@ internal sealed class FlowNames
         return step;
     }
 
+    /// <summary>Whether a call has taken a step. The step of a commit's <c>After</c> needs none.</summary>
+    public bool IsTaken(string step) => _steps.Contains(step) || step == "after";
+
     /// <summary>Counts a use by a step.</summary>
     public string Step(string name, bool isOrdered)
     {

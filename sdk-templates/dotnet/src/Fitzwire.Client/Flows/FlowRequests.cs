@@ -12,7 +12,7 @@ internal sealed class FlowRequests(FlowScope scope)
     private static readonly Comparer<string> CodePointOrder = Comparer<string>.Create(
         (one, other) => Encoding.UTF8.GetBytes(one).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other)));
 
-    private readonly FlowNames _names = new();
+    private readonly FlowNames _names = scope.Names;
 
     private FlowJournal Journal => scope.Journal;
 
@@ -209,6 +209,11 @@ internal sealed class FlowRequests(FlowScope scope)
             return listed.TimedOut ? null : listed.Value ?? [];
         }
         call.FailuresSeen = Journal.FailureCount; // also those that were returned while the wait held back
+        if (timeout is null && Awaiters.IsRacedOrTimed(call.Task))
+        {
+            throw FlowCall.Rejection(call.Step, Defaults.FlowTimerAroundWaitMessage);
+        }
+        call.IsCancellable = Awaiters.IsCancellable(call.Task);
         await StoreFailuresAsync(call);
         // Only the handler's token cancels it: the answer decides whether the delivery still needs an outcome.
         return await new StepWait(Held, scope.Job, call.Step) { Any = any, ResetsAttempts = true }

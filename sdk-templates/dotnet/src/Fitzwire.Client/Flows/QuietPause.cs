@@ -1,3 +1,5 @@
+using Fitzwire.Wire;
+
 namespace Fitzwire;
 
 /// <summary>
@@ -11,8 +13,6 @@ internal sealed class QuietPause(Clock clock, Action passed)
 {
     /// <summary>How many failures get the whole pause. Later ones share about three seconds for a thousand.</summary>
     private const int FullPauses = 10;
-
-    private static readonly TimeSpan Length = TimeSpan.FromMilliseconds(50);
 
     private IDisposable? _timer;
     private bool _isNeeded;
@@ -28,7 +28,7 @@ internal sealed class QuietPause(Clock clock, Action passed)
         if (!_isNeeded) return;
         if (call.Failure is not null) _failures++;
         Stop();
-        _timer = clock.After(Length * FullPauses / Math.Max(FullPauses, _failures), () =>
+        _timer = clock.After(Defaults.FlowReactionPause * FullPauses / Math.Max(FullPauses, _failures), () =>
         {
             _timer = null;
             passed();

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from .._base.error import FitzError
 from .._base.failures import code_of, failure, invalid, is_transient
-from .._gen.defaults import FLOW_FAILURE_HELD_MESSAGE, FLOW_STILL_RUNNING_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE
+from .._gen.defaults import FLOW_FAILURE_HELD_MESSAGE, FLOW_STILL_RUNNING_MESSAGE
 
 if TYPE_CHECKING:
     from .job import Job
@@ -90,10 +90,9 @@ class StepHistory:
             text = f'step "{name}" was abandoned. {FLOW_STILL_RUNNING_MESSAGE}'
             self._job.warn("fitz.queue.step_overdue", invalid(text))
 
-    def suspended_in_background(self, name: str) -> None:
+    def suspended_in_background(self, name: str, sentence: str) -> None:
         if self._job is not None:
-            text = f"job {self._message.delivery.message_id} was suspended while other code of its flow was running"
-            text += f': step "{name}" {FLOW_UNFINISHED_WAIT_MESSAGE}'
+            text = f'job {self._message.delivery.message_id}: step "{name}" {sentence}'
             self._job.warn_once("fitz.queue.handler_failed", invalid(text))
 
     def function_returned(self, name: str) -> None:

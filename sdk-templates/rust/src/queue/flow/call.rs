@@ -15,7 +15,7 @@ use crate::core::method::whole_millis;
 use crate::generated::bounds::QUEUE_RETRY_DELAY_MS_MAX;
 use crate::generated::defaults::{
     FLOW_ABANDONED_GRACE, FLOW_DURING_WAIT_MESSAGE, FLOW_INSIDE_STEP_MESSAGE, FLOW_NOT_ABANDONED_MESSAGE,
-    QUEUE_WAIT_JOIN_MAX,
+    FLOW_RACE_TIME, QUEUE_WAIT_JOIN_MAX,
 };
 use crate::generated::queue::QueueStepFailure;
 use crate::queue::step_call::warn_of_overdue_step;
@@ -28,9 +28,6 @@ pub(super) const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How many roll calls in a row they may miss. One can pass while the task is blocked.
 pub(super) const MISSED_ROLL_CALLS_MAX: u32 = 3;
-
-/// The time in which a replay decides a race of listed steps. A call that is dropped later is taken to have timed out.
-const RACE_TIME: Duration = Duration::from_millis(250);
 
 const STALLED: &str = "waits for a step that the code no longer polls, such as the loser of a race or the rest of a \
     stream. Drop that future or await it first, or race with select!";
@@ -288,7 +285,8 @@ impl<'a> Call<'a> {
     /// did not fire in the run that stored the result, so the code must not act on it.
     fn has_lost_race(&self) -> bool {
         let (returned, fetched_at) = self.scope.view(|state| (state.returned, state.fetched_at));
-        returned > self.returned_before && self.scope.engine().clock().now() < self.began.max(fetched_at) + RACE_TIME
+        let is_in_time = self.scope.engine().clock().now() < self.began.max(fetched_at) + FLOW_RACE_TIME;
+        returned > self.returned_before && is_in_time
     }
 
     /// Returns how long the call has run, as a failure stores it.

@@ -14,3 +14,4 @@ pub(crate) mod scope;
 mod send;
 pub(crate) mod step;
 mod wait;
+mod warnings;

@@ -40,6 +40,10 @@ impl Names {
         if self.steps.insert(step.clone()) { Ok(step) } else { Err(FLOW_NAME_TAKEN_MESSAGE) }
     }
 
+    pub fn is_taken(&self, step: &str) -> bool {
+        self.steps.contains(step)
+    }
+
     fn next(&self, name: &str) -> String {
         self.uses.get(name).map_or_else(|| name.to_owned(), |uses| format!("{name}#{}", uses + 1))
     }

@@ -175,11 +175,14 @@ impl Scope {
         let result = tokio::select! {
             biased;
             () = Box::pin(self.finish_after_end()) => None,
-            result = activity.watch(code) => Some(result),
+            result = activity.watch(self.warn_of_dropped_branches(code)) => Some(result),
             () = Box::pin(self.serve(&activity)) => None,
             () = Box::pin(self.watch_held_failures()) => None,
         };
         let closed = Box::pin(self.close(matches!(result, Some(Ok(_))))).await;
+        if matches!((&result, &closed), (Some(Ok(_)), Ok(()))) {
+            self.warn_of_unreached_step();
+        }
         self.note_escapes();
         if let (Some(result), Ok(())) = (result, closed) {
             return result;

@@ -29,6 +29,9 @@ class Names:
     def _next(self, name: str) -> str:
         return f"{name}#{uses + 1}" if (uses := self._uses[name]) else name
 
+    def is_taken(self, step: str) -> bool:
+        return step in self._steps or step == AFTER
+
     def use(self, name: str, ordered: bool) -> str:
         """Counts a use, and returns its step."""
         if not ordered:

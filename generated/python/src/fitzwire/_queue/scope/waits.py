@@ -8,8 +8,16 @@ import asyncio
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
-from ..._gen.defaults import FLOW_OTHER_KIND_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE, QUEUE_WAIT_JOIN_MAX
+from ..._gen.defaults import (
+    FLOW_BACKGROUND_WAIT_MESSAGE,
+    FLOW_OTHER_KIND_MESSAGE,
+    FLOW_TIMER_AROUND_WAIT_MESSAGE,
+    FLOW_UNFINISHED_WAIT_MESSAGE,
+    FLOW_WAIT_IN_THREAD_MESSAGE,
+    QUEUE_WAIT_JOIN_MAX,
+)
 from ..._gen.queue import QueueAwaitState
+from .awaits import anyio_deadline
 from .errors import Rejected, Stopped
 
 if TYPE_CHECKING:
@@ -32,6 +40,7 @@ class WaitCall:
         self._step = step
         self._timeout = timeout
         self._caller = asyncio.current_task()
+        self._deadline = anyio_deadline()
         self._result: asyncio.Future[Received] = asyncio.get_running_loop().create_future()
 
     async def one(self, name: str) -> Received:
@@ -94,12 +103,14 @@ class WaitCall:
         self._check_wanted()
         if run.life.is_detached(self._caller):  # a suspension would silently cancel the code that runs meanwhile
             raise Rejected(self._step, FLOW_UNFINISHED_WAIT_MESSAGE)
+        if self._timeout is None and run.life.is_under_timer(self._caller, self._deadline):
+            raise Rejected(self._step, FLOW_TIMER_AROUND_WAIT_MESSAGE)
         # Valid code looks the same if it joins the wait later or through an event, so this is only reported.
         in_background = run.life.has_code_beside(self._caller)
         reply = await run.requests.await_in_scope(step, timeout, any_of)
         if reply.state is QueueAwaitState.SUSPENDED and in_background:
-            run.requests.history.suspended_in_background(self._step)
+            run.requests.history.suspended_in_background(self._step, FLOW_BACKGROUND_WAIT_MESSAGE)
         elif reply.state is QueueAwaitState.SUSPENDED and not self._ordered:
-            run.suspended_by_thread = self._step, run.life.clock.now()
+            run.requests.history.suspended_in_background(self._step, FLOW_WAIT_IN_THREAD_MESSAGE)
         run.life.check_live()
         return None if reply.state is QueueAwaitState.TIMED_OUT else await run.requests.value_of(reply)

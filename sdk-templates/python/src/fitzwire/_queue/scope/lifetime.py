@@ -12,7 +12,7 @@ from ..._base.error import FitzError
 from ..._base.failures import failure, invalid, is_transient, named
 from ..._gen.defaults import FLOW_SWALLOWED_ERRORS_MAX
 from ..._gen.queue import QueueOutcome
-from .background import awaits_only, is_unawaited
+from .awaits import anyio_deadline, awaits_only, count_timers, count_timers_between, is_unawaited
 from .errors import Rejected, Stopped
 
 if TYPE_CHECKING:
@@ -67,6 +67,14 @@ class Lifetime:
         self._workers: dict[asyncio.Task[None], str | None] = {}  # with their steps
         self._punctual = set[asyncio.Task[None]]()  # the workers that are not overdue
         self._changed = Bell()
+        # Timers around the whole scope limit one run. They can be counted only while the owner is paused.
+        self._outer_timers = 0
+        self._outer_deadline = anyio_deadline()
+        asyncio.get_running_loop().call_soon(self._count_outer_timers)
+
+    def _count_outer_timers(self) -> None:
+        if self._owner is not None:
+            self._outer_timers = count_timers(self._owner)
 
     # Ending.
 
@@ -190,6 +198,12 @@ class Lifetime:
     def has_code_beside(self, task: asyncio.Task[Any] | None) -> bool:
         """Whether a task is a branch of the scope's code, and another branch awaits something other than a call."""
         return self._owner is not None and task is not self._owner and not awaits_only(self._owner, self._callers)
+
+    def is_under_timer(self, task: asyncio.Task[Any] | None, deadline: float) -> bool:
+        """Whether the scope's code has set a timer around a paused task, whose `anyio_deadline` is given."""
+        if self._owner is None or task is None:
+            return False
+        return deadline < self._outer_deadline or count_timers_between(self._owner, task) > self._outer_timers
 
     def spawn(self, step: str | None, work: Callable[[], Awaitable[None]]) -> asyncio.Task[None]:
         """Starts the work of a call. Its error ends the scope."""

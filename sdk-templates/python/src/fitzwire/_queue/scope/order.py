@@ -16,9 +16,6 @@ REACTION_TURNS: Final = 16
 A result takes two turns to pass each nested `gather`, `wait`, `wait_for` or `TaskGroup`, and a new task takes one.
 """
 
-REACTION_PAUSE: Final = 0.05
-"""The seconds in which a thread of a blocking flow normally makes its next call. Its reaction cannot be observed."""
-
 
 class Arrival(asyncio.Future[bytes]):
     """Takes the place of a large value in the queue."""

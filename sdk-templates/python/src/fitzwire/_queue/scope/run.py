@@ -26,7 +26,7 @@ from .failures import Failures
 from .held import HeldFailures
 from .lifetime import Lifetime
 from .names import Names
-from .order import REACTION_PAUSE, REACTION_TURNS, Order
+from .order import REACTION_TURNS, Order
 from .running import Running
 from .steps import StepCall, send
 from .tries import Limits
@@ -85,7 +85,7 @@ class Run:
         self.order: Order = Order(turns_of(self.engine), reaction_turns)
         self.failures: Failures = Failures(self.life, requests)
         self.running: Running = Running(self.life, requests.history)
-        pause = REACTION_PAUSE if blocking else 0
+        pause = defaults.FLOW_REACTION_PAUSE if blocking else 0
         self.held: HeldFailures = HeldFailures(self.life, self.running, self.order, requests.history, pause)
         self.storing: asyncio.Lock = asyncio.Lock()
         """Makes the broker list new values in the order in which the handler gets them."""
@@ -93,8 +93,6 @@ class Run:
         self.positions: dict[str, int] = {}
         self.waiting: str | None = None
         """The step of the wait that has not returned."""
-        self.suspended_by_thread: tuple[str, Seconds] | None = None
-        """The step and the time of a suspension by another thread than the one that has opened a blocking flow."""
         self.unbegun: list[str] = []
         """The calls whose functions could not begin, because the code had returned."""
         self._message = message
@@ -106,19 +104,22 @@ class Run:
         """Rejects a second scope or a deprecated call, and returns the error."""
         return self.life.reject(Rejected(None, defaults.FLOW_OPENED_TWICE_MESSAGE))
 
-    def _check_background_wait(self) -> None:
-        """Warns if the scope's thread continues long after a suspension. One that joins the wait continues at once."""
-        if self.suspended_by_thread is not None:
-            (step, at), self.suspended_by_thread = self.suspended_by_thread, None
-            if self.life.clock.reached(at + REACTION_PAUSE):
-                self.requests.history.suspended_in_background(step)
+    def report_stray_step(self, step: str) -> None:
+        """Reports a step of a branch that its `gather` no longer awaits, because its job may need a repair."""
+        self._job.report_error(RuntimeError(f'step "{step}" {defaults.FLOW_STRAY_BRANCH_MESSAGE}'))
+
+    def _warn_of_unreached_step(self) -> None:
+        """Names the first closed step that no call has taken, which shows that an earlier run took another path."""
+        for name, step in self.listed.items():
+            if step.closed and not self.names.is_taken(name):
+                error = invalid(f'step "{name}" {defaults.FLOW_NOT_REACHED_MESSAGE}')
+                return self._job.warn("fitz.queue.step_unreached", error)
+        return None
 
     @asynccontextmanager
     async def _calling(self, name: object, ordered: bool) -> AsyncGenerator[None]:
         """Admits a call. Apart from StepFailed, its errors end the scope, and its caller sees only a cancellation."""
         life = self.life
-        if ordered:
-            self._check_background_wait()
         try:
             life.check_live()
             if life.current_step() is not None:
@@ -218,7 +219,6 @@ class Run:
         life.leave_block()
         try:
             if error is None:
-                self._check_background_wait()
                 await self._finish_code()
             else:
                 life.stop()
@@ -241,7 +241,7 @@ class Run:
             for name in self.unbegun:
                 text = f'step "{name}" has not run, because the flow\'s code returned without awaiting it'
                 self._job.report_error(RuntimeError(text))
-            return None
+            return self._warn_of_unreached_step()
         if self._blocking or not life.handler_cancelled:
             raise life.cause from life.cause.__cause__
         if not isinstance(error, asyncio.CancelledError):

@@ -14,6 +14,7 @@ from ..._gen.defaults import (
     FLOW_ABANDONED_GRACE,
     FLOW_NOT_ABANDONED_MESSAGE,
     FLOW_OTHER_KIND_MESSAGE,
+    FLOW_RACE_TIME,
     FLOW_SENT_IN_PART_MESSAGE,
     FLOW_SENT_NOTHING_MESSAGE,
     QUEUE_WAIT_JOIN_MAX,
@@ -22,6 +23,7 @@ from ..._gen.queue import QueueStep, QueueStepState
 from ..._gen.queue_methods import QueueParent
 from ..._transfer.values import value_limit
 from ..flow import has_value
+from .awaits import is_stray
 from .errors import Rejected, Stopped, wrapped
 from .failures import Failure, abandoned, details
 from .order import Arrival
@@ -30,9 +32,6 @@ from .values import Values
 
 if TYPE_CHECKING:
     from .run import Run
-
-RACE_TIME: Final = 0.25
-"""The seconds in which a replay decides a race of listed steps. A later cancellation is taken for a timer's."""
 
 
 class Result(asyncio.Future[bytes | Failure]):
@@ -103,6 +102,8 @@ class StepCall:
         self._admission = Admission(run, step)
         self._results_before = run.order.returned
         self._result = Result()
+        self._caller = asyncio.current_task()
+        self._was_stray = False  # when the scope's end cancelled the caller
         self._worker: asyncio.Task[None] | None = None  # a step that is answered from the listing has none
         self._stop_timer: Callable[[], None] | None = None  # for a step that an earlier run has abandoned
 
@@ -145,6 +146,7 @@ class StepCall:
             return
         self._finish()
         if not run.life.is_live():
+            self._was_stray = is_stray(self._caller)
             return
         if self._stop_timer is not None:  # an earlier run has stored this failure
             return run.running.note_failure()
@@ -161,7 +163,7 @@ class StepCall:
         That timer did not fire in the run that stored the result, so the handler must not act on it.
         """
         run = self._run
-        in_time = not run.life.clock.reached(max(self._began, run.requests.fetched_at) + RACE_TIME)
+        in_time = not run.life.clock.reached(max(self._began, run.requests.fetched_at) + FLOW_RACE_TIME)
         return self._worker is None and run.order.returned > self._results_before and in_time
 
     def _answer(self, stored: QueueStep, position: int | None) -> bool:
@@ -208,6 +210,8 @@ class StepCall:
         last = await function.try_until_done(run.engine, self._limits, run.failures.unseen)
         if isinstance(last, Failure):
             return run.held.add(self._admission.number, self._result, last)
+        if self._was_stray or is_stray(self._caller):
+            run.report_stray_step(step)
         if run.life.may_have_settled(step):
             return run.life.check_live()
         body, results_before = self._values.encode(step, last.value, value_limit(run.engine)), run.order.returned

@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
-from inspect import isawaitable, iscoroutine
+from inspect import isawaitable
 from typing import Any
 
 from ..._base.clock import Seconds, first
 from ..._core.engine import Engine
 from ..._gen.defaults import FLOW_STEP_BACKOFF, QUEUE_TIMEOUT_GRACE
 from ..step_history import StepHistory
+from .awaits import awaits_thread
 from .errors import FinalError, Stopped, wrapped
 from .failures import Failure, raised, timed_out
 from .lifetime import INSIDE, Lifetime, start
@@ -37,16 +38,6 @@ class Try:
     @property
     def succeeded(self) -> bool:
         return self.error is None and not self.still_running
-
-
-def awaits_thread(task: asyncio.Task[Any]) -> bool:
-    """Whether a task is in `asyncio.to_thread`, whose cancellation would end the task and leave the thread running."""
-    awaited: object = task.get_coro()
-    while iscoroutine(awaited):
-        if awaited.cr_code is asyncio.to_thread.__code__:
-            return True
-        awaited = awaited.cr_await
-    return False
 
 
 class Function:

@@ -1,0 +1,54 @@
+//! Reports code whose runs differ, and code that a suspension cuts off.
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::{Context, Wake, Waker};
+
+use super::scope::Scope;
+use crate::base::logging::{HANDLER_FAILED, STEP_UNREACHED};
+use crate::generated::defaults::{FLOW_BACKGROUND_WAIT_MESSAGE, FLOW_NOT_REACHED_MESSAGE};
+use crate::queue::step_call::warn;
+use crate::queue::suspension::WaitState;
+
+/// The step of the jobs that a commit's `after` names. It is done before the first run.
+const AFTER: &str = "after";
+
+/// The waker of one poll. Each future that this poll leaves pending keeps a clone.
+struct CountedWaker(Waker);
+
+impl Wake for CountedWaker {
+    fn wake(self: Arc<Self>) {
+        self.0.wake_by_ref();
+    }
+}
+
+impl Scope {
+    /// Runs the scope's code, and warns if a timer or another branch is pending when a wait suspends the job. That wait
+    /// keeps no waker. A branch may be harmless, such as one for a shutdown, so a worker warns once.
+    pub(super) async fn warn_of_dropped_branches<F: Future>(&self, code: F) -> F::Output {
+        let mut code = pin!(code);
+        poll_fn(|context| {
+            let Some(wait) = self.view(|state| state.wait.clone()) else { return code.as_mut().poll(context) };
+            let counted = Arc::new(CountedWaker(context.waker().clone()));
+            let polled = code.as_mut().poll(&mut Context::from_waker(&Waker::from(Arc::clone(&counted))));
+            if self.job.reservation.waits.state() == WaitState::Suspended && Arc::strong_count(&counted) > 1 {
+                warn(&self.job, HANDLER_FAILED, &format!("step {wait:?} {FLOW_BACKGROUND_WAIT_MESSAGE}"));
+            }
+            polled
+        })
+        .await
+    }
+
+    /// Names the first closed step that no call has taken, which shows that an earlier run took another path.
+    pub(super) fn warn_of_unreached_step(&self) {
+        let first = self.view(|state| {
+            let closed = self.listed.values().filter(|(_, step)| step.closed == Some(true) && step.name != AFTER);
+            closed.filter(|(_, step)| !state.names.is_taken(&step.name)).min_by_key(|(position, _)| position)
+        });
+        if let Some((_, step)) = first {
+            let (held, problem) = (&self.job.reservation, format!("step {:?} {FLOW_NOT_REACHED_MESSAGE}", step.name));
+            self.job.consumer.log.limited(STEP_UNREACHED.of(&held.route).job(held.id, held.attempt).error(problem));
+        }
+    }
+}
