@@ -88,8 +88,8 @@ messages:                           # what a flow's errors say after `step "NAME
   flow_background_wait: "has suspended the job while the flow's code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps"
   flow_wait_in_thread: "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout"
   flow_timer_around_wait: "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several"
-  flow_stray_branch: "has had its effect after its Promise.all or gather had failed, so an undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
-  flow_not_reached: "is stored, but the run that finished the flow did not reach it. Unless it is a signal or the handler was changed, runs have taken different paths, and may have repeated an effect. Put the time, random values and races with timers into steps"
+  flow_stray_branch: "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
+  flow_not_reached: "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps"
   flow_running_twice: "is already running. Put the item's ID into the names of concurrent steps"
   flow_unordered_repeat: "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
   flow_inside_step: "is called inside the function of a step. Call it from the flow's own code"
@@ -230,7 +230,7 @@ telemetry:                          # what traces, metrics and events are called
     queue_step_repeated: {name: fitz.queue.step_repeated, doc: "A handler used the name of a step twice, and got the first result again."}
     queue_step_after_failure: {name: fitz.queue.step_after_failure, doc: "A handler began a step after another had failed, although a retry runs the failed step again."}
     queue_step_overdue: {name: fitz.queue.step_overdue, doc: "A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again."}
-    queue_step_unreached: {name: fitz.queue.step_unreached, doc: "A flow has finished without reaching a stored step, so its handler has changed or is not deterministic."}
+    queue_step_unreached: {name: fitz.queue.step_unreached, doc: "A flow has returned or waits without having reached a stored step, so its handler has changed or is not deterministic."}
     outbox_resent: {name: fitz.outbox.resent, doc: An outbox resends messages that may already be stored; the count is how many.}
     outbox_abandoned: {name: fitz.outbox.abandoned, doc: An outbox abandoned messages that may not be stored; the count is how many.}
     unknown_option: {name: fitz.unknown_option, doc: A JavaScript program passed an option that does not exist.}

@@ -71,7 +71,7 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 		reply, omitValues := pageOfSteps(steps, now), req.OmitValues
 		steps = steps[:len(reply.Steps)]
 		if opensScope {
-			listAsNotClosed(reply.Steps, f.Flows.Untaken(j.ID))
+			listAsNotClosed(reply.Steps, f.Flows.MayBeUntaken(j.ID))
 		}
 		f.whenDurable(s, call, slices.ContainsFunc(steps, (*flow.Step).Writing), func(call peer.Call) {
 			f.answerSteps(s, call, steps, reply, omitValues)

@@ -50,11 +50,11 @@ func (l *workerLog) awaitLine(t *testing.T, text string) string {
 	}
 }
 
-// the first job takes the same path in every run, and the second renames a step.
+// the first job takes the same path in every run. The second renames a step, and then waits or returns.
 func TestAStoredStepThatIsNotReachedIsLogged(t *testing.T) {
 	eachSDK(t, func(t *testing.T, s sdk) {
 		x := startSite(t, s)
-		x.startWorker(t)
+		stop := x.startWorker(t)
 		same := x.start(t, behaviours{"ship": failForGood},
 			try(step("ship")), send("pack", x.child(succeed)), wait("pack"), first("yes", "no"), nap("nap"), wait("go"))
 		same.waitsFor("first:no")
@@ -65,9 +65,18 @@ func TestAStoredStepThatIsNotReachedIsLogged(t *testing.T) {
 
 		changed := x.start(t, nil, step("charge-17"), wait("approval"))
 		changed.waitsFor("approval")
-		changed.setProgram(scope(step("charge-42"), wait("approval")))
+		changed.setProgram(scope(step("charge-42"), wait("approval"), wait("never")))
 		changed.signal("approval", "yes")
 		if line := x.log.awaitLine(t, names.MessageFlowNotReached); !strings.Contains(line, "charge-17") {
+			t.Errorf("the log names another step: %s", line)
+		}
+
+		changed.waitsFor("never")
+		stop()
+		x.startWorker(t) // whose log is not limited by that line
+		changed.setProgram(scope(step("charge-17"), wait("approval"), wait("never")))
+		changed.signal("never", "yes")
+		if line := x.log.awaitLine(t, names.MessageFlowNotReached); !strings.Contains(line, "charge-42") {
 			t.Errorf("the log names another step: %s", line)
 		}
 	})

@@ -31,7 +31,7 @@ var alertRecords = map[string]struct {
 	sdk.EventQueueStepRepeated:       {slog.LevelWarn, "step name is used twice; the second use returns the first result"},
 	sdk.EventQueueStepAfterFailure:   {slog.LevelWarn, stepAfterFailure},
 	sdk.EventQueueStepOverdue:        {slog.LevelWarn, stepOverdue},
-	sdk.EventQueueStepUnreached:      {slog.LevelWarn, "flow has finished without reaching a stored step"},
+	sdk.EventQueueStepUnreached:      {slog.LevelWarn, "flow has skipped a stored step"},
 	sdk.EventTokenRefreshFailed:      {slog.LevelWarn, "the token was not refreshed, so the broker will end the session"},
 	sdk.EventLeaseLost:               {slog.LevelWarn, heldKeyLost}, // a lease's loss is no alert
 	sdk.EventKVKeyPermanent:          {slog.LevelWarn, "key is permanent: nobody can hold it until it is deleted"},

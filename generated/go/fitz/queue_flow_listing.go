@@ -3,14 +3,9 @@
 package fitz
 
 import (
-	"fmt"
-
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
-
-// afterStep has the jobs that a commit's After names. It is done before the first run.
-const afterStep = "after"
 
 // listSteps reads the job's steps when the scope opens. Unlike QueueClient.Steps, it fetches no large value.
 func (f *Flow) listSteps() error {
@@ -35,25 +30,6 @@ func (f *Flow) listSteps() error {
 		}
 	}
 	return nil
-}
-
-// warnOfUnreachedStep names the first closed step that no call has taken, which shows that an earlier run took another
-// path. The lock is held.
-func (f *Flow) warnOfUnreachedStep() {
-	first := ""
-	for name, step := range f.listed {
-		unreached := step.Closed && !f.names.taken[name] && name != afterStep
-		if unreached && (first == "" || f.positions[name] < f.positions[first]) {
-			first = name
-		}
-	}
-	if first == "" {
-		return
-	}
-	f.job.inHandler(func(j *job) {
-		err := fmt.Errorf("step %q %s", first, sdk.MessageFlowNotReached)
-		j.consumer.alert(Event{Name: sdk.EventQueueStepUnreached, Route: j.route, Err: err}, "id", j.id, "attempt", j.attempt)
-	})
 }
 
 // fetchListed returns a listed step with its value. The listing does not keep a large one.

@@ -438,7 +438,7 @@ const (
 	EventQueueStepRepeated       = "fitz.queue.step_repeated"       // A handler used the name of a step twice, and got the first result again.
 	EventQueueStepAfterFailure   = "fitz.queue.step_after_failure"  // A handler began a step after another had failed, although a retry runs the failed step again.
 	EventQueueStepOverdue        = "fitz.queue.step_overdue"        // A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again.
-	EventQueueStepUnreached      = "fitz.queue.step_unreached"      // A flow has finished without reaching a stored step, so its handler has changed or is not deterministic.
+	EventQueueStepUnreached      = "fitz.queue.step_unreached"      // A flow has returned or waits without having reached a stored step, so its handler has changed or is not deterministic.
 	EventOutboxResent            = "fitz.outbox.resent"             // An outbox resends messages that may already be stored; the count is how many.
 	EventOutboxAbandoned         = "fitz.outbox.abandoned"          // An outbox abandoned messages that may not be stored; the count is how many.
 	EventUnknownOption           = "fitz.unknown_option"            // A JavaScript program passed an option that does not exist.

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x6c6962fd197148ff
+	SpecFingerprint uint64 = 0xba3eb74e99b6bfe4
 	HelloVersion           = 1
 )
 

@@ -191,6 +191,18 @@ public sealed partial class FlowScopeTests : IAsyncLifetime
         Assert.False(continued);
     }
 
+    [Fact]
+    public async Task AnotherTokenThatEndsAWaitAfterItsSuspensionIsReported()
+    {
+        using var timer = new CancellationTokenSource();
+        await RunAsync(
+            (job, _) => job.FlowAsync(async flow => await flow.WaitAsync("go").WaitAsync(timer.Token)),
+            new() { Until = "go" });
+        await timer.CancelAsync();
+        Exception report = await _log.Errors.ReadAsync().AsTask().WaitAsync(Patience);
+        Assert.Contains($"\"go\" {Defaults.FlowBackgroundWaitMessage}", report.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("two")]
     [InlineData("three")]

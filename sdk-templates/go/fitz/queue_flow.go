@@ -34,6 +34,7 @@ type Flow struct {
 	positions    map[string]int // of the listed steps, from 1
 	lastUnfailed int            // the position of the last one without a failure
 
+	given   context.Context // to QueueMessage.Flow
 	ctx     context.Context // of requests; its end cancels the running functions
 	cancel  context.CancelCauseFunc
 	active  context.Context // ends when no further try may begin
@@ -134,7 +135,7 @@ func (m *QueueMessage) openFlow(ctx context.Context) (*Flow, error) {
 	f := &Flow{
 		job: d.job, queue: serviceOf[*QueueClient](d.session.engine), opener: goroutineID(),
 		listed: map[string]wire.QueueStep{}, storing: make(chan struct{}, 1), functions: map[string]bool{},
-		positions: map[string]int{},
+		positions: map[string]int{}, given: ctx,
 	}
 	f.newFailures = failureHold{flow: f, busy: map[*flowCall]bool{}}
 	f.storedFailures = failureHold{flow: f, busy: map[*flowCall]bool{}}
@@ -169,6 +170,7 @@ func (f *Flow) close(err error) error {
 	defer f.gate.mu.Unlock()
 	stopTimer(f.overdue)
 	if !settledByBody && f.checkEnd() != nil {
+		f.reportLateRejection()
 		return f.cause
 	}
 	if f.succeeded {
@@ -184,6 +186,9 @@ func (f *Flow) admit(ctx context.Context, name string, claim func(inOpener bool)
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
 	if err := f.checkActive(); err != nil {
+		if caller != f.opener && CodeOf(err) == sdk.CodeJobSuspended {
+			f.warnOnce(name, sdk.MessageFlowAfterSuspension)
+		}
 		f.swallowed++
 		if f.swallowed == 1 {
 			f.reportUnseenLocked(ctx, name, nil)

@@ -103,6 +103,7 @@ type flowWait struct {
 	timeout    time.Duration
 	timed      bool
 	anyOf      []string
+	cancelable bool // the flow's code has made its context, and so may cancel it
 }
 
 func (f *Flow) wait(ctx context.Context, name string, timeout time.Duration, timed bool) (waitResult, error) {
@@ -164,6 +165,7 @@ func (f *Flow) beginWait(
 		return f.reject(w.name, fmt.Sprintf("waits at most %v, not %v", longest, w.timeout))
 	}
 	deadline, _ := ctx.Deadline()
+	w.cancelable = !slices.Contains([]<-chan struct{}{nil, f.ctx.Done(), f.given.Done(), f.job.ctx.Done()}, ctx.Done())
 	if ofRun, _ := f.ctx.Deadline(); !w.timed && !deadline.IsZero() && !deadline.Equal(ofRun) {
 		return f.reject(w.name, sdk.MessageFlowTimerAroundWait)
 	}
@@ -224,6 +226,9 @@ func (f *Flow) await(w flowWait) (waitResult, error) {
 	f.gate.update(func() {
 		f.gate.steps++ // the end of the scope holds back for the answer
 		failures = f.failures
+		if listed.State != wire.QueueStepStateDone {
+			f.warnOfUnreachedStep()
+		}
 	})
 	defer f.gate.endStep(nil)
 	if err := f.storeFailures(failures); err != nil {
@@ -237,21 +242,13 @@ func (f *Flow) await(w flowWait) (waitResult, error) {
 		Name: w.step, Timeout: ceilMs(max(w.timeout, 0)), HasTimeout: w.timed, Any: w.anyOf, HasAny: w.anyOf != nil,
 		ResetAttempts: true, HasResetAttempts: true,
 	})
-	if CodeOf(err) == sdk.CodeJobSuspended && goroutineID() != f.opener {
-		f.warnOfWaitInGoroutine(w.step)
+	if CodeOf(err) == sdk.CodeJobSuspended {
+		f.warnOfSuspension(w)
 	}
 	if err != nil {
 		return waitResult{}, f.failToRead(w.step, err)
 	}
 	return waitResult{w.name, w.step, value, !done}, nil
-}
-
-// warnOfWaitInGoroutine reports a suspension that may have cut off a timer or other work. Go cannot tell whether the
-// body only awaits that goroutine, so a worker reports it once.
-func (f *Flow) warnOfWaitInGoroutine(step string) {
-	f.job.inHandler(func(j *job) {
-		j.warnOnce(sdk.EventQueueHandlerFailed, fmt.Errorf("job %d: step %q %s", j.id, step, sdk.MessageFlowWaitInThread))
-	})
 }
 
 // endWait lets calls begin again, if the wait has a result.

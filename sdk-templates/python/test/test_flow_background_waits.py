@@ -16,6 +16,7 @@ from test_flow_scope import Site, finish_blocking, hang, scoped, site  # noqa: F
 
 from fitzwire import Flow, QueueMessage, sync
 from fitzwire._gen import defaults
+from fitzwire.testing import settle
 
 REPORT = f'step "cancel" {defaults.FLOW_BACKGROUND_WAIT_MESSAGE}'
 
@@ -46,7 +47,7 @@ async def test_a_wait_in_an_awaited_task_suspends(site: Site) -> None:
         await asyncio.gather(flow.wait("go", 60))
         async with asyncio.TaskGroup() as group:
             group.create_task(flow.wait("go", 60))
-        await asyncio.wait_for(flow.wait("go", 60), 60)
+        await asyncio.wait_for(flow.wait("go", 60), None)
         await asyncio.wait([asyncio.create_task(flow.wait("go", 60))])
         await asyncio.create_task(flow.wait("go", 60))
         waiting = asyncio.create_task(flow.wait("go", 60))
@@ -91,7 +92,7 @@ async def in_context_manager(listen: Branch, work: Branch) -> None:
 
 
 async def under_wait_for(listen: Branch, work: Branch) -> None:
-    listening = asyncio.create_task(asyncio.wait_for(asyncio.create_task(call(listen)), 60))
+    listening = asyncio.create_task(asyncio.wait_for(asyncio.create_task(call(listen)), None))
     await work()
     await listening
 
@@ -167,12 +168,36 @@ async def test_a_wait_that_is_joined_through_an_event_is_reported_once_and_works
 
 
 @pytest.mark.asyncio
-async def test_a_wait_in_the_flows_own_task_is_not_reported(site: Site) -> None:
-    async def body(flow: Flow, _: QueueMessage) -> None:
-        async with beside(hang):
-            await flow.wait("go")
+@pytest.mark.parametrize("inside", [False, True])
+async def test_a_task_beside_the_flows_own_wait_is_reported_if_the_flow_has_begun_it(site: Site, inside: bool) -> None:
+    async def handle(job: QueueMessage) -> None:
+        async with asyncio.TaskGroup() as outer, job.flow() as flow, asyncio.TaskGroup() as inner:
+            (inner if inside else outer).create_task(hang())
+            await flow.wait("cancel")
 
-    assert ((await site.deliver_once(scoped(body)))[0].state, errors(site.faults, "handler_failed")) == ("blocked", [])
+    assert (await site.deliver_once(handle))[0].state == "blocked"
+    await settle()
+    assert [one.endswith(REPORT) for one in errors(site.faults, "handler_failed")] == [True] * inside
+
+
+@pytest.mark.asyncio
+async def test_a_call_after_the_flows_own_suspension_is_reported(site: Site) -> None:
+    suspended, tasks = asyncio.Event(), list[asyncio.Task[None]]()
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        async def remind() -> None:
+            await suspended.wait()
+            await flow.step("remind", lambda: None)
+
+        tasks.append(asyncio.create_task(remind()))
+        await flow.wait("go")
+
+    await site.deliver_once(scoped(body))
+    suspended.set()
+    await asyncio.wait(tasks)
+    await settle()
+    report = f'step "remind" {defaults.FLOW_AFTER_SUSPENSION_MESSAGE}'
+    assert [one.endswith(report) for one in errors(site.faults, "handler_failed")] == [True]
 
 
 async def under_timeout(wait: Branch) -> None:
@@ -213,6 +238,34 @@ async def test_a_timer_around_a_wait_without_a_timeout_is_rejected(
 
     record, _ = await site.deliver_once(scoped(body))
     assert (record.state, record.last_error) == ("dead", f'step "go" {defaults.FLOW_TIMER_AROUND_WAIT_MESSAGE}')
+
+
+@pytest.mark.asyncio
+async def test_a_timer_around_a_wait_with_a_timeout_is_reported(site: Site) -> None:
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        await asyncio.wait_for(flow.wait("cancel", 86_400), 600)
+
+    assert (await site.deliver_once(scoped(body)))[0].state == "blocked"
+    assert [one.endswith(REPORT) for one in errors(site.faults, "handler_failed")] == [True]
+
+
+@pytest.mark.asyncio
+async def test_a_call_after_the_end_of_the_scope_is_reported(site: Site) -> None:
+    ended, tasks = asyncio.Event(), list[asyncio.Task[None]]()
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        async def mail_later() -> None:
+            await ended.wait()
+            await flow.step("mail", lambda: None)
+
+        tasks.append(asyncio.create_task(mail_later()))
+
+    assert (await site.finish(scoped(body))).state == "completed"
+    ended.set()
+    await asyncio.wait(tasks)
+    await settle()
+    report = 'step "mail" has not run, because the flow\'s code returned without awaiting it'
+    assert errors(site.faults, "handler_failed") == [report]
 
 
 @pytest.mark.asyncio

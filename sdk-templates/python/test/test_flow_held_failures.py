@@ -316,7 +316,7 @@ IN_THREAD: dict[str, Callable[[Callable[[], None]], Awaitable[object]]] = {
     "to_thread": asyncio.to_thread,
     "executor": lambda work: asyncio.get_running_loop().run_in_executor(None, work),
     "gather": lambda work: asyncio.gather(asyncio.to_thread(work)),
-    "anyio": anyio.to_thread.run_sync,
+    "anyio": partial(anyio.to_thread.run_sync, abandon_on_cancel=True),
 }
 
 

@@ -36,8 +36,14 @@ test("a wait is not taken for raced in a program's own function of that name, or
 
 type Limit = (branch: () => Promise<unknown>) => Promise<unknown>;
 
-/** Each returns a function that runs one branch at a time. */
+/** Each returns a function that runs one branch at a time, unless it has no limit. */
 const limiters: Record<string, () => Limit> = {
+  'no limit': () => (branch) => branch(),
+  'no limit, but two reactions': () => (branch) => {
+    const result = Promise.resolve().then(branch);
+    result.catch(() => {});
+    return result;
+  },
   'a semaphore': () => {
     let last = Promise.resolve();
     return async (branch) => {
@@ -61,36 +67,39 @@ const limiters: Record<string, () => Limit> = {
   },
 };
 
-for (const cause of [...Object.keys(limiters), 'an error']) {
-  for (const joins of [false, true]) {
-    test(`a branch that continues after ${cause} is ${joins ? 'joined' : 'reported'}`, async (t) => {
-      const { resultOf, reports, catchUp } = await shop(t);
-      const [began, caught, shipped] = [new Deferred<void>(), new Deferred<void>(), new Deferred<void>()];
-      const limit: Limit = limiters[cause]?.() ?? ((branch) => branch());
-      await resultOf(async (flow) => {
-        const pay = async (): Promise<void> => {
-          await flow.step('pay', cause === 'an error' ? () => began.promise : failForGood);
-          throw new Error('declined');
-        };
-        const ship = async (): Promise<void> => {
-          await flow.step('ship', async () => {
-            began.resolve();
-            await caught.promise.then(catchUp);
-          });
-          shipped.resolve();
-        };
-        const branches = [limit(pay), limit(ship)];
-        try {
-          await Promise.all(branches);
-        } catch {
-          caught.resolve();
-          if (joins) await Promise.allSettled(branches);
-          await flow.step('undo', () => shipped.promise);
-        }
+for (const [limiter, create] of Object.entries(limiters)) {
+  for (const cause of ['a failed step', 'an error after a step', 'an error before any step']) {
+    // That looks like a step which the catch has begun, and may await later.
+    if (limiter.endsWith('twice') && cause === 'an error before any step') continue;
+    for (const joins of [false, true]) {
+      test(`a branch that continues after ${cause} with ${limiter} is ${joins ? 'joined' : 'reported'}`, async (t) => {
+        const { resultOf, reports, catchUp } = await shop(t);
+        const [caught, shipped, limit] = [new Deferred<void>(), new Deferred<void>(), create()];
+        // Without a limit, a step's failure waits for the other branch.
+        const isHeld = cause === 'a failed step' && limiter.startsWith('no limit');
+        await resultOf(async (flow) => {
+          const pay = async (): Promise<void> => {
+            if (cause !== 'an error before any step')
+              await flow.step('pay', cause === 'a failed step' ? failForGood : () => {});
+            throw new Error('declined');
+          };
+          const ship = async (): Promise<void> => {
+            await flow.step('ship', () => (isHeld ? undefined : caught.promise.then(catchUp)));
+            shipped.resolve();
+          };
+          const branches = [limit(pay), limit(ship)];
+          try {
+            await Promise.all(branches);
+          } catch {
+            caught.resolve();
+            if (joins) await Promise.allSettled(branches);
+            await flow.step('undo', () => shipped.promise);
+          }
+        });
+        const messages = reports.map(({ error }) => (error as Error).message);
+        assert.deepEqual(messages, joins || isHeld ? [] : [`step "ship" ${flowStrayBranchMessage}`]);
       });
-      const messages = reports.map(({ error }) => (error as Error).message);
-      assert.deepEqual(messages, joins ? [] : [`step "ship" ${flowStrayBranchMessage}`]);
-    });
+    }
   }
 }
 
@@ -104,6 +113,11 @@ test('steps that are awaited later, and concurrent undos, are not reported', asy
     await flow.step('slower', () => catchUp().then(catchUp));
     await Promise.all([later, early]);
     await flow.step('ship', failForGood).catch(() => Promise.all([step('undo-a'), step('undo-b')]));
+    await flow.step('pack', failForGood).catch(async () => {
+      const mailed = step('mail');
+      await flow.step('unpack', () => catchUp().then(catchUp));
+      await mailed;
+    });
   });
   assert.deepEqual(reports, []);
 });

@@ -19,6 +19,7 @@ import {
   flowDuringWaitMessage,
   flowNotAbandonedMessage,
   flowStoredFailureMessage,
+  flowStrayBranchMessage,
   flowSwallowedErrorsMax,
   queueFailureJoinMaxMs,
   queueStepPauseMs,
@@ -156,7 +157,9 @@ for (const undo of ['step', 'send']) {
         else await flow.send('refund', (parent) => refund().then(() => jobs.send(newRoute(), '', { parent })));
       }
     });
-    assert.deepEqual([seen, site.reports], [['charged', 'refund', 'charge', 'mail', 'reserve'], []]);
+    assert.deepEqual(seen, ['charged', 'refund', 'charge', 'mail', 'reserve']);
+    const reports = site.reports.map(({ error }) => (error as Error).message);
+    assert.deepEqual(reports, [`step "charge" ${flowStrayBranchMessage}`]);
   });
 }
 
@@ -208,7 +211,7 @@ test('the steps after a stored failure wait only once for a step that hangs', as
   await result;
   assert.deepEqual(
     site.reports.map(({ name }) => name),
-    ['fitz.queue.step_overdue'],
+    ['fitz.queue.step_overdue', 'fitz.queue.handler_failed'], // the charge has succeeded after its refund
   );
 });
 

@@ -29,7 +29,7 @@ type Index struct {
 	queues map[string]*usage        // by path, of those with a node
 	chores btree.Map[uint64, *Node] // that had a chore when they last changed
 
-	untaken map[uint64][]string // by job; see NoteUntaken
+	untaken, loadedSignals stepNames // see NoteUntaken and noteLoadedSignal
 
 	steps, outcomes, bytes int64
 	storedBytes            int64 // of all values and results
@@ -39,7 +39,8 @@ type Index struct {
 
 // New returns an index without steps for the jobs of a backlog.
 func New(family uint32, jobs *backlog.Backlog) *Index {
-	x := &Index{family: family, jobs: jobs, nodes: map[uint64]*Node{}, queues: map[string]*usage{}, untaken: map[uint64][]string{}}
+	x := &Index{family: family, jobs: jobs, nodes: map[uint64]*Node{}, queues: map[string]*usage{}}
+	x.untaken, x.loadedSignals = stepNames{}, stepNames{}
 	jobs.OnSuspend = func(j *backlog.Job) {
 		if n := x.nodes[j.ID]; n != nil {
 			x.countWait(n)

@@ -33,6 +33,9 @@ func (x *Index) LoadStep(row *rows.Step, now clock.Instant, wall time.Time) {
 	if row.DeadlineMs != 0 {
 		s.deadline = now.Add(max(min(time.UnixMilli(row.DeadlineMs).Sub(wall), time.Duration(row.TimeoutMs)*time.Millisecond), 0))
 	}
+	if row.Signal {
+		x.noteLoadedSignal(row.ID, s.Name)
+	}
 	x.packIfFinished(s)
 	for _, n := range s.jobs {
 		x.review(n)

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.5.0";
-pub const SPEC_FINGERPRINT: u64 = 0x6c6962fd197148ff;
+pub const SPEC_FINGERPRINT: u64 = 0xba3eb74e99b6bfe4;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -89,8 +89,8 @@ pub const FLOW_AFTER_SUSPENSION_MESSAGE: &str = "begins after a wait has suspend
 pub const FLOW_BACKGROUND_WAIT_MESSAGE: &str = "has suspended the job while the flow's code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps";
 pub const FLOW_WAIT_IN_THREAD_MESSAGE: &str = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout";
 pub const FLOW_TIMER_AROUND_WAIT_MESSAGE: &str = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several";
-pub const FLOW_STRAY_BRANCH_MESSAGE: &str = "has had its effect after its Promise.all or gather had failed, so an undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup";
-pub const FLOW_NOT_REACHED_MESSAGE: &str = "is stored, but the run that finished the flow did not reach it. Unless it is a signal or the handler was changed, runs have taken different paths, and may have repeated an effect. Put the time, random values and races with timers into steps";
+pub const FLOW_STRAY_BRANCH_MESSAGE: &str = "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup";
+pub const FLOW_NOT_REACHED_MESSAGE: &str = "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps";
 pub const FLOW_RUNNING_TWICE_MESSAGE: &str = "is already running. Put the item's ID into the names of concurrent steps";
 pub const FLOW_UNORDERED_REPEAT_MESSAGE: &str = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name";
 pub const FLOW_INSIDE_STEP_MESSAGE: &str = "is called inside the function of a step. Call it from the flow's own code";

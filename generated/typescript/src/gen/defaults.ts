@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0x6c6962fd197148ffn;
+export const specFingerprint = 0xba3eb74e99b6bfe4n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -86,8 +86,8 @@ export const flowAfterSuspensionMessage = 'begins after a wait has suspended the
 export const flowBackgroundWaitMessage = 'has suspended the job while the flow\'s code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps';
 export const flowWaitInThreadMessage = 'has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow\'s own goroutine or thread, and use the wait\'s timeout';
 export const flowTimerAroundWaitMessage = 'is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several';
-export const flowStrayBranchMessage = 'has had its effect after its Promise.all or gather had failed, so an undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup';
-export const flowNotReachedMessage = 'is stored, but the run that finished the flow did not reach it. Unless it is a signal or the handler was changed, runs have taken different paths, and may have repeated an effect. Put the time, random values and races with timers into steps';
+export const flowStrayBranchMessage = 'has had its effect after the flow\'s code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup';
+export const flowNotReachedMessage = 'is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps';
 export const flowRunningTwiceMessage = 'is already running. Put the item\'s ID into the names of concurrent steps';
 export const flowUnorderedRepeatMessage = 'is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item\'s ID into the name';
 export const flowInsideStepMessage = 'is called inside the function of a step. Call it from the flow\'s own code';

@@ -58,11 +58,6 @@ export class FlowCalls {
     return [...this.#inFlight.values()].map((end) => end.promise);
   }
 
-  /** How many calls are in flight. */
-  get count(): number {
-    return this.#inFlight.size;
-  }
-
   /** Registers a call, which is busy. */
   begin(name: string): Call {
     const call = { name, earlier: this.#begun, undoable: this.#begunAtFailure };

@@ -118,7 +118,7 @@ export interface Handling extends StepSupervisor {
   flowEnded(cause: unknown): void;
   /** Reports a function that has outlasted its cancellation. It does so for every job, which may need a repair. */
   warnOfRunningFunction(step: string): void;
-  /** Reports a stored step that the finished flow has not reached, likewise for every job. */
+  /** Reports a stored step that the flow has skipped, likewise for every job. */
   warnOfUnreachedStep(step: string): void;
 }
 

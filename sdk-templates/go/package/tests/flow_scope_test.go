@@ -123,7 +123,7 @@ func TestDeadlineInPlaceOfAWaitsTimeoutIsRejected(t *testing.T) {
 				return err
 			})
 		})
-		x.want(r, "dead 1", `"approval" has a context with a deadline`, "<nil> <nil> <nil>")
+		x.want(r, "dead 1", `"approval" `+sdk.MessageFlowTimerAroundWait, "<nil> <nil> <nil>")
 	})
 }
 
@@ -667,6 +667,54 @@ func TestWaitInAnotherGoroutineIsReportedOnce(t *testing.T) {
 		})
 		synctest.Wait()
 		x.want(r, "completed 0", "", fmt.Sprintf(`job %d: step "first" %s`, x.id, sdk.MessageFlowWaitInThread))
+	})
+}
+
+func TestDeadlineAroundAWaitWithATimeoutIsReported(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		x.noteEvents(sdk.EventQueueHandlerFailed)
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			ctx, cancel := context.WithTimeout(ctx, time.Minute)
+			defer cancel()
+			return flow.Sleep(ctx, "nap", time.Hour)
+		})
+		synctest.Wait()
+		x.want(r, "completed 0", "", fmt.Sprintf(`job %d: step "nap" %s`, x.id, sdk.MessageFlowBackgroundWait))
+	})
+}
+
+func TestCallOfAGoroutineAfterTheBodysWaitIsReported(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		x.noteEvents(sdk.EventQueueHandlerFailed)
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			err := flow.Sleep(ctx, "nap", time.Hour)
+			if err != nil {
+				<-inBackground(func() error { return flow.Step(ctx, "remind", x.effect("remind", nil), nil) })
+			}
+			return err
+		})
+		synctest.Wait()
+		x.want(r, "completed 0", "", fmt.Sprintf(`job %d: step "remind" %s`, x.id, sdk.MessageFlowAfterSuspension))
+	})
+}
+
+func TestCallThatIsRejectedTooLateToPreventASuspensionIsReported(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		x.noteEvents(sdk.EventQueueHandlerFailed)
+		reply := fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeQueueAwaitStep, Count: 1}
+		held, runs := x.broker.Network().Hold(reply), 0
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			if runs++; runs == 1 {
+				go func() {
+					defer held.Remove()
+					_ = held.Await(ctx, 1)
+					_ = flow.Step(ctx, "remind", x.effect("remind", nil), nil)
+				}()
+			}
+			return flow.Sleep(ctx, "nap", time.Hour)
+		})
+		synctest.Wait()
+		x.want(r, "completed 0", "", fmt.Sprintf(`queue.process %q: config.invalid: step "remind" %s`, jobs, sdk.MessageFlowDuringWait))
 	})
 }
 

@@ -131,7 +131,7 @@ export class Flow {
       const prepare = run.preparation(call);
       const listed = run.store.listed.get(step);
       const rank = listed?.closed ? listed.rank : unlisted;
-      const isStray = listed?.closed ? undefined : await run.branches.watch(() => run.calls.count === 1);
+      const isStray = listed?.closed ? undefined : await run.branches.watch(call);
       let result = resultOf(listed?.closed ? listed : await run.store.read(step));
       if (result === undefined) {
         await prepare();
@@ -169,7 +169,6 @@ export class Flow {
     run.check();
     this.#names.returned(name);
     run.calls.noteFailure();
-    run.branches.noteFailure();
     throw run.failures.returnFailure(step, failure, fresh);
   }
 
@@ -292,6 +291,7 @@ export class Flow {
     const listed = run.store.listed.get(name);
     if (listed?.failure !== undefined) throw new Unreplayable(name, flowOtherKindMessage);
     if (listed?.closed) return listed.timedOut ? undefined : listed;
+    if (listed?.state !== QueueStepState.done) run.warnOfUnreachedStep();
     await run.failures.store(() => run.check());
     run.check();
     const { route, id: messageId, delivery } = run.message;

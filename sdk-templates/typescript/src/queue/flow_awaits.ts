@@ -7,6 +7,8 @@ import { nextTurn } from '../base/clock.js';
 interface Frame {
   getFileName(): string | null | undefined;
   getFunctionName(): string | null;
+  /** It is a number in the frame of `Promise.all`, `allSettled` or `any`. */
+  getPromiseIndex?(): number | null;
   isPromiseAll?(): boolean;
 }
 
@@ -36,41 +38,74 @@ export async function awaitFlowCode<T>(code: () => PromiseLike<T> | T): Promise<
 
 const reachesCode = (frames: Frame[]): boolean => frames.some((one) => one.getFunctionName() === awaitFlowCode.name);
 
-/** Finds the steps of branches that continue after their `Promise.all` has rejected, and that an undo may miss. */
-export class StrayBranches {
-  #awaitedCalls = 0; // that the code was seen to await, and its return
-  #awaitedAtFailure: number | undefined; // their number when a failure was returned in this turn of the event loop
+const isInBranch = (frames: Frame[]): boolean => frames.some((one) => typeof one.getPromiseIndex?.() === 'number');
 
-  /** Notes that a failure is returned. A limiter then starts its next branch at the same time as the `catch`. */
-  noteFailure(): void {
-    this.#awaitedAtFailure = this.#awaitedCalls;
+/** What is known of a call. Its times count the microtasks in which calls begin or end. */
+interface Awaited {
+  readonly began: number;
+  ended: number;
+  /** Whether the code awaits it, by its trace. A call without a trace is taken to be awaited. */
+  visibly: boolean;
+  /** Whether the code has awaited it together with other branches, as far as that can be told. */
+  inBranch: () => boolean;
+}
+
+/**
+ * Finds the steps of branches that the code has stopped awaiting, and that an undo may miss. A trace ends at a promise
+ * with several reactions, as in p-limit. So a step whose trace does not reach the code counts as a branch if the code
+ * awaits no other call meanwhile, or if it follows the result of such a branch.
+ */
+export class StrayBranches {
+  readonly #calls: Map<object, Awaited> = new Map();
+  #time = 0;
+  #continuedAt = -1; // when the code last awaited a step outside any branch
+  #returned = false;
+  #latest: Awaited | undefined; // the call that has ended in this turn of the event loop
+
+  #now(): number {
+    queueMicrotask(() => this.#time++);
+    return this.#time;
+  }
+
+  begin(call: object): void {
+    this.#calls.set(call, { began: this.#now(), ended: Infinity, visibly: true, inBranch: () => false });
+  }
+
+  end(call: object): void {
+    const ended = this.#calls.get(call) as Awaited;
+    ended.ended = this.#time++;
+    this.#latest = ended;
     nextTurn(() => {
-      this.#awaitedAtFailure = undefined;
+      if (this.#latest === ended) this.#latest = undefined;
     });
   }
 
   noteReturn(): void {
-    this.#awaitedCalls++;
+    this.#returned = true;
   }
 
-  /**
-   * Is awaited by a step's call as it begins. That call later calls the result, which reports whether it is stray.
-   * `isAlone` spares a call the traces unless another is in flight.
-   */
-  async watch(isAlone: () => boolean): Promise<() => boolean> {
-    const awaitedAtFailure = this.#awaitedAtFailure;
-    await null; // the code begins the other branches
-    if (awaitedAtFailure === undefined && isAlone()) return () => false;
-    await new Promise<void>(nextTurn); // the code awaits them
-    const wasAwaited = reachesCode(framesOfCaller());
-    if (wasAwaited) this.#awaitedCalls++;
+  /** Is awaited by a step's call as it begins. That call later calls the result, which reports whether it is stray. */
+  async watch(call: object): Promise<() => boolean> {
+    const own = this.#calls.get(call) as Awaited;
+    const origin = framesOfCaller();
+    const isByCode = reachesCode(origin) && !isInBranch(origin);
+    const follows = !isByCode && this.#latest?.inBranch() ? this.#latest : undefined;
+    await new Promise<void>(nextTurn); // the code awaits the call
+    const first = framesOfCaller();
+    own.visibly = reachesCode(first);
+    const [inAll, since] = [first.some((one) => one.isPromiseAll?.()), follows?.ended ?? own.began];
+    own.inBranch = () => (own.visibly ? inAll : follows !== undefined || !this.#awaitsAnotherBeside(own));
+    if (own.visibly && isByCode) this.#continuedAt = Math.max(this.#continuedAt, own.began);
+    const isLeftOnPurpose = this.#returned && follows === undefined;
     return () => {
-      const frames = framesOfCaller();
-      if (frames.length === 0 || frames.length >= framesMax || reachesCode(frames)) return false;
-      // Nothing awaits that Promise.all. One that was not awaited at first may be awaited later.
-      if (frames.at(-1)?.isPromiseAll?.()) return wasAwaited || awaitedAtFailure !== undefined;
-      // A limiter such as p-limit hides its caller, so it counts if the code has continued beside it.
-      return !wasAwaited && awaitedAtFailure !== undefined && this.#awaitedCalls > awaitedAtFailure;
+      const last = framesOfCaller();
+      if (last.length === 0 || last.length >= framesMax || reachesCode(last) || !own.inBranch()) return false;
+      const hasContinued = this.#continuedAt > since || (this.#returned && !isLeftOnPurpose);
+      return hasContinued || (own.visibly && last.at(-1)?.isPromiseAll?.() === true);
     };
+  }
+
+  #awaitsAnotherBeside({ began }: Awaited): boolean {
+    return [...this.#calls.values()].some((other) => other.visibly && other.began <= began && other.ended >= began);
   }
 }

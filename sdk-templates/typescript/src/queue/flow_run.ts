@@ -112,10 +112,12 @@ export class FlowRun {
     await this.#join();
     stopListening();
     this.#left = true;
+    // A wait that was in flight has overtaken the rejection, so no dead letter shows it.
+    if (this.#end?.rejected && this.steps.suspension !== undefined) this.#report(this.#end.cause);
     if (this.#end !== undefined) throw this.#end.cause;
     if (result !== undefined && 'value' in result) {
       this.#reportUnseenFailures();
-      this.#warnOfUnreachedStep();
+      this.warnOfUnreachedStep();
       return result.value;
     }
     const escaping = chainOf(result?.error);
@@ -167,7 +169,7 @@ export class FlowRun {
   }
 
   /** Names the first closed step that no call has taken, which shows that an earlier run took another path. */
-  #warnOfUnreachedStep(): void {
+  warnOfUnreachedStep(): void {
     const step = [...this.store.listed.values()].find(({ name, closed }) => closed && !this.names.isTaken(name));
     if (step !== undefined) this.#handling.warnOfUnreachedStep(step.name);
   }
@@ -320,6 +322,7 @@ export class FlowRun {
   call<T>(name: string, work: (call: Call) => Promise<T>, onRace?: () => void): Promise<T> {
     const run = async (): Promise<T> => {
       const call = this.calls.begin(name);
+      this.branches.begin(call);
       try {
         this.#admit(name);
         const value = await work(call);
@@ -331,6 +334,7 @@ export class FlowRun {
         return this.#failCall();
       } finally {
         this.calls.end(call);
+        this.branches.end(call);
       }
     };
     return this.#promises.watch(run(), onRace);

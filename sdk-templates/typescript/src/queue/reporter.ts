@@ -20,7 +20,7 @@ const texts = {
   'fitz.queue.step_after_failure':
     'step begins after another failed; a retry runs the failed step again, so return its failure as a value',
   'fitz.queue.step_overdue': 'step still runs, but its job no longer waits for it; it may run again',
-  'fitz.queue.step_unreached': 'flow has finished without reaching a stored step',
+  'fitz.queue.step_unreached': 'flow has skipped a stored step',
   failureHeld: 'step delays the failure of another step',
   stillRunning: 'step still runs after its cancellation',
   'fitz.outbox.resent': 'outbox resends messages that may already be stored',

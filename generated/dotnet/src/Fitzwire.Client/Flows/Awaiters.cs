@@ -16,18 +16,17 @@ internal static class Awaiters
     private static readonly FieldInfo? Continuation = typeof(Task).GetField("m_continuationObject", Private);
 
     /// <summary>Whether its only awaiter is <c>Task.WhenAny</c>, or <c>Task.WaitAsync</c> with a timeout.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A field that is trimmed rejects nothing")]
-    public static bool IsRacedOrTimed(Task task)
-    {
-        object? awaiter = Continuation?.GetValue(task);
-        return awaiter?.GetType().Name switch
-        {
-            "TwoTaskWhenAnyPromise`1" or "CompleteOnInvokePromise`1" => true,
-            "CancellationPromise`1" => awaiter.GetType().GetField("_timer", Private)?.GetValue(awaiter) is not null,
-            _ => false,
-        };
-    }
+    public static bool IsRacedOrTimed(Task task) =>
+        Continuation?.GetValue(task)?.GetType().Name is "TwoTaskWhenAnyPromise`1" or "CompleteOnInvokePromise`1"
+        || FieldOfWaitAsync(task, "_timer") is not null;
 
-    /// <summary>Whether its only awaiter is <c>Task.WaitAsync</c>.</summary>
-    public static bool IsCancellable(Task task) => Continuation?.GetValue(task)?.GetType().Name == "CancellationPromise`1";
+    /// <summary>Whether its only awaiter is <c>Task.WaitAsync</c> with this token.</summary>
+    public static bool IsCancelledBy(Task task, CancellationToken token) =>
+        FieldOfWaitAsync(task, "_registration") is CancellationTokenRegistration given && given.Token == token;
+
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A field that is trimmed rejects nothing")]
+    private static object? FieldOfWaitAsync(Task task, string name) =>
+        Continuation?.GetValue(task) is { } awaiter && awaiter.GetType() is { Name: "CancellationPromise`1" } type
+            ? type.GetField(name, Private)?.GetValue(awaiter)
+            : null;
 }

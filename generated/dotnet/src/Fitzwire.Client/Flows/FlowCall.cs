@@ -19,7 +19,7 @@ internal sealed class FlowCall(string name, bool isOrdered, Task task, Action<Fl
 
     public Task Task => task;
 
-    /// <summary>Whether the code awaits this wait with a token, so that the suspension itself may wake it.</summary>
+    /// <summary>Whether the code awaits this wait with the handler's token, which a suspension cancels.</summary>
     public bool IsCancellable { get; set; }
 
     public FlowCallKind Kind { get; set; }

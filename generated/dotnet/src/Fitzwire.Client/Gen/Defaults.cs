@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x6c6962fd197148ff;
+    public const ulong SpecFingerprint = 0xba3eb74e99b6bfe4;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -100,8 +100,8 @@ internal static class Defaults
     public const string FlowBackgroundWaitMessage = "has suspended the job while the flow's code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps";
     public const string FlowWaitInThreadMessage = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout";
     public const string FlowTimerAroundWaitMessage = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several";
-    public const string FlowStrayBranchMessage = "has had its effect after its Promise.all or gather had failed, so an undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup";
-    public const string FlowNotReachedMessage = "is stored, but the run that finished the flow did not reach it. Unless it is a signal or the handler was changed, runs have taken different paths, and may have repeated an effect. Put the time, random values and races with timers into steps";
+    public const string FlowStrayBranchMessage = "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup";
+    public const string FlowNotReachedMessage = "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps";
     public const string FlowRunningTwiceMessage = "is already running. Put the item's ID into the names of concurrent steps";
     public const string FlowUnorderedRepeatMessage = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name";
     public const string FlowInsideStepMessage = "is called inside the function of a step. Call it from the flow's own code";

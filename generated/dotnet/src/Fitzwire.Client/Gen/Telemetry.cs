@@ -452,7 +452,8 @@ public static class FitzTelemetry
     public const string QueueStepOverdueEvent = "fitz.queue.step_overdue";
 
     /// <summary>
-    /// A flow has finished without reaching a stored step, so its handler has changed or is not deterministic.
+    /// A flow has returned or waits without having reached a stored step, so its handler has changed or is not
+    /// deterministic.
     /// </summary>
     public const string QueueStepUnreachedEvent = "fitz.queue.step_unreached";
 

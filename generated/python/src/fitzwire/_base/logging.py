@@ -31,7 +31,7 @@ WARNINGS: Final[dict[EventName, str]] = {
         "so return its failure as a value: {error}"
     ),
     "fitz.queue.step_overdue": "{error}",
-    "fitz.queue.step_unreached": "flow has finished without reaching a stored step: {error}",
+    "fitz.queue.step_unreached": "flow has skipped a stored step: {error}",
     "fitz.token.refresh_failed": "the token was not refreshed, so the broker will end the session: {error}",
     "fitz.kv.key_permanent": "key is permanent: nobody can hold it until it is deleted",
     "fitz.outbox.resent": "outbox resends messages that may already be stored (count {count})",

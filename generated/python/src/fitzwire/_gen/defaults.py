@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0x6C6962FD197148FF
+SPEC_FINGERPRINT: Final = 0xBA3EB74E99B6BFE4
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -90,8 +90,8 @@ FLOW_AFTER_SUSPENSION_MESSAGE: Final = "begins after a wait has suspended the jo
 FLOW_BACKGROUND_WAIT_MESSAGE: Final = "has suspended the job while the flow's code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps"
 FLOW_WAIT_IN_THREAD_MESSAGE: Final = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout"
 FLOW_TIMER_AROUND_WAIT_MESSAGE: Final = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several"
-FLOW_STRAY_BRANCH_MESSAGE: Final = "has had its effect after its Promise.all or gather had failed, so an undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
-FLOW_NOT_REACHED_MESSAGE: Final = "is stored, but the run that finished the flow did not reach it. Unless it is a signal or the handler was changed, runs have taken different paths, and may have repeated an effect. Put the time, random values and races with timers into steps"
+FLOW_STRAY_BRANCH_MESSAGE: Final = "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
+FLOW_NOT_REACHED_MESSAGE: Final = "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps"
 FLOW_RUNNING_TWICE_MESSAGE: Final = "is already running. Put the item's ID into the names of concurrent steps"
 FLOW_UNORDERED_REPEAT_MESSAGE: Final = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
 FLOW_INSIDE_STEP_MESSAGE: Final = "is called inside the function of a step. Call it from the flow's own code"

@@ -95,7 +95,7 @@ class StepHistory:
     def suspended_in_background(self, name: str, sentence: str) -> None:
         if self._job is not None:
             text = f'job {self._message.delivery.message_id}: step "{name}" {sentence}'
-            self._job.warn_once("fitz.queue.handler_failed", invalid(text))
+            self._job.warn_once("fitz.queue.handler_failed", invalid(text), kind=sentence)
 
     def function_returned(self, name: str) -> None:
         self._failed.pop(name, None)

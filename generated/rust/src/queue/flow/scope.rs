@@ -266,6 +266,7 @@ impl Scope {
             Some(step) => invalid(format_args!("step {step:?} {sentence}")),
             None => invalid(format_args!("flow: {sentence}")),
         };
+        self.warn_if_too_late(&cause);
         if self.check_not_ended().is_ok() && self.ended.set(cause.clone()) {
             self.job.interruptions.reject(cause);
         }

@@ -9,7 +9,7 @@ use super::scope::{Ended, Scope};
 use super::step::Stored;
 use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::names::operation::QUEUE_AWAIT_STEP;
-use crate::generated::queue::{QueueAwaitState, QueueAwaitStepRequest};
+use crate::generated::queue::{QueueAwaitState, QueueAwaitStepRequest, QueueStepState};
 use crate::queue::step_call::StepCall;
 use crate::queue::suspension::suspended_at;
 use crate::transfer::values::LargeValue;
@@ -67,7 +67,10 @@ impl Scope {
                 Some(file) => Some(self.fetch(&step, file).await?),
                 None => (!listed.timed_out).then(|| listed.value.clone().unwrap_or_default()),
             },
-            _ => {
+            listed => {
+                if listed.is_none_or(|listed| listed.state != QueueStepState::Done) {
+                    self.warn_of_unreached_step();
+                }
                 self.act_on(self.view(|state| state.failures.len())).await?;
                 self.send_wait(&step, QueueAwaitStepRequest { any, reset_attempts: Some(true), ..request }).await?
             }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::task::{Context, Wake, Waker};
 
 use super::scope::Scope;
+use crate::base::error::Error;
 use crate::base::logging::{HANDLER_FAILED, STEP_UNREACHED};
 use crate::generated::defaults::{FLOW_BACKGROUND_WAIT_MESSAGE, FLOW_NOT_REACHED_MESSAGE};
 use crate::queue::step_call::warn;
@@ -40,6 +41,13 @@ impl Scope {
             polled
         })
         .await
+    }
+
+    /// Reports a rejection after a wait's request was sent, because the job may then be suspended instead.
+    pub(super) fn warn_if_too_late(&self, rejection: &Error) {
+        if self.job.reservation.waits.state() != WaitState::Idle {
+            warn(&self.job, HANDLER_FAILED, &rejection.to_string());
+        }
     }
 
     /// Names the first closed step that no call has taken, which shows that an earlier run took another path.

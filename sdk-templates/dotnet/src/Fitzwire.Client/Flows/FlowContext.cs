@@ -49,18 +49,20 @@ internal sealed class FlowContext(Func<bool> isSuspended, Action dropped) : Sync
 
     void IThreadPoolWorkItem.Execute()
     {
-        while (Next() is { } piece)
+        while (Next(out bool isCode) is { } piece)
         {
             SetSynchronizationContext(this); // the pool resets it
             if (!isSuspended()) piece();
+            else if (isCode) dropped();
         }
     }
 
-    private Action? Next()
+    private Action? Next(out bool isCode)
     {
         lock (_pieces)
         {
-            _running = _pieces.TryDequeue(out Action? next) || _whenIdle.TryDequeue(out next);
+            isCode = _pieces.TryDequeue(out Action? next);
+            _running = isCode || _whenIdle.TryDequeue(out next);
             return next;
         }
     }

@@ -213,7 +213,8 @@ internal sealed class FlowRequests(FlowScope scope)
         {
             throw FlowCall.Rejection(call.Step, Defaults.FlowTimerAroundWaitMessage);
         }
-        call.IsCancellable = Awaiters.IsCancellable(call.Task);
+        if (Journal.Listed(call.Step) is not { State: Wire.QueueStepState.Done }) scope.WarnOfUnreachedStep();
+        call.IsCancellable = Awaiters.IsCancelledBy(call.Task, scope.Job.Working);
         await StoreFailuresAsync(call);
         // Only the handler's token cancels it: the answer decides whether the delivery still needs an outcome.
         return await new StepWait(Held, scope.Job, call.Step) { Any = any, ResetsAttempts = true }

@@ -77,10 +77,17 @@ internal sealed class FlowScope
         if (_cause is null && _codeError is null && !Job.HasOutcome) await StoreLastFailuresAsync();
         while (_inFlight > 0) await _changed.WaitAsync(default);
         _joinLimit?.Dispose();
+        // A wait that was in flight has overtaken the rejection, so no dead letter shows it.
+        if (Job.Reservation.IsSuspended && Job.Steps is { RejectsJob: true, Rejection: { } late }) Report(late);
         _cause?.Throw();
         if (_codeError is not null) ExceptionDispatchInfo.Throw(StepFailedException.WithCauses(_codeError));
         foreach (FlowCall call in _mayBeUnseen) ReportIfUnseen(call);
-        // Such a step shows that an earlier run took another path.
+        WarnOfUnreachedStep();
+    }
+
+    /// <summary>Names the first closed step that no call has taken. An earlier run has taken another path.</summary>
+    public void WarnOfUnreachedStep()
+    {
         if (Journal.ClosedSteps.FirstOrDefault(step => !Names.IsTaken(step)) is { } first) Job.Steps.NotReached(first);
     }
 

@@ -142,10 +142,10 @@ internal sealed class StepHistory(Job job, Reporter reporter)
         "step still runs after its cancellation",
         key: nameof(StillRuns));
 
-    /// <summary>Warns of every flow that finishes without reaching a stored step, which may need a repair.</summary>
+    /// <summary>Warns of every flow that skips a stored step, because it may need a repair.</summary>
     public void NotReached(string step) => reporter.Add(
         EventOf(FitzTelemetry.QueueStepUnreachedEvent, $"step \"{step}\" {Defaults.FlowNotReachedMessage}"),
-        "flow has finished without reaching a stored step");
+        "flow has skipped a stored step");
 
     private void Warn(string name, string problem, string text, string? key = null) =>
         reporter.AddOnce(EventOf(name, problem), text, key);

@@ -56,10 +56,10 @@ def awaiting(start: Start, fn: Callable[..., object]) -> Callable[..., Any]:
         TRY_CANCELLED.set(cancelled := threading.Event())
         running = start(partial(fn, *args))
         try:
-            return await asyncio.shield(running)
+            await asyncio.wait([running])  # `shield` would log the function's error after a cancellation
         except asyncio.CancelledError:
             cancelled.set()
-            return await running
+        return await running
 
     return run if callable(fn) else fn  # the scope rejects the latter
 

@@ -14,7 +14,7 @@ from ..._base.error import FitzError
 from ..._base.failures import failure, invalid, is_transient, named
 from ..._gen.defaults import FLOW_SWALLOWED_ERRORS_MAX
 from ..._gen.queue import QueueOutcome
-from .awaits import anyio_deadline, awaits_only, count_timers, count_timers_between, is_unawaited
+from .awaits import anyio_deadline, awaits_only, count_timers, count_timers_between, groups_of, is_unawaited
 from .errors import Rejected, Stopped
 
 if TYPE_CHECKING:
@@ -69,14 +69,15 @@ class Lifetime:
         self._workers: dict[asyncio.Task[None], str | None] = {}  # with their steps
         self._punctual = set[asyncio.Task[None]]()  # the workers that are not overdue
         self._changed = Bell()
-        # Timers around the whole scope limit one run. They can be counted only while the owner is paused.
+        # Timers and task groups around the whole scope belong to one run. They show only while the owner is paused.
         self._outer_timers = 0
+        self._outer_groups = set[asyncio.TaskGroup]()
         self._outer_deadline = anyio_deadline()
-        asyncio.get_running_loop().call_soon(self._count_outer_timers)
+        asyncio.get_running_loop().call_soon(self._note_surroundings)
 
-    def _count_outer_timers(self) -> None:
+    def _note_surroundings(self) -> None:
         if self._owner is not None:
-            self._outer_timers = count_timers(self._owner)
+            self._outer_timers, self._outer_groups = count_timers(self._owner), groups_of(self._owner)
 
     # Ending.
 
@@ -198,8 +199,17 @@ class Lifetime:
         return self._owner is not None and task is not self._owner and is_unawaited(task)
 
     def has_code_beside(self, task: asyncio.Task[Any] | None) -> bool:
-        """Whether a task is a branch of the scope's code, and another branch awaits something other than a call."""
-        return self._owner is not None and task is not self._owner and not awaits_only(self._owner, self._callers)
+        """Whether another branch of the scope's code than a task's awaits something other than a call."""
+        if self._owner is None:
+            return False
+        groups = groups_of(self._owner) - self._outer_groups
+        branches = [self._owner, *(one for group in groups for one in getattr(group, "_tasks", ()))]
+        return any(one is not task and not awaits_only(one, self._callers) for one in branches)
+
+    def is_left_behind(self, ordered: bool) -> bool:
+        """Whether the caller is another thread, or a task that has outlived the scope, of a suspended flow."""
+        is_other_task = self.closed and self._owner not in (None, asyncio.current_task())
+        return self._job.suspended and (is_other_task or not ordered)
 
     def is_under_timer(self, task: asyncio.Task[Any] | None, deadline: float) -> bool:
         """Whether the scope's code has set a timer around a paused task, whose `anyio_deadline` is given."""

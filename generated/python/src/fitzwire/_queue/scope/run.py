@@ -97,6 +97,7 @@ class Run:
         """The step of the wait that has not returned."""
         self.unbegun: list[str] = []
         """The calls whose functions could not begin, because the code had returned."""
+        self._succeeded = False  # the scope has been left without an error
         self._message = message
         self._job = job
         self._blocking = blocking
@@ -106,11 +107,15 @@ class Run:
         """Rejects a second scope or a deprecated call, and returns the error."""
         return self.life.reject(Rejected(None, defaults.FLOW_OPENED_TWICE_MESSAGE))
 
+    def _report_unbegun(self, name: str) -> None:
+        text = f'step "{name}" has not run, because the flow\'s code returned without awaiting it'
+        self._job.report_error(RuntimeError(text))
+
     def report_stray_step(self, step: str) -> None:
         """Reports a step of a branch that its `gather` no longer awaits, because its job may need a repair."""
         self._job.report_error(RuntimeError(f'step "{step}" {defaults.FLOW_STRAY_BRANCH_MESSAGE}'))
 
-    def _warn_of_unreached_step(self) -> None:
+    def warn_of_unreached_step(self) -> None:
         """Names the first closed step that no call has taken, which shows that an earlier run took another path."""
         for name, step in self.listed.items():
             if step.closed and not self.names.is_taken(name):
@@ -122,6 +127,11 @@ class Run:
     async def _calling(self, name: object, ordered: bool) -> AsyncGenerator[None]:
         """Admits a call. Apart from StepFailed, its errors end the scope, and its caller sees only a cancellation."""
         life = self.life
+        if life.is_left_behind(ordered):
+            self.requests.history.suspended_in_background(str(name), defaults.FLOW_AFTER_SUSPENSION_MESSAGE)
+        if self._succeeded and life.current_step() is None and str(name) not in self.unbegun:
+            self.unbegun.append(str(name))
+            self._report_unbegun(str(name))
         try:
             life.check_live()
             if life.current_step() is not None:
@@ -241,9 +251,11 @@ class Run:
             for unseen in self.failures.unseen_errors():
                 self._job.report_error(unseen)
             for name in self.unbegun:
-                text = f'step "{name}" has not run, because the flow\'s code returned without awaiting it'
-                self._job.report_error(RuntimeError(text))
-            return self._warn_of_unreached_step()
+                self._report_unbegun(name)
+            self._succeeded = True
+            return self.warn_of_unreached_step()
+        if self._job.suspended and self._message.rejected:  # a wait in flight has overtaken it, so it is no dead letter
+            self._job.report_error(life.cause)
         if self._blocking or not life.handler_cancelled:
             raise life.cause from life.cause.__cause__
         if not isinstance(error, asyncio.CancelledError):

@@ -12,7 +12,9 @@ from collections.abc import Container, Iterable, Iterator
 from inspect import getclosurevars, isasyncgen, iscoroutine
 from math import inf
 from types import FrameType, MethodType
-from typing import Any
+from typing import Any, Final
+
+ANYIO_THREAD: Final = ("anyio", "AsyncIOBackend.run_sync_in_worker_thread")
 
 
 def is_unawaited(task: asyncio.Task[Any] | None) -> bool:
@@ -89,6 +91,17 @@ def joined_in(frame: FrameType | None) -> Iterable[asyncio.Future[Any]]:
             return ()
 
 
+def managers_of(coroutine: object) -> list[object]:
+    """Returns objects among which are the open context managers of a paused coroutine, which keeps their exits."""
+    return [held.__self__ if type(held) is MethodType else held for held in gc.get_referents(coroutine)]
+
+
+def groups_of(task: asyncio.Task[Any]) -> set[asyncio.TaskGroup]:
+    """Returns the task groups that a paused task has open."""
+    managers = (one for coroutine, _ in paused_frames(task) for one in managers_of(coroutine))
+    return {one for one in managers if type(one) is asyncio.TaskGroup}
+
+
 def count_timers(task: asyncio.Task[Any]) -> int:
     """Returns how many timers of `asyncio.timeout`, `wait_for` and `wait` a paused task is under."""
     timers = set[object]()
@@ -97,8 +110,7 @@ def count_timers(task: asyncio.Task[Any]) -> int:
             if frame.f_locals.get("timeout") is not None:
                 timers.add(coroutine)
             continue
-        for held in gc.get_referents(coroutine):  # `async with` keeps its manager or that one's `__aexit__`
-            manager: object = held.__self__ if type(held) is MethodType else held
+        for manager in managers_of(coroutine):
             if type(manager) is asyncio.Timeout and getattr(manager, "_timeout_handler", None) is not None:
                 timers.add(manager)
     return len(timers)
@@ -135,7 +147,7 @@ def awaits_thread(task: asyncio.Task[Any]) -> bool:
             continue
         seen.add(one)
         if isinstance(one, asyncio.Task):
-            if function_of(innermost_frame(one)) == ("anyio", "AsyncIOBackend.run_sync_in_worker_thread"):
+            if ANYIO_THREAD in (function_of(frame) for _, frame in paused_frames(one)):
                 return True
         elif any(name_of(callback) == "_chain_future.<locals>._call_check_cancel" for callback in callbacks_of(one)):
             return True

@@ -14,7 +14,7 @@ from ..._gen.defaults import (
     FLOW_WAIT_IN_THREAD_MESSAGE,
     QUEUE_WAIT_JOIN_MAX,
 )
-from ..._gen.queue import QueueAwaitState
+from ..._gen.queue import QueueAwaitState, QueueStepState
 from .awaits import anyio_deadline
 from .errors import Rejected, Stopped
 
@@ -97,14 +97,17 @@ class WaitCall:
             if listed.failure is not None:
                 raise Rejected(step, FLOW_OTHER_KIND_MESSAGE)
             return None if listed.timed_out else await run.requests.value_of(listed)
+        if listed is None or listed.state is not QueueStepState.DONE:
+            run.warn_of_unreached_step()
         await run.failures.store(run.failures.count)
         self._check_wanted()
         if run.life.is_detached(self._caller):  # a suspension would silently cancel the code that runs meanwhile
             raise Rejected(self._step, FLOW_UNFINISHED_WAIT_MESSAGE)
-        if self._timeout is None and run.life.is_under_timer(self._caller, self._deadline):
+        under_timer = run.life.is_under_timer(self._caller, self._deadline)
+        if under_timer and self._timeout is None:
             raise Rejected(self._step, FLOW_TIMER_AROUND_WAIT_MESSAGE)
         # Valid code looks the same if it joins the wait later or through an event, so this is only reported.
-        in_background = run.life.has_code_beside(self._caller)
+        in_background = under_timer or run.life.has_code_beside(self._caller)
         reply = await run.requests.await_in_scope(step, timeout, any_of)
         if reply.state is QueueAwaitState.SUSPENDED and in_background:
             run.requests.history.suspended_in_background(self._step, FLOW_BACKGROUND_WAIT_MESSAGE)

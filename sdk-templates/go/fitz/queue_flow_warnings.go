@@ -1,0 +1,57 @@
+//go:build withmethods
+
+package fitz
+
+import (
+	"fmt"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+)
+
+// afterStep has the jobs that a commit's After names. It is done before the first run.
+const afterStep = "after"
+
+// warnOfUnreachedStep names the first closed step that no call has taken, which shows that an earlier run took another
+// path. The lock is held.
+func (f *Flow) warnOfUnreachedStep() {
+	first := ""
+	for name, step := range f.listed {
+		unreached := step.Closed && !f.names.taken[name] && name != afterStep
+		if unreached && (first == "" || f.positions[name] < f.positions[first]) {
+			first = name
+		}
+	}
+	if first == "" {
+		return
+	}
+	f.job.inHandler(func(j *job) {
+		err := fmt.Errorf("step %q %s", first, sdk.MessageFlowNotReached)
+		j.consumer.alert(Event{Name: sdk.EventQueueStepUnreached, Route: j.route, Err: err}, "id", j.id, "attempt", j.attempt)
+	})
+}
+
+// warnOfSuspension reports a suspension that may have cut off a timer or other work.
+func (f *Flow) warnOfSuspension(w flowWait) {
+	if goroutineID() != f.opener {
+		f.warnOnce(w.step, sdk.MessageFlowWaitInThread)
+	} else if w.cancelable {
+		f.warnOnce(w.step, sdk.MessageFlowBackgroundWait)
+	}
+}
+
+// reportLateRejection reports a call that was rejected while a wait was in flight, if that has suspended the job after
+// all. The lock is held.
+func (f *Flow) reportLateRejection() {
+	f.job.inHandler(func(j *job) {
+		if j.suspended && CodeOf(f.cause) == sdk.CodeConfigInvalid {
+			j.consumer.reportFailure(j, f.cause)
+		}
+	})
+}
+
+// warnOnce reports a sentence once for each worker, because correct code can look the same.
+func (f *Flow) warnOnce(step, sentence string) {
+	f.job.inHandler(func(j *job) {
+		j.warnOnceOf(sdk.EventQueueHandlerFailed, sentence, fmt.Errorf("job %d: step %.200q %s", j.id, step, sentence))
+	})
+}
