@@ -103,6 +103,17 @@ for (const [limiter, create] of Object.entries(limiters)) {
   }
 }
 
+test('a branch is reported if the code returns at once, but a step that it leaves on purpose is not', async (t) => {
+  const { resultOf, reports } = await shop(t);
+  await resultOf(async (flow) => {
+    const ship = async (): Promise<void> => void (await flow.step('ship', () => {}));
+    await Promise.all([ship(), Promise.reject(new Error('declined'))]).catch(() => {});
+    void flow.step('audit', () => {});
+  });
+  const messages = reports.map(({ error }) => (error as Error).message);
+  assert.deepEqual(messages, [`step "ship" ${flowStrayBranchMessage}`]);
+});
+
 test('steps that are awaited later, and concurrent undos, are not reported', async (t) => {
   const { resultOf, reports, catchUp } = await shop(t);
   await resultOf(async (flow) => {

@@ -96,7 +96,7 @@ export class StrayBranches {
     const [inAll, since] = [first.some((one) => one.isPromiseAll?.()), follows?.ended ?? own.began];
     own.inBranch = () => (own.visibly ? inAll : follows !== undefined || !this.#awaitsAnotherBeside(own));
     if (own.visibly && isByCode) this.#continuedAt = Math.max(this.#continuedAt, own.began);
-    const isLeftOnPurpose = this.#returned && follows === undefined;
+    const isLeftOnPurpose = this.#returned && follows === undefined && !inAll;
     return () => {
       const last = framesOfCaller();
       if (last.length === 0 || last.length >= framesMax || reachesCode(last) || !own.inBranch()) return false;

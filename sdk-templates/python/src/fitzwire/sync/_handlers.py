@@ -46,14 +46,14 @@ async def handle(handler: Callable[[], T], cancelled: threading.Event) -> T:
     """
     running = in_thread(handler)
     try:
-        result = await asyncio.shield(running)
+        await asyncio.wait([running])  # `shield` would log the handler's error after a cancellation
     except asyncio.CancelledError as cancellation:
         cancelled.set()
         await asyncio.wait([running])
         cancellation.__context__ = running.exception()  # so that a trace shows the handler's frames
         if running.exception() is not None or not isinstance(cancelled, Cancellation):
             raise
-        result = running.result()
+    result = running.result()
     if inspect.iscoroutine(result):
         result.close()
         raise invalid("the handler of a blocking client returned a coroutine, which nothing awaits")
