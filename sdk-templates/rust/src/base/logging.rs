@@ -83,8 +83,7 @@ pub(crate) const STEP_OVERDUE: Kind =
 #[cfg(feature = "typed")]
 pub(crate) const FAILURE_HELD: Kind = Kind(name::QUEUE_STEP_OVERDUE, Some("step delays the failure of another"));
 #[cfg(feature = "typed")]
-pub(crate) const STEP_UNREACHED: Kind =
-    Kind(name::QUEUE_STEP_UNREACHED, Some("flow has skipped a stored step"));
+pub(crate) const STEP_UNREACHED: Kind = Kind(name::QUEUE_STEP_UNREACHED, Some("flow has skipped a stored step"));
 pub(crate) const REFRESH_FAILED: Kind =
     Kind(name::TOKEN_REFRESH_FAILED, Some("the token was not refreshed, so the broker will end the session"));
 pub(crate) const RESENT: Kind = Kind(name::OUTBOX_RESENT, Some("outbox resends messages that may already be stored"));
