@@ -50,7 +50,7 @@ func (l *workerLog) awaitLine(t *testing.T, text string) string {
 	}
 }
 
-// the first job takes the same path in every run. The second renames a step, and then waits or returns.
+// the first job takes the same path in every run, and each of the others renames a step.
 func TestAStoredStepThatIsNotReachedIsLogged(t *testing.T) {
 	eachSDK(t, func(t *testing.T, s sdk) {
 		x := startSite(t, s)
@@ -63,21 +63,26 @@ func TestAStoredStepThatIsNotReachedIsLogged(t *testing.T) {
 		}
 		equal(t, same.end().State, fitz.QueueJobStateCompleted)
 
-		changed := x.start(t, nil, step("charge-17"), wait("approval"))
-		changed.waitsFor("approval")
-		changed.setProgram(scope(step("charge-42"), wait("approval"), wait("never")))
-		changed.signal("approval", "yes")
-		if line := x.log.awaitLine(t, names.MessageFlowNotReached); !strings.Contains(line, "charge-17") {
-			t.Errorf("the log names another step: %s", line)
-		}
-
-		changed.waitsFor("never")
-		stop()
-		x.startWorker(t) // whose log is not limited by that line
-		changed.setProgram(scope(step("charge-17"), wait("approval"), wait("never")))
-		changed.signal("never", "yes")
-		if line := x.log.awaitLine(t, names.MessageFlowNotReached); !strings.Contains(line, "charge-42") {
-			t.Errorf("the log names another step: %s", line)
+		pause := wait("pause").within(week)
+		for _, c := range []struct {
+			skipped string
+			next    []Op
+		}{
+			{"charge", []Op{step("pay"), pause}},
+			{"charge", []Op{step("pay"), pause, wait("never")}},
+			{"pause", []Op{step("charge"), wait("never")}},
+		} {
+			j := x.start(t, nil, step("charge"), pause)
+			j.waitsFor("pause")
+			j.setProgram(scope(c.next...))
+			j.endWait()
+			line, _, _ := strings.Cut(x.log.awaitLine(t, names.MessageFlowNotReached), names.MessageFlowNotReached)
+			if !strings.Contains(line, c.skipped) {
+				t.Errorf("the log does not name %q: %s", c.skipped, line)
+			}
+			j.await(func(r fitz.QueueJobRecord) bool { return r.AwaitedStep == "never" })
+			stop()
+			stop = x.startWorker(t) // a worker limits the rate of these lines
 		}
 	})
 }

@@ -11,12 +11,12 @@ import (
 // afterStep has the jobs that a commit's After names. It is done before the first run.
 const afterStep = "after"
 
-// warnOfUnreachedStep names the first closed step that no call has taken, which shows that an earlier run took another
+// warnOfUnreachedStep names the first ended step that no call has taken, which shows that an earlier run took another
 // path. The lock is held.
 func (f *Flow) warnOfUnreachedStep() {
 	first := ""
 	for name, step := range f.listed {
-		unreached := step.Closed && !f.names.taken[name] && name != afterStep
+		unreached := (step.Closed || step.TimedOut) && !f.names.taken[name] && name != afterStep
 		if unreached && (first == "" || f.positions[name] < f.positions[first]) {
 			first = name
 		}

@@ -168,9 +168,10 @@ export class FlowRun {
     for (const error of this.failures.unseenErrors()) this.#report(error);
   }
 
-  /** Names the first closed step that no call has taken, which shows that an earlier run took another path. */
+  /** Names the first ended step that no call has taken, which shows that an earlier run took another path. */
   warnOfUnreachedStep(): void {
-    const step = [...this.store.listed.values()].find(({ name, closed }) => closed && !this.names.isTaken(name));
+    const ended = [...this.store.listed.values()].filter(({ closed, timedOut }) => closed || timedOut);
+    const step = ended.find(({ name }) => !this.names.isTaken(name));
     if (step !== undefined) this.#handling.warnOfUnreachedStep(step.name);
   }
 

@@ -52,9 +52,11 @@ internal sealed class FlowJournal(Job job)
 
     public Wire.QueueStep? Listed(string step) => _listed.GetValueOrDefault(step).Step;
 
-    /// <summary>The steps whose listed results are final, in the order of the listing.</summary>
-    public IEnumerable<string> ClosedSteps =>
-        _listed.Values.Where(one => one.Step.Closed is true).OrderBy(one => one.Rank).Select(one => one.Step.Name);
+    /// <summary>The steps that are closed or have timed out, in the order of the listing.</summary>
+    public IEnumerable<string> EndedSteps => _listed.Values
+        .Where(one => one.Step.Closed is true || one.Step.TimedOut)
+        .OrderBy(one => one.Rank)
+        .Select(one => one.Step.Name);
 
     /// <summary>Queues a result that the listing has.</summary>
     public void AddListed(FlowCall call) => Add(call, _listed[call.Step].Rank);

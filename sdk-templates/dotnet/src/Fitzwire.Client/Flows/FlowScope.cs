@@ -85,10 +85,10 @@ internal sealed class FlowScope
         WarnOfUnreachedStep();
     }
 
-    /// <summary>Names the first closed step that no call has taken. An earlier run has taken another path.</summary>
+    /// <summary>Names the first ended step that no call has taken. An earlier run has taken another path.</summary>
     public void WarnOfUnreachedStep()
     {
-        if (Journal.ClosedSteps.FirstOrDefault(step => !Names.IsTaken(step)) is { } first) Job.Steps.NotReached(first);
+        if (Journal.EndedSteps.FirstOrDefault(step => !Names.IsTaken(step)) is { } first) Job.Steps.NotReached(first);
     }
 
     /// <summary>Logs a step or send that has not succeeded, unless the code has awaited it .</summary>

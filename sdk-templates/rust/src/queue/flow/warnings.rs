@@ -48,11 +48,12 @@ impl Scope {
         }
     }
 
-    /// Names the first closed step that no call has taken, which shows that an earlier run took another path.
+    /// Names the first ended step that no call has taken, which shows that an earlier run took another path.
     pub(super) fn warn_of_unreached_step(&self) {
         let first = self.view(|state| {
-            let closed = self.listed.values().filter(|(_, step)| step.closed == Some(true) && step.name != AFTER);
-            closed.filter(|(_, step)| !state.names.is_taken(&step.name)).min_by_key(|(position, _)| position)
+            let ended = self.listed.values().filter(|(_, step)| step.closed == Some(true) || step.timed_out);
+            let unreached = ended.filter(|(_, step)| step.name != AFTER && !state.names.is_taken(&step.name));
+            unreached.min_by_key(|(position, _)| position)
         });
         if let Some((_, step)) = first {
             let (held, problem) = (&self.job.reservation, format!("step {:?} {FLOW_NOT_REACHED_MESSAGE}", step.name));

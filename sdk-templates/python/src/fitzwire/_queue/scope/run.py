@@ -114,9 +114,9 @@ class Run:
         self._job.report_error(RuntimeError(f'step "{step}" {defaults.FLOW_STRAY_BRANCH_MESSAGE}'))
 
     def warn_of_unreached_step(self) -> None:
-        """Names the first closed step that no call has taken, which shows that an earlier run took another path."""
+        """Names the first ended step that no call has taken, which shows that an earlier run took another path."""
         for name, step in self.listed.items():
-            if step.closed and not self.names.is_taken(name):
+            if (step.closed or step.timed_out) and not self.names.is_taken(name):
                 error = invalid(f'step "{name}" {defaults.FLOW_NOT_REACHED_MESSAGE}')
                 return self._job.warn("fitz.queue.step_unreached", error)
         return None
