@@ -5983,9 +5983,9 @@
   edits:
   - file: broker/queue/steps.go
     find: |-
-      listAsNotClosed(reply.Steps, f.Flows.Untaken(j.ID))
+      listAsNotClosed(reply.Steps, f.Flows.MayBeUntaken(j.ID))
     put: |-
-      if !fault("flow.untaken-signal-listed-closed") { listAsNotClosed(reply.Steps, f.Flows.Untaken(j.ID)) }
+      if !fault("flow.untaken-signal-listed-closed") { listAsNotClosed(reply.Steps, f.Flows.MayBeUntaken(j.ID)) }
 
 - id: flow.failure-listed-last
   side: broker
