@@ -4,7 +4,12 @@ import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { flowDuringWaitMessage, flowRunningTwiceMessage, flowUnfinishedWaitMessage } from '../src/gen/defaults.js';
+import {
+  flowDuringWaitMessage,
+  flowRunningTwiceMessage,
+  flowStrayBranchMessage,
+  flowUnfinishedWaitMessage,
+} from '../src/gen/defaults.js';
 import { jobs, newRoute, url } from './flow_shop.js';
 
 const worker = fileURLToPath(new URL('flow_unawaited_worker.js', import.meta.url));
@@ -37,7 +42,7 @@ for (const [flow, ...expected] of [
   ['a helper whose step fails beside the last step', 'completed', failed],
   ['a helper that makes a call after the handler has ended', 'completed', notRun('mail')],
   ['two helpers with the same steps', 'dead', `config.invalid: step "mail" ${flowRunningTwiceMessage}`],
-  ['a Promise.all of steps when the function returns', 'completed', failed],
+  ['a Promise.all of steps when the function returns', 'completed', `step "text" ${flowStrayBranchMessage}`, failed],
   ['callbacks of a step that fails', 'completed', failed],
   ['a callback of a step that fails before the function throws', 'delayed', failed, '503'],
   ['a callback of the step whose failure the function throws', 'dead', failed],
