@@ -80,7 +80,8 @@ func (r *rig) flood() (published int) {
 }
 
 func TestSlowReaderIsToldOfEveryLostNotice(t *testing.T) {
-	r := start(t)
+	// The clock moves with each event that is read, also with buffered ones while the broker's writer waits.
+	r := start(t, "--limit", "session_write_timeout_ms=1h")
 	stream := r.follow("notice.subscribe?selector=notice://**")
 	published, received, lost := r.flood(), 0, 0
 	for received+lost < published {
