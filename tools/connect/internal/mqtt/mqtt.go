@@ -103,11 +103,11 @@ func (c *connection) open(ctx context.Context, e *kind.Endpoint, config paho.Cli
 		c.socket = c.wrap(c.socket)
 	}
 	context.AfterFunc(c.life, func() { _ = c.socket.Close() })
-	c.packets = &packetConn{Conn: c.socket, in: bufio.NewReader(c.socket), out: bufio.NewWriter(c.socket), fail: c.end}
+	c.packets = &packetConn{Conn: c.socket, in: bufio.NewReader(c.socket), out: bufio.NewWriter(c.socket), fail: c.lose}
 	config.Conn, config.PacketTimeout = c.packets, packetTimeout
 	config.OnClientError = func(err error) {
 		if !c.leaving.Load() {
-			c.end(fmt.Errorf("the MQTT connection is lost: %w", err))
+			c.lose(err)
 		}
 	}
 	config.OnServerDisconnect = func(d *paho.Disconnect) {
@@ -129,6 +129,9 @@ func (c *connection) open(ctx context.Context, e *kind.Endpoint, config paho.Cli
 	c.granted, c.resumed = cmp.Or(answer.Properties, &paho.ConnackProperties{}), answer.SessionPresent
 	return nil
 }
+
+// lose ends the connection after a read or a write has failed. Either can be the first to notice.
+func (c *connection) lose(err error) { c.end(fmt.Errorf("the MQTT connection is lost: %w", err)) }
 
 func (c *connection) Close() error {
 	if c.life.Err() == nil {
