@@ -15,19 +15,21 @@ func TestFinishedJobIsInspectedAndRunAgain(t *testing.T) {
 	s.ok(onQueue("signal 1 approval grace"), "")
 	s.steps(step{line: onQueue("rerun 1"), code: exitFailure, message: "queue.message_not_finished"})
 	s.ok(onQueue("receive"), "")
-	for line, want := range map[string]string{
-		"info":                         "--keep-history",
-		"steps 1":                      "grace",
-		"steps 1 approval --raw":       "grace",
-		"steps 1 --json":               `"created_at"`,
-		"get 1":                        "approval: done",
-		"get 1 --json":                 `"history_kept":true`,
-		"get --unique o17 --finished":  "completed",
-		"get 1 --body":                 "order",
-		"rerun 1 --key ticket --json ": `"id":"2"`,
+	// The order matters: the rerun takes over the unique key.
+	for _, c := range []struct{ line, want string }{
+		{"info", "--keep-history"},
+		{"steps 1", "grace"},
+		{"steps 1 approval --raw", "grace"},
+		{"steps 1 --json", `"created_at"`},
+		{"get 1", "approval: done"},
+		{"get 1 --json", `"history_kept":true`},
+		{"get --unique o17 --finished", "completed"},
+		{"get 1 --body", "order"},
+		{"rerun 1 --key ticket --json", `"id":"2"`},
+		{"get --unique o17 --finished", "ready"},
 	} {
-		if out := s.ok(onQueue(strings.TrimSpace(line)), ""); !strings.Contains(out, want) {
-			t.Errorf("%s: %q lacks %q", line, out, want)
+		if out := s.ok(onQueue(c.line), ""); !strings.Contains(out, c.want) {
+			t.Errorf("%s: %q lacks %q", c.line, out, c.want)
 		}
 	}
 	s.steps(step{line: onQueue("rerun 1"), out: "2\n", message: "duplicate: job 2"})
