@@ -75,7 +75,10 @@ fn declarations(file: &str, page: &str) {
         let id = between(section, "", "\"");
         let member = format!(".{}", between(id, ".", "-"));
         let header = plain(between(section, "code-header\">", "</h"));
+        // Through Deref a type has methods of the standard library, whose signatures change with the compiler.
+        let from_std = between(section, "", "code-header").contains("//doc.rust-lang.org/");
         match id.split(['.', '-']).next() {
+            Some("method") if from_std => {}
             Some("method" | "associatedconstant") if header.starts_with("pub ") => line("member", &member, &header),
             Some("structfield") => line("member", &member, &plain(between(section, "<code>", "</code>"))),
             Some("variant") if id.contains(".field") => {
