@@ -267,7 +267,7 @@ func TestSlowerRowFailsTheRunUnlessThatIsAllowed(t *testing.T) {
 
 // A row that needs a new request may be listed here until the release that has it.
 func TestEveryRowWithABrokerIsComparedWithTheRelease(t *testing.T) {
-	unreleased := map[string][]string{"0.4.0": {"flow-steps"}}[releaseVersion]
+	unreleased := map[string][]string{}[releaseVersion]
 	for _, r := range allRows() {
 		if r.NoRelease != "" && r.NoRelease != noBroker && !slices.Contains(unreleased, r.Name) {
 			t.Errorf("%s is not compared with %s: %s", r.Name, releaseVersion, r.NoRelease)

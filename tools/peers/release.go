@@ -15,8 +15,8 @@ import (
 
 // The last release, with whose broker the rows are compared.
 const (
-	releaseVersion = "0.4.0"
-	releaseCommit  = "6d033310"
+	releaseVersion = "0.5.0"
+	releaseCommit  = "9ace9ad5"
 )
 
 const (

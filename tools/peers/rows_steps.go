@@ -6,7 +6,7 @@ func stepsRow() row {
 	return row{
 		claim: claim{
 			Name: "flow-steps", Work: "Python SDK, flows of 10 steps, 64 at once", Peer: "DBOS on PostgreSQL, fsync",
-			Operation: "flow", Durable: true, NoRelease: "it has no scope for flows",
+			Operation: "flow", Durable: true,
 		},
 		ours: flows.on(fitzServer, withBacklog(fitzBacklog, flowProgram.worker("fitz", stockQueue))),
 		peer: flows.on(postgresServer, withoutBacklog(flowProgram.worker("dbos", "flows"))),
