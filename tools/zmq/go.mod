@@ -1,7 +1,7 @@
 module github.com/fitzwire/fitz/tools/zmq
 
-go 1.26.0
+go 1.27.0
 
-require golang.org/x/crypto v0.55.0
+require golang.org/x/crypto v0.62.0
 
-require golang.org/x/sys v0.47.0 // indirect
+require golang.org/x/sys v0.51.0 // indirect

@@ -4,10 +4,10 @@
 // uses the version that the program requires, or else adds the latest.
 module github.com/fitzwire/fitz/generated/go/fitzotel
 
-go 1.26.0
+go 1.27.0
 
 require (
-	go.opentelemetry.io/otel v1.47.0
-	go.opentelemetry.io/otel/metric v1.47.0
-	go.opentelemetry.io/otel/trace v1.47.0
+	go.opentelemetry.io/otel v1.48.0
+	go.opentelemetry.io/otel/metric v1.48.0
+	go.opentelemetry.io/otel/trace v1.48.0
 )

@@ -4,7 +4,7 @@
 // uses the version that the program requires, or else adds the latest.
 module github.com/fitzwire/fitz/generated/go/fitzwatermill
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/ThreeDotsLabs/watermill v1.5.3
