@@ -36,8 +36,8 @@ settings:
   token_id_claim:     {type: text, default: jti, flag: token-id-claim, env: FITZ_TOKEN_ID_CLAIM, doc: "Claim that identifies a JWT for revocations and the audit, such as uti for Microsoft Entra. A JWT without it is identified by jti."}
   token_types:        {type: list, flag: token-type, env: FITZ_TOKEN_TYPES, doc: "Accepted values of a JWT's header typ, such as at+jwt. Without any, typ is ignored."}
   scope_prefixes:     {type: list, flag: scope-prefix, env: FITZ_SCOPE_PREFIXES, doc: "URLs that may precede a scope, such as https://fitz.example.com in https://fitz.example.com/lease.read. A scope with any other URL is ignored."}
-  protect_connectors: {type: bool, default: false, flag: protect-connectors, env: FITZ_PROTECT_CONNECTORS, doc: "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors."}
-  recheck_access: {type: bool, default: false, flag: recheck-access, env: FITZ_RECHECK_ACCESS, doc: "End a session within 15 s once its JWT has expired, its key is gone or its principal has lost a permission. The SDKs refresh their JWT before that."}
+  protect_connectors: {type: bool, default: true, flag: protect-connectors, env: FITZ_PROTECT_CONNECTORS, doc: "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors."}
+  recheck_access: {type: bool, default: true, flag: recheck-access, env: FITZ_RECHECK_ACCESS, doc: "End a session within 15 s once its JWT has expired, its key is gone or its principal has lost a permission. The SDKs refresh their JWT before that."}
   tls_cert:           {type: path, flag: tls-cert, env: FITZ_TLS_CERT, doc: "Certificate chain in PEM; enables TLS on listeners without their own setting. Reloaded when it changes."}
   tls_key:            {type: path, flag: tls-key, env: FITZ_TLS_KEY, doc: Private key of the certificate as PEM.}
   tls_client_ca:      {type: path, flag: tls-client-ca, env: FITZ_TLS_CLIENT_CA, doc: CA certificates in PEM for verifying client certificates.}

@@ -73,6 +73,7 @@ clauses:
   A-05: {proof: [{scenario: auth/TOKEN-REFUSED}, {scenario: auth/TOKEN-NEXT}, {scenario: client/CLIENT-AUTH-LATER}, {test: fitztest TestTokenAtReconnect}, {test: fitztest TestTokenSourceThatBlocks}]}
   A-06: {proof: [{scenario: auth/A-06-ENDINGS}, {test: fitztest TestTokenAtConnect}, {test: broker/internal/e2e TestRefusalIsAnOrderlyClose}, {test: broker/internal/e2e TestTLSRefusalIsOrderly}, {test: broker/transport TestEndOfSendingOverTLS}, {scenario: client/WIRE-HELLO}, {scenario: client/CLIENT-PROXY}]}
   A-07: {proof: [{scenario: auth/A-07-REASONS}, {test: broker/session TestRefusalOfAFirstMessage}]}
+  A-08: {proof: [{scenario: client/CLIENT-AUTH-LATER}]}
   A-10: {proof: [{test: broker/auth TestClauseA10}, {test: broker/auth TestTokenBytesMax}, {test: broker/auth TestChangedTokensAreRefused}, {test: broker/auth FuzzDecodeToken}]}
   A-11: {proof: [{scenario: auth/A-11-SIGNATURE}, {test: broker/auth TestClauseA11}, {test: broker/auth TestEmptiedSecondFileIsNoSecret}, {test: broker/internal/e2e TestHMACSecretRotatesUnderLoad}, {test: broker/auth TestKeysInTheHeaderAreIgnored}]}
   A-12: {proof: [{test: broker/auth TestClauseA12}, {test: broker/auth TestKeysTriedForAJWTWithoutAKeyIDAreLimited}, {test: broker/auth TestKeySetsBelongToTheirIssuer}, {test: broker/auth TestKeySets}, {test: broker/auth TestEachKeyVerifiesOneAlgorithm}, {test: broker/auth TestUnusableKeysAreSkipped}, {test: broker/auth TestKeySetMediaTypes}, {test: broker/auth FuzzKeySet}]}
@@ -468,6 +469,7 @@ clauses:
   N-14: {proof: [{scenario: notice/NOTICES-OVERFLOW}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}]}
   N-15: {proof: [{scenario: notice/NOTICES-RESTORED}, {scenario: notice/NOTICES-SHARED}]}
   N-18: {proof: [{scenario: notice/NOTICES-BUS}, {scenario: notice/NOTICES-BUS-RESTORED}, {scenario: notice/NOTICES-BUS-UNSUPPORTED}, {test: sdk-templates/go/package/tests TestOnlyNoticesHaveNoEcho}]}
+  N-19: {proof: [{scenario: notice/NOTICES-REFUSED}]}
   # observer.md
   OB-01: {proof: [{scenario: observer/OBS-002}, {scenario: observer/OBS-077}, {scenario: observer/OB-67}]}
   OB-02: {proof: [{test: fitztest TestInventoryIsData}, {scenario: observer/OBS-079}]}

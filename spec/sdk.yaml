@@ -48,6 +48,8 @@ defaults:
   reconcile_max: {bound: obs_reconcile_max_ms}
   reconcile_jitter: {value: 0.2, unit: part, clause: OB-41}
   token_backoff: {first: 1000, cap: 30000, factor: 2, unit: ms, jitter: equal, clause: A-05}
+  outage_log_after: {value: 10, unit: s, clause: A-08}            # how long a client is without a session before it logs that
+  outage_log_interval: {value: 60, unit: s, clause: A-08}         # between log records of one outage
   gap_backoff: {first: 250, cap: 5000, factor: 2, unit: ms, jitter: equal, reset_after_ms: 60000, clause: OB-43}
   rpc_concurrency: {value: 16, unit: calls, clause: P-44}
   contention_backoff: {first: 2, cap: 100, factor: 2, unit: ms, jitter: equal, clause: K-31}
@@ -208,6 +210,10 @@ telemetry:                          # what traces, metrics and events are called
     connected: {name: fitz.connected, doc: A session was opened; the count is its number.}
     connection_lost: {name: fitz.connection_lost, doc: A session ended.}
     connect_failed: {name: fitz.connect_failed, doc: An attempt to connect failed; the count is how many in a row.}
+    auth_rejected: {name: fitz.auth.rejected, doc: "The broker rejected the JWT of a client that was reconnecting or waiting for the broker; the error gives the reason."}
+    connection_outage: {name: fitz.connection_outage, doc: "A client has been without a session for a long time and keeps trying; the count is how many attempts have failed."}
+    connection_restored: {name: fitz.connection_restored, doc: A session was opened after a rejected JWT or an outage that was logged.}
+    notice_rejected: {name: fitz.notice.rejected, doc: "The broker rejected a notice, so no subscriber gets it; the error gives the reason."}
     lease_renewed: {name: fitz.lease.renewed, doc: A lease or a held key was renewed.}
     lease_renew_failed: {name: fitz.lease.renew_failed, doc: A renewal failed and is retried until the deadline.}
     lease_lost: {name: fitz.lease.lost, doc: A lease or a held key was lost.}

@@ -1597,8 +1597,8 @@ function callHook(hook) {
 }
 
 // ../../generated/typescript/src/gen/defaults.ts
-var specVersion = "0.5.0";
-var specFingerprint = 0xba3eb74e99b6bfe4n;
+var specVersion = "0.6.0";
+var specFingerprint = 0x7a2ddf3f364b2884n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

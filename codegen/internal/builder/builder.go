@@ -22,7 +22,7 @@ import (
 )
 
 // Version is the version of Fitz that this generator belongs to. A test compares it with the spec's.
-const Version = "0.5.0"
+const Version = "0.6.0"
 
 const (
 	workDir = ".fitz"

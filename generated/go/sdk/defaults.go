@@ -42,6 +42,8 @@ const (
 	DefaultReconcileMin              = bounds.ObsReconcileMinMs * time.Millisecond
 	DefaultReconcileMax              = bounds.ObsReconcileMaxMs * time.Millisecond
 	DefaultReconcileJitter           = 0.2                     // part, OB-41
+	DefaultOutageLogAfter            = 10 * time.Second
+	DefaultOutageLogInterval         = 60 * time.Second
 	DefaultRPCConcurrency            = 16                      // calls, P-44
 	DefaultQueueReservation          = 30 * time.Second
 	DefaultQueueConcurrency          = 1                       // calls, Q-32

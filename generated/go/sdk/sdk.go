@@ -416,6 +416,10 @@ const (
 	EventConnected               = "fitz.connected"                 // A session was opened; the count is its number.
 	EventConnectionLost          = "fitz.connection_lost"           // A session ended.
 	EventConnectFailed           = "fitz.connect_failed"            // An attempt to connect failed; the count is how many in a row.
+	EventAuthRejected            = "fitz.auth.rejected"             // The broker rejected the JWT of a client that was reconnecting or waiting for the broker; the error gives the reason.
+	EventConnectionOutage        = "fitz.connection_outage"         // A client has been without a session for a long time and keeps trying; the count is how many attempts have failed.
+	EventConnectionRestored      = "fitz.connection_restored"       // A session was opened after a rejected JWT or an outage that was logged.
+	EventNoticeRejected          = "fitz.notice.rejected"           // The broker rejected a notice, so no subscriber gets it; the error gives the reason.
 	EventLeaseRenewed            = "fitz.lease.renewed"             // A lease or a held key was renewed.
 	EventLeaseRenewFailed        = "fitz.lease.renew_failed"        // A renewal failed and is retried until the deadline.
 	EventLeaseLost               = "fitz.lease.lost"                // A lease or a held key was lost.

@@ -464,7 +464,7 @@ var (
 	SettingProtectConnectors = Setting{
 		Name:    "protect_connectors",
 		Type:    "bool",
-		Default: "false",
+		Default: "true",
 		Flag:    "protect-connectors",
 		Env:     "FITZ_PROTECT_CONNECTORS",
 		Doc:     "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors.",
@@ -472,7 +472,7 @@ var (
 	SettingRecheckAccess = Setting{
 		Name:    "recheck_access",
 		Type:    "bool",
-		Default: "false",
+		Default: "true",
 		Flag:    "recheck-access",
 		Env:     "FITZ_RECHECK_ACCESS",
 		Doc:     "End a session within 15 s once its JWT has expired, its key is gone or its principal has lost a permission. The SDKs refresh their JWT before that.",

@@ -11,8 +11,8 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // Version and fingerprint of the specification that this package was made from. A difference of the fingerprint is only
 // reported, never a reason to refuse.
 const (
-	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0xba3eb74e99b6bfe4
+	SpecVersion            = "0.6.0"
+	SpecFingerprint uint64 = 0x7a2ddf3f364b2884
 	HelloVersion           = 1
 )
 

@@ -6,8 +6,8 @@ use crate::base::operation::{Backoff};
 use std::time::Duration;
 
 /// Version of the specification.
-pub const SPEC_VERSION: &str = "0.5.0";
-pub const SPEC_FINGERPRINT: u64 = 0xba3eb74e99b6bfe4;
+pub const SPEC_VERSION: &str = "0.6.0";
+pub const SPEC_FINGERPRINT: u64 = 0x7a2ddf3f364b2884;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -50,6 +50,8 @@ pub const RECONCILE_MIN: Duration = Duration::from_millis(5000); // obs_reconcil
 pub const RECONCILE_MAX: Duration = Duration::from_millis(60000); // obs_reconcile_max_ms
 pub const RECONCILE_JITTER: f64 = 0.2; // OB-41
 pub const TOKEN_BACKOFF: Backoff = Backoff { first: Duration::from_millis(1000), cap: Duration::from_millis(30000), factor: 2 };
+pub const OUTAGE_LOG_AFTER: Duration = Duration::from_millis(10000);
+pub const OUTAGE_LOG_INTERVAL: Duration = Duration::from_millis(60000);
 pub const GAP_BACKOFF: Backoff = Backoff { first: Duration::from_millis(250), cap: Duration::from_millis(5000), factor: 2 }; // OB-43
 pub const GAP_BACKOFF_RESET: Duration = Duration::from_millis(60000);
 pub const RPC_CONCURRENCY: u32 = 16; // P-44

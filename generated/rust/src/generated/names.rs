@@ -279,6 +279,16 @@ pub mod event {
     pub const CONNECTION_LOST: &str = "fitz.connection_lost";
     /// An attempt to connect failed; the count is how many in a row.
     pub const CONNECT_FAILED: &str = "fitz.connect_failed";
+    /// The broker rejected the JWT of a client that was reconnecting or waiting for the broker; the error gives the
+    /// reason.
+    pub const AUTH_REJECTED: &str = "fitz.auth.rejected";
+    /// A client has been without a session for a long time and keeps trying; the count is how many attempts have
+    /// failed.
+    pub const CONNECTION_OUTAGE: &str = "fitz.connection_outage";
+    /// A session was opened after a rejected JWT or an outage that was logged.
+    pub const CONNECTION_RESTORED: &str = "fitz.connection_restored";
+    /// The broker rejected a notice, so no subscriber gets it; the error gives the reason.
+    pub const NOTICE_REJECTED: &str = "fitz.notice.rejected";
     /// A lease or a held key was renewed.
     pub const LEASE_RENEWED: &str = "fitz.lease.renewed";
     /// A renewal failed and is retried until the deadline.

@@ -2,8 +2,8 @@
 
 import type { Backoff } from '../base/operation.js';
 
-export const specVersion = '0.5.0';
-export const specFingerprint = 0xba3eb74e99b6bfe4n;
+export const specVersion = '0.6.0';
+export const specFingerprint = 0x7a2ddf3f364b2884n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -47,6 +47,8 @@ export const reconcileMinMs = 5000; // obs_reconcile_min_ms
 export const reconcileMaxMs = 60000; // obs_reconcile_max_ms
 export const reconcileJitter = 0.2; // OB-41
 export const tokenBackoff: Backoff = { firstMs: 1000, capMs: 30000, factor: 2 };
+export const outageLogAfterMs = 10000;
+export const outageLogIntervalMs = 60000;
 export const gapBackoff: Backoff = { firstMs: 250, capMs: 5000, factor: 2 }; // OB-43
 export const gapBackoffResetMs = 60000;
 export const rpcConcurrency = 16; // P-44

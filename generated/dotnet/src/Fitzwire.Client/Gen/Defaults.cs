@@ -5,8 +5,8 @@ namespace Fitzwire.Wire;
 
 internal static class Defaults
 {
-    public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0xba3eb74e99b6bfe4;
+    public const string SpecVersion = "0.6.0";
+    public const ulong SpecFingerprint = 0x7a2ddf3f364b2884;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -57,6 +57,8 @@ internal static class Defaults
     public const double ReconcileJitter = 0.2; // OB-41
     public static readonly Backoff TokenBackoff =
         new(TimeSpan.FromMilliseconds(1000), TimeSpan.FromMilliseconds(30000), 2);
+    public static readonly TimeSpan OutageLogAfter = TimeSpan.FromMilliseconds(10000);
+    public static readonly TimeSpan OutageLogInterval = TimeSpan.FromMilliseconds(60000);
     public static readonly Backoff GapBackoff = // OB-43
         new(TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(5000), 2);
     public static readonly TimeSpan GapBackoffReset = TimeSpan.FromMilliseconds(60000);

@@ -381,6 +381,24 @@ public static class FitzTelemetry
     /// <summary>An attempt to connect failed; the count is how many in a row.</summary>
     public const string ConnectFailedEvent = "fitz.connect_failed";
 
+    /// <summary>
+    /// The broker rejected the JWT of a client that was reconnecting or waiting for the broker; the error gives the
+    /// reason.
+    /// </summary>
+    public const string AuthRejectedEvent = "fitz.auth.rejected";
+
+    /// <summary>
+    /// A client has been without a session for a long time and keeps trying; the count is how many attempts have
+    /// failed.
+    /// </summary>
+    public const string ConnectionOutageEvent = "fitz.connection_outage";
+
+    /// <summary>A session was opened after a rejected JWT or an outage that was logged.</summary>
+    public const string ConnectionRestoredEvent = "fitz.connection_restored";
+
+    /// <summary>The broker rejected a notice, so no subscriber gets it; the error gives the reason.</summary>
+    public const string NoticeRejectedEvent = "fitz.notice.rejected";
+
     /// <summary>A lease or a held key was renewed.</summary>
     public const string LeaseRenewedEvent = "fitz.lease.renewed";
 

@@ -7,8 +7,8 @@ from typing import Final
 
 from .._base.operation import Backoff
 
-SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0xBA3EB74E99B6BFE4
+SPEC_VERSION: Final = "0.6.0"
+SPEC_FINGERPRINT: Final = 0x7A2DDF3F364B2884
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -51,6 +51,8 @@ RECONCILE_MIN: Final = 5.0  # obs_reconcile_min_ms
 RECONCILE_MAX: Final = 60.0  # obs_reconcile_max_ms
 RECONCILE_JITTER: Final = 0.2  # OB-41
 TOKEN_BACKOFF: Final = Backoff(first=1.0, cap=30.0, factor=2)  # A-05
+OUTAGE_LOG_AFTER: Final = 10.0  # A-08
+OUTAGE_LOG_INTERVAL: Final = 60.0  # A-08
 GAP_BACKOFF: Final = Backoff(first=0.25, cap=5.0, factor=2)  # OB-43
 GAP_BACKOFF_RESET: Final = 60.0
 RPC_CONCURRENCY: Final = 16  # P-44
