@@ -13,8 +13,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
-// Client is a connection to a broker that is opened again whenever it is lost, until Close. All methods may be called
-// from any goroutine.
+// Client is a connection to a broker that is opened again whenever it is lost, until Close or until the token of
+// WithToken has expired. All methods may be called from any goroutine.
 //
 // Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs to
 // a session ends with it: leases are lost, raw subscriptions end.
@@ -27,8 +27,6 @@ type Client struct {
 	stream   *StreamClient
 	schedule *ScheduleClient
 	queues   *QueueClient
-
-	closing sync.Once
 }
 
 // Connect opens a client. The url is fitz://host:port or tcp://host:port for TCP, ws://host:port/path for WebSocket,
@@ -41,9 +39,10 @@ type Client struct {
 // every address. fitzs://sha256:HEX@host:port trusts the broker whose public key has that hash, in place of a CA.
 //
 // One attempt is made, so that a mistake shows at once; WithWaitForBroker makes more. Afterwards the client connects
-// again without end. Connect fails with config.invalid for a bad url, option or file, auth.rejected when the broker
-// refuses the token, and conn.refused when there is no session: a listener with TLS, no broker behind a proxy, another
-// service at this port, a broker that is older than this SDK.
+// again without end, and logs a rejected token or a long outage; see WithToken for the one exception. Connect fails with
+// config.invalid for a bad url, option or file, auth.rejected when the broker refuses the token, and conn.refused when
+// there is no session: a listener with TLS, no broker behind a proxy, another service at this port, a broker that is
+// older than this SDK.
 func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 	o, err := newOptions(opts)
 	at, bad := resolveAddresses(url, o.tls != tlsOptions{})
@@ -75,6 +74,7 @@ func newClient(e *engine) *Client {
 	}
 	e.setServices(append(services, generatedClients(base)...)...)
 	e.leave, e.barrier = c.leave, noticeBarrier
+	e.beginClose = sync.OnceFunc(func() { go c.close() })
 	return c
 }
 

@@ -3,6 +3,7 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync/atomic"
@@ -33,6 +34,10 @@ var alertRecords = map[string]struct {
 	sdk.EventQueueStepOverdue:        {slog.LevelWarn, stepOverdue},
 	sdk.EventQueueStepUnreached:      {slog.LevelWarn, "flow has skipped a stored step"},
 	sdk.EventTokenRefreshFailed:      {slog.LevelWarn, "the token was not refreshed, so the broker will end the session"},
+	sdk.EventAuthRejected:            {slog.LevelError, "the broker rejected the JWT; retrying"},
+	sdk.EventConnectionOutage:        {slog.LevelWarn, "no connection to the broker; retrying"},
+	sdk.EventConnectionRestored:      {slog.LevelWarn, "connected to the broker again"},
+	sdk.EventNoticeRejected:          {slog.LevelWarn, "the broker rejected a notice"},
 	sdk.EventLeaseLost:               {slog.LevelWarn, heldKeyLost}, // a lease's loss is no alert
 	sdk.EventKVKeyPermanent:          {slog.LevelWarn, "key is permanent: nobody can hold it until it is deleted"},
 	sdk.EventOutboxResent:            {slog.LevelWarn, "outbox resends messages that may already be stored"},
@@ -52,18 +57,23 @@ func (p *pendingAlerts) done() {
 
 // alert emits an event with a visible log record. It never waits.
 func (c *engine) alert(e Event, details ...any) {
-	n := notable{Event: e, details: details, alert: true}
+	c.enqueueAlert(notable{Event: e, details: details}, e.Name == sdk.EventOutboxAbandoned || e.Name == sdk.EventLeaseLost)
+}
+
+// enqueueAlert hands an alert to the goroutine that reports. A full queue drops it, unless it is the only trace of a loss.
+func (c *engine) enqueueAlert(n notable, onlyTrace bool) {
+	n.alert = true
 	c.alerts.count.Add(1)
 	select {
 	case c.events <- n:
 		return
 	default:
 	}
-	if e.Name != sdk.EventOutboxAbandoned && e.Name != sdk.EventLeaseLost {
+	if !onlyTrace {
 		c.alerts.done()
 		return
 	}
-	go func() { // this may be the only trace of the loss, so a full queue must not drop it
+	go func() {
 		select {
 		case c.events <- n:
 		case <-c.ended:
@@ -71,7 +81,7 @@ func (c *engine) alert(e Event, details ...any) {
 	}()
 }
 
-// logLimiter has the rate limits of one consumer or outbox, by event name. It belongs to its owner's lock.
+// logLimiter has the rate limits of one consumer, outbox or NoticeClient, by event name. It belongs to its owner's lock.
 type logLimiter map[string]logWindow
 
 type logWindow struct {
@@ -100,7 +110,10 @@ func (c *engine) alertLimited(l *logLimiter, e Event, details ...any) {
 }
 
 func (c *engine) logAlert(e notable) {
-	attributes := []any{"route", e.Route}
+	var attributes []any
+	if e.Route != "" {
+		attributes = append(attributes, "route", e.Route)
+	}
 	if e.Count > 0 {
 		attributes = append(attributes, "count", e.Count)
 	}
@@ -108,7 +121,8 @@ func (c *engine) logAlert(e notable) {
 		attributes = append(attributes, "error", e.Err)
 	}
 	record := alertRecords[e.Name]
-	c.visibleLog().Log(context.Background(), record.level, record.message, append(attributes, e.details...)...)
+	message := cmp.Or(e.message, record.message)
+	c.visibleLog().Log(context.Background(), record.level, message, append(attributes, e.details...)...)
 }
 
 // flushAlerts waits at most for d until all alerts are reported, because a program may exit right after Close.

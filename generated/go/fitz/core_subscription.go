@@ -144,23 +144,22 @@ func (n *subscription[T]) keep(hold func(context.Context) *SubscriptionLost) err
 	ctx, cancel := context.WithCancel(c.life)
 	defer cancel()
 	defer context.AfterFunc(n.life, cancel)()
-	closed := &SubscriptionLost{Selector: n.pattern, Reason: sdk.SubscriptionLostClientClosed, Err: errClosed}
 	for attempts := 0; ; {
 		since := c.clock.Now()
 		lost := hold(ctx)
 		if lost == nil {
-			return closed
+			return c.lostToClose(n.pattern)
 		}
 		if c.clock.Now()-since >= sdk.DefaultGapBackoffReset {
 			attempts = 0
 		}
 		for err := error(lost); err != nil; attempts++ {
 			if attempts > 0 && sleep(ctx, c.clock, c.delay(sdk.DefaultGapBackoff, attempts-1)) != nil {
-				return closed
+				return c.lostToClose(n.pattern)
 			}
 			s := c.awaitSession(ctx)
 			if s == nil {
-				return closed
+				return c.lostToClose(n.pattern)
 			}
 			hold, err = n.register(ctx, s, &NoticeGap{lost.Reason, lost.Dropped})
 			if CodeOf(err) == sdk.CodeConnUnsupported {
@@ -254,6 +253,11 @@ func (n *subscription[T]) next(ctx context.Context) (none T, _ *NoticeGap, _ err
 func (n *subscription[T]) close() error {
 	n.end(subscriptionClosed(n.pattern))
 	return nil
+}
+
+// lostToClose returns the error of a subscription that ends with its client.
+func (c *engine) lostToClose(selector string) error {
+	return &SubscriptionLost{Selector: selector, Reason: sdk.SubscriptionLostClientClosed, Err: c.closeError()}
 }
 
 func subscriptionClosed(selector string) error {

@@ -46,7 +46,7 @@ func (k *KVClient) Hold(
 		return nil, err
 	}
 	if !k.claims.add(a.claim) {
-		return nil, errClosed
+		return nil, k.engine.closeError()
 	}
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -61,7 +61,7 @@ func (k *KVClient) Hold(
 		a.forget()
 	}
 	if isContext(err) && ctx.Err() == nil {
-		return nil, errClosed
+		return nil, k.engine.closeError()
 	}
 	return nil, err
 }

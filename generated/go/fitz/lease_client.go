@@ -88,7 +88,7 @@ func (l *LeaseClient) Run(
 	ctx context.Context, route string, ttl time.Duration, o *AcquireOptions, fn func(context.Context, *Lease) error,
 ) error {
 	if l.engine.holders().isStopping() {
-		return in(sdk.OpLeaseAcquire, route, errClosed)
+		return in(sdk.OpLeaseAcquire, route, l.engine.closeError())
 	}
 	lease, err := l.Acquire(ctx, route, ttl, o)
 	if err != nil {
@@ -98,7 +98,7 @@ func (l *LeaseClient) Run(
 	working, end, began := lease.scope(ctx, route, functionHolder)
 	defer end()
 	if !began {
-		return in(sdk.OpLeaseAcquire, route, errClosed)
+		return in(sdk.OpLeaseAcquire, route, l.engine.closeError())
 	}
 	err = fn(working, lease)
 	over := lease.Err()
@@ -183,7 +183,7 @@ func (l *LeaseClient) enter(ctx context.Context, key leaseKey, wait time.Duratio
 	case <-over:
 		err = ownRefusal(wire.CodeLeaseTimeout, "the wait timed out")
 	case <-l.engine.life.Done():
-		err = errClosed
+		err = l.engine.closeError()
 	}
 	l.mu.Lock()
 	place := slices.Index(l.lines[key], turn)

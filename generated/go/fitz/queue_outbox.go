@@ -314,7 +314,7 @@ func (set *outboxSet) checkOpen() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if set.shut {
-		return errClosed
+		return c.closeError()
 	}
 	return c.closed
 }

@@ -52,7 +52,7 @@ func (b *Outbox) start() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if b.set.shut || c.closed != nil {
-		return errClosed
+		return c.closeError()
 	}
 	if b.key == "" {
 		b.key = rand.Text()
@@ -68,12 +68,12 @@ func (b *Outbox) start() error {
 func (b *Outbox) run(ctx context.Context) {
 	c := b.engine
 	for failures := 0; ; {
-		var err error = errClosed
+		err := c.closeError()
 		if s := c.awaitSession(ctx); s != nil {
 			err = b.round(ctx, s)
 		}
 		if ctx.Err() != nil {
-			err = errClosed
+			err = c.closeError()
 		}
 		if b.advanced {
 			failures, b.advanced = 0, false
@@ -121,7 +121,7 @@ func (b *Outbox) finishRound(err error, transient bool) (more bool) {
 	case CodeOf(err) == sdk.CodeQueueSequenceGap:
 		b.changeKey()
 	default:
-		if err != errClosed {
+		if err != b.engine.closeError() {
 			b.engine.event(Event{Name: sdk.EventQueueRequestFailed, Route: b.route, Count: b.put - b.gone, Err: err})
 		}
 		b.end(err)

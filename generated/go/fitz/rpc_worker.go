@@ -132,7 +132,7 @@ func (r *RPCClient) Serve(
 		return nil, err
 	}
 	if w.serving.Err() != nil { // a drain has withdrawn the worker meanwhile, and finishes the calls that it already has
-		return nil, errClosed
+		return nil, c.closeError()
 	}
 	return w, nil
 }
@@ -150,7 +150,7 @@ func (w *RPCWorker) start(ctx context.Context) (err error) {
 		}
 	}
 	if err == nil && !c.background(func() { w.keep(s) }) {
-		return errClosed
+		return c.closeError()
 	}
 	return err
 }
@@ -189,7 +189,7 @@ func (w *RPCWorker) enlist(s *session, r *request) (*enlistment, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if w.serving.Err() != nil {
-		return nil, errClosed
+		return nil, w.engine.closeError()
 	}
 	if err := s.post(r); err != nil {
 		return nil, err

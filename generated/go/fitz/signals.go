@@ -18,8 +18,9 @@ const slowDrain = 5 * time.Second
 // Windows, Ctrl-Break, or until ctx ends. It then drains the client, which lets running handlers finish, and returns nil.
 // A second signal closes the client at once. It logs a warning if no consumer or RPC worker is running when it is called.
 //
-// If a consumer has stopped with an error, or the client is closed, it drains the rest and returns that error. When it
-// returns, the client is closed and the signals have their previous effect.
+// If a consumer has stopped with an error, or the client is closed, it drains the rest and returns that error, which
+// is auth.rejected if the token of WithToken has expired. When it returns, the client is closed and the signals have
+// their previous effect.
 func (c *Client) RunUntilSignal(ctx context.Context) error {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM) // Go reports Ctrl-Break as os.Interrupt

@@ -259,7 +259,7 @@ func (r *StreamReader) attempt(ctx context.Context, ask func() error) error {
 	}
 	_, err := persist(ctx, r.engine, func() (struct{}, error) { return struct{}{}, ask() })
 	if CodeOf(err) == sdk.CodeConnClosed {
-		return &SubscriptionLost{Selector: r.request.Selector, Reason: sdk.SubscriptionLostClientClosed, Err: errClosed}
+		return r.engine.lostToClose(r.request.Selector)
 	}
 	return err
 }

@@ -75,7 +75,7 @@ func (c *engine) takeSlot(ctx context.Context, use slotUse, what content) (*slot
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-c.life.Done():
-			return nil, errClosed
+			return nil, c.closeError()
 		case <-stalled:
 			text := fmt.Sprintf("all %d slots for %s %s (sdk_attachments_max) are taken, and no block has moved for %v",
 				cap(p.held), slotUseNames[use], contentNames[what], c.options.limits.RequestTimeout)

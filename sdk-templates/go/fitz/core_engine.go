@@ -30,6 +30,8 @@ type engine struct {
 	leave func(*session, wire.Goaway) error
 	// barrier is a request that changes nothing, and whose reply confirms all earlier messages.
 	barrier step
+	// beginClose starts what Close does, and does not wait.
+	beginClose func()
 
 	life  context.Context // of everything in the background
 	stop  context.CancelCauseFunc
@@ -44,6 +46,9 @@ type engine struct {
 	token    string        // the last one
 	again    bool          // it is sent once more
 	refusals int           // of tokens in a row
+
+	outage  outage
+	lockout atomic.Pointer[Error] // see closeError
 
 	mu           sync.Mutex
 	current      *session // for new calls; nil while there is none
@@ -64,7 +69,8 @@ func newClientKey() uint64 {
 	return binary.BigEndian.Uint64(key[:])
 }
 
-// newEngine returns an engine that is not connected. Its services, leave and barrier must be set before connect.
+// newEngine returns an engine that is not connected. Its services, leave, barrier and beginClose must be set
+// before connect.
 func newEngine(o *options, at []address) *engine {
 	c := &engine{
 		options: o, addresses: at, server: describe(at), clock: o.clock, key: newClientKey(),
@@ -83,12 +89,18 @@ func newEngine(o *options, at []address) *engine {
 func (c *engine) connect(ctx context.Context) error {
 	c.checkServiceName()
 	go c.report()
+	c.outage = outage{began: c.clock.Now()}
 	s, err := c.dial(ctx)
-	if err != nil && c.options.wait && CodeOf(err) != sdk.CodeConfigInvalid {
+	if err != nil && c.options.wait && CodeOf(err) != sdk.CodeConfigInvalid && !c.isLockout(err) && ctx.Err() == nil {
+		c.reportFailedAttempt(err)
 		s, err = c.redial(ctx, err, 0)
 	}
 	if err != nil {
+		if c.options.wait && c.isLockout(err) {
+			c.reportLockout(err)
+		}
 		c.stop(err)
+		c.flushAlerts(c.options.limits.CloseTimeout / 8)
 		close(c.ended)
 		return err
 	}
@@ -101,13 +113,14 @@ func (c *engine) connect(ctx context.Context) error {
 // crashes sooner is not hammered (W-27).
 const failoverSession = time.Second
 
-// run keeps a session until Close.
+// run keeps a session until Close, or until a fixed JWT has expired.
 func (c *engine) run(s *session) {
 	failures := 0 // to keep one
 	previous := s.lifetime()
 	for {
 		opened := c.clock.Now()
 		reason := c.stay(s)
+		c.outage = outage{began: c.clock.Now()}
 		c.lose(s, reason)
 		lasted := c.clock.Now() - opened
 		if lasted >= sdk.DefaultReconnectBackoffReset || s.lifetime() != previous && lasted >= failoverSession {
@@ -116,6 +129,10 @@ func (c *engine) run(s *session) {
 		previous = s.lifetime()
 		var err error
 		if s, err = c.redial(c.life, reason, failures); err != nil {
+			if c.isLockout(err) {
+				c.reportLockout(err)
+				c.lockOut(err)
+			}
 			return
 		}
 		failures++
@@ -131,7 +148,7 @@ func (c *engine) stay(s *session) error {
 	case <-s.done:
 		return s.err
 	case <-c.life.Done():
-		return errClosed
+		return c.closeError()
 	}
 }
 
@@ -147,7 +164,7 @@ func (c *engine) until(s *session, happened <-chan struct{}, d time.Duration) er
 	case <-s.done:
 		return s.err
 	case <-c.life.Done():
-		return errClosed
+		return c.closeError()
 	}
 }
 
@@ -164,6 +181,7 @@ func (c *engine) open(s *session) {
 	}
 	now, _ := c.status.latest()
 	c.event(Event{Name: sdk.EventConnected, Count: now.Sessions})
+	c.reportRestored()
 }
 
 // lose ends a session, and with it everything that belongs to it.
@@ -199,7 +217,7 @@ func (c *engine) wake() {
 	c.changed = make(chan struct{})
 }
 
-// redial opens a session after a failure, however many attempts it takes. The error is that of ctx.
+// redial opens a session after a failure, however many attempts it takes. The error is that of ctx, or a lockout.
 func (c *engine) redial(ctx context.Context, reason error, failures int) (*session, error) {
 	for ; ; failures++ {
 		if err := sleep(ctx, c.clock, min(c.redialDelay(reason, failures), c.redialCap())); err != nil {
@@ -211,6 +229,10 @@ func (c *engine) redial(ctx context.Context, reason error, failures int) (*sessi
 		}
 		reason = err
 		c.event(Event{Name: sdk.EventConnectFailed, Err: reason, Count: uint64(failures + 1)})
+		if c.isLockout(reason) {
+			return nil, reason
+		}
+		c.reportFailedAttempt(reason)
 		c.setStatus(func(now *ConnStatus) { now.Reason = reason })
 	}
 }
@@ -455,18 +477,18 @@ func (c *engine) pause(ctx context.Context, d time.Duration) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-c.life.Done():
-		return errClosed
+		return c.closeError()
 	}
 }
 
-// errClosed is what everything fails with after Close.
+// errClosed is what everything fails with after the program has called Close. Return it through closeError.
 var errClosed = local(sdk.CodeConnClosed, "the client was closed", nil)
 
 // refuse lets no new call begin, and returns the latest session.
 func (c *engine) refuse() *session {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.closed = errClosed
+	c.closed = c.closeError()
 	c.wake()
 	return c.latest
 }
@@ -474,12 +496,12 @@ func (c *engine) refuse() *session {
 // terminate ends the session and everything in the background, waits for that, and reports the client as closed.
 func (c *engine) terminate() {
 	c.mu.Lock()
-	c.stop(errClosed)
+	c.stop(c.closeError())
 	c.mu.Unlock()
 	c.tasks.Wait()
 	c.flushAlerts(c.options.limits.CloseTimeout / 8)
 	c.setStatus(func(now *ConnStatus) {
-		*now = ConnStatus{State: sdk.ConnClosed, Reason: errClosed, Sessions: now.Sessions}
+		*now = ConnStatus{State: sdk.ConnClosed, Reason: c.closeReason(), Sessions: now.Sessions}
 	})
 	close(c.ended)
 }

@@ -68,24 +68,32 @@ type options struct {
 
 	instrumentation Hooks // newOptions merges it into hooks
 
+	fixedToken  bool // token always returns the same JWT
 	strictQueue bool // the program has limited the queue of requests, so no call waits beyond it
 }
 
 // WithWaitForBroker makes Connect go on trying until its context ends, for programs that may start before their broker.
+// It still fails at once if the token of WithToken has expired.
 func WithWaitForBroker() Option { return func(o *options) { o.wait = true } }
 
 // WithToken sets the token of every session. Tokens are secret: they are in no error, log or status of the SDK. Send
 // them over TLS only, unless broker and client are on one machine.
+//
+// A session ends when its token expires, and this one cannot be renewed. The client then closes for good: RunUntilSignal
+// and QueueConsumer.Wait return auth.rejected, and calls fail with a conn.closed that wraps it. A program that outlives
+// its token needs WithTokenFile or WithTokenSource.
 func WithToken(token string) Option {
-	return WithTokenSource(func(context.Context) (string, error) { return token, nil })
+	return func(o *options) {
+		o.token, o.fixedToken = func(context.Context) (string, error) { return token, nil }, true
+	}
 }
 
 // WithTokenSource sets where the token of each session comes from. It is asked before an attempt to connect, never
 // twice at a time, with a context that ends after the connect timeout. When it fails, or when the broker refuses the
 // token, the attempt has failed, and the next one comes with a growing delay. A token that the broker may accept later
-// is sent again without asking. A broker with recheck_access also has it asked before the session's token expires.
+// is sent again without asking. It is also asked before the session's token expires, so that the session continues.
 func WithTokenSource(source func(context.Context) (string, error)) Option {
-	return func(o *options) { o.token = source }
+	return func(o *options) { o.token, o.fixedToken = source, false }
 }
 
 // WithTokenFile sets a file that holds the token of each session. White space around the token does not count. A file
@@ -145,8 +153,9 @@ func WithOwnerID(id string) Option {
 	}
 }
 
-// WithLogger sets where the client logs to. Without it the client logs only problems of consumers and outboxes,
-// and removed stream records, to slog.Default, and not even those if Hooks.Event is set.
+// WithLogger sets where the client logs to. Without it the client logs only problems to slog.Default, and not even those
+// if Hooks.Event is set: rejected tokens and notices, long outages, failures of consumers and outboxes, lost keys and
+// removed stream records.
 func WithLogger(log *slog.Logger) Option { return func(o *options) { o.log = log } }
 
 // WithHooks sets functions that are called for what the client does.

@@ -140,7 +140,7 @@ func (cl *claim) startRelease(report func(error)) {
 		cl.forget()
 	}
 	if !cl.kv.engine.background(func() { finish(cl.release()) }) {
-		finish(errClosed)
+		finish(cl.kv.engine.closeError())
 	}
 }
 
@@ -178,7 +178,7 @@ func (cl *claim) release() error {
 		}
 	}
 	if c.life.Err() != nil {
-		return errClosed
+		return c.closeError()
 	}
 	return local(sdk.CodeRequestTimeout, fmt.Sprintf("the release of held key %q was not confirmed in time", cl.key), nil)
 }

@@ -26,7 +26,7 @@ func (cl *claim) begin(version uint64, sent, ttl time.Duration) (*HeldKey, error
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !cl.kv.claims.put(cl, h) {
-		return nil, errClosed
+		return nil, h.engine.closeError()
 	}
 	h.renewed(sent, ttl)
 	return h, nil
@@ -88,10 +88,10 @@ func (h *HeldKey) keep() {
 // closedClient is why a client that shuts down loses its keys.
 const closedClient = "the client was closed"
 
-func (h *HeldKey) lostToClose() error { return h.lost(closedClient, errClosed) }
+func (h *HeldKey) lostToClose() error { return h.lost(closedClient, h.engine.closeReason()) }
 
 func (h *HeldKey) releaseToClose() (await func()) {
-	if !h.lose(closedClient, errClosed) {
+	if !h.lose(closedClient, h.engine.closeReason()) {
 		return nil
 	}
 	h.claim.releaseInBackground()

@@ -52,7 +52,7 @@ func (k *KVClient) WatchPrefix(ctx context.Context, route, prefix string) iter.S
 		case err == errNoChanges:
 			return w.followHints(ctx)
 		case CodeOf(err) == sdk.CodeConnClosed:
-			return &SubscriptionLost{Selector: route, Reason: sdk.SubscriptionLostClientClosed, Err: errClosed}
+			return k.engine.lostToClose(route)
 		}
 		return err
 	})

@@ -182,7 +182,7 @@ func (h *held) newRelease() *release {
 	return &release{session: h.session, key: h.key, token: h.token, leavesKey: true}
 }
 
-func (h *held) lostToClose() error { return h.lost(sdk.LeaseLostClientClosed, errClosed) }
+func (h *held) lostToClose() error { return h.lost(sdk.LeaseLostClientClosed, h.engine.closeError()) }
 
 func (h *held) releaseToClose() (await func()) {
 	if !h.over(h.lostToClose()) {

@@ -157,15 +157,20 @@ func (l *LeaseClient) Observe(selector string, o *ObserveOptions) (*InventoryObs
 	l.observers.Store(x, true)
 	if _, _, closed := l.engine.usable(); closed != nil || !l.engine.background(x.run) {
 		l.observers.Delete(x)
-		return nil, in(sdk.OpLeaseObserve, selector, errClosed)
+		return nil, in(sdk.OpLeaseObserve, selector, l.engine.closeError())
 	}
 	return x, nil
 }
 
-// closeObservers closes all observers of the client.
+// closeObservers closes all observers of the client. After a lockout they fail, so that no reader takes their end for
+// the program's own close.
 func (l *LeaseClient) closeObservers() {
-	for o := range l.observers.Range {
-		_ = o.(*InventoryObserver).Close()
+	for key := range l.observers.Range {
+		o := key.(*InventoryObserver)
+		if reason := l.engine.closeReason(); reason != errClosed {
+			o.stop(reason)
+		}
+		_ = o.Close()
 	}
 }
 

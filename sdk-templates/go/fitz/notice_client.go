@@ -21,6 +21,10 @@ type NoticeClient struct {
 	mu       sync.Mutex
 	refusals []NoticeRefusal // since the last flush
 	unsure   bool            // a session has ended with unconfirmed publishes, until a flush has reported it
+	logged   logLimiter
+
+	denied   map[string]*Error // by route: rejections that the next publish returns; at most sdk_refusals_max (N-19)
+	deniedIn *session          // another session may have other permissions
 }
 
 // NoticeRefusal is publishes that the broker has refused.
@@ -53,6 +57,9 @@ func (n *NoticeClient) receivers() receivers {
 
 // Publish hands a notice to the session. It does not wait for the broker, unless that is far behind; Flush reports
 // whether it took the notice. The body is copied. Notices of one goroutine arrive in the order of its calls.
+//
+// A rejected notice is logged. If the client lacks the permission, the next Publish to that route fails with
+// notice.unauthorized and sends nothing, unless a Flush has returned the rejection first.
 func (n *NoticeClient) Publish(ctx context.Context, route string, body []byte) (err error) {
 	c, op := n.engine, &sdk.NoticePublishOperation
 	ctx, done := c.beginMoving(ctx, op, route, c.counted(1))
@@ -68,6 +75,9 @@ func (n *NoticeClient) Publish(ctx context.Context, route string, body []byte) (
 	for ctx.Err() == nil {
 		s, err := c.ready(ctx, len(message), 0)
 		if err == nil {
+			err = n.takeDenial(s, route)
+		}
+		if err == nil {
 			err = s.send(ctx, message, func() { s.published().sent = s.window.sent })
 		}
 		if err == nil || !isUnsent(err) {
@@ -75,6 +85,28 @@ func (n *NoticeClient) Publish(ctx context.Context, route string, body []byte) (
 		}
 	}
 	return ctx.Err()
+}
+
+// takeDenial returns the session's rejection of an earlier publish to a route, once.
+func (n *NoticeClient) takeDenial(s *session, route string) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	denial := n.denied[route]
+	if denial == nil || n.deniedIn != s {
+		return nil
+	}
+	delete(n.denied, route)
+	return denial
+}
+
+// keepDenial remembers a rejection for the next publish to its route. The lock is held.
+func (n *NoticeClient) keepDenial(s *session, route string, denial *Error) {
+	if n.deniedIn != s {
+		n.denied, n.deniedIn = map[string]*Error{}, s
+	}
+	if len(n.denied) < bounds.SDKRefusalsMax {
+		n.denied[route] = denial
+	}
 }
 
 // Flush waits until the broker has taken or refused every notice that was published before, and returns the refusals
@@ -106,6 +138,7 @@ func (n *NoticeClient) Flush(ctx context.Context) (refusals []NoticeRefusal, err
 		err, n.unsure = errUnsure, false
 	case err == nil:
 		refusals, n.refusals = n.refusals, nil
+		clear(n.denied)
 	}
 	return refusals, in(op.Name, "", err)
 }
@@ -117,19 +150,24 @@ func (n *NoticeClient) ending(s *session) {
 	n.unsure = n.unsure || s.window.confirmed < s.published().sent
 }
 
-// refused counts the error frame of a PUBLISH (N-11, N-13).
-func (n *NoticeClient) refused(_ *session, value []byte) error {
+// refused counts and reports the error frame of a PUBLISH (N-11, N-13, N-19).
+func (n *NoticeClient) refused(s *session, value []byte) error {
 	refusal, ok := wire.DecodeRefusal(value)
 	if !ok {
 		return violation("the refusal of a notice", nil)
 	}
-	entry := NoticeRefusal{Code: refused(wire.TypeNoticePublish, refusal).Code}
+	rejection := refused(wire.TypeNoticePublish, refusal)
+	entry := NoticeRefusal{Code: rejection.Code}
 	scheme := route.Notice.Scheme + "://"
 	if _, path, named := strings.Cut(refusal.Message, ": "+scheme); named {
 		entry.Route = scheme + path
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.engine.alertLimited(&n.logged, Event{Name: sdk.EventNoticeRejected, Route: entry.Route, Err: rejection})
+	if entry.Code == sdk.CodeNoticeUnauthorized && entry.Route != "" {
+		n.keepDenial(s, entry.Route, rejection)
+	}
 	at := slices.IndexFunc(n.refusals, func(r NoticeRefusal) bool { return r.Route == entry.Route && r.Code == entry.Code })
 	if at < 0 {
 		if at = min(len(n.refusals), bounds.SDKRefusalsMax); at == bounds.SDKRefusalsMax {

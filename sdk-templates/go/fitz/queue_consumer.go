@@ -151,7 +151,7 @@ func (k *QueueConsumer) start(ctx context.Context) (*QueueConsumer, error) {
 	k.serving, k.stopServing = context.WithCancelCause(inBackground(context.Background()))
 	k.life, k.end = context.WithCancel(inBackground(context.Background()))
 	if !k.set.add(k) {
-		return nil, in(sdk.OpQueueReceive, k.selector, errClosed)
+		return nil, in(sdk.OpQueueReceive, k.selector, k.engine.closeError())
 	}
 	if err := k.takeFirst(inBackground(ctx), first); err != nil {
 		return nil, in(sdk.OpQueueReceive, k.selector, err)
@@ -166,7 +166,7 @@ func (k *QueueConsumer) run() {
 		s := c.live()
 		k.mu.Lock()
 		if c.life.Err() != nil {
-			k.failOutcomes(k.allUnanswered(), errClosed)
+			k.failOutcomes(k.allUnanswered(), c.closeError())
 		}
 		batches, count := k.nextBatches(s), k.nextTake(s)
 		terms := k.terms(count, longestWait)
@@ -261,7 +261,7 @@ func (k *QueueConsumer) close(cause error) {
 // closeWithClient closes the consumer. A stuck handler must not keep the client from closing, so after a quarter of the
 // close timeout its message is released.
 func (k *QueueConsumer) closeWithClient() {
-	k.close(errClosed)
+	k.close(k.engine.closeError())
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.later(k.engine.options.limits.CloseTimeout/4, func() {
@@ -273,18 +273,22 @@ func (k *QueueConsumer) closeWithClient() {
 }
 
 // Wait returns when the consumer and its handlers have ended: nil after Drain or Close, conn.closed when the client was
-// closed, or the error that has stopped the consumer. With consumer.stuck, the handlers still run. When ctx ends first,
-// its error is returned.
+// closed, auth.rejected when the token of WithToken has expired, or the error that has stopped the consumer. With
+// consumer.stuck, the handlers still run. When ctx ends first, its error is returned.
 func (k *QueueConsumer) Wait(ctx context.Context) error {
 	select {
 	case <-k.done:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if err := cmp.Or(k.failure, context.Cause(k.serving)); err != context.Canceled {
-		return in(sdk.OpQueueReceive, k.selector, err)
+	err := cmp.Or(k.failure, context.Cause(k.serving))
+	if err == context.Canceled {
+		return nil
 	}
-	return nil
+	if CodeOf(err) == sdk.CodeConnClosed {
+		err = k.engine.closeReason()
+	}
+	return in(sdk.OpQueueReceive, k.selector, err)
 }
 
 // Drain ends the consumer in order: it reserves nothing more, its handlers finish, and the broker confirms their

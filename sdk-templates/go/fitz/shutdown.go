@@ -81,7 +81,7 @@ func (c *Client) drain(ctx context.Context, afterSignal bool) error {
 		return err
 	case <-ctx.Done():
 	}
-	if errors.Is(context.Cause(ctx), errClosed) { // the close has ended the caller's own lease or key
+	if errors.Is(context.Cause(ctx), c.closeError()) { // the close has ended the caller's own lease or key
 		return <-closed
 	}
 	return ctx.Err()
@@ -117,7 +117,7 @@ func (c *Client) drainHolders(ctx context.Context) {
 // close timeout to end. It does not wait for a function of LeaseClient.Run that calls it from its own goroutine.
 func (c *Client) Close() error {
 	c.holders().exemptCaller(context.Background(), false)
-	c.closing.Do(func() { go c.close() })
+	c.beginClose()
 	late, stop := after(c.clock, c.options.limits.CloseTimeout)
 	defer stop()
 	select {
@@ -131,7 +131,7 @@ func (c *Client) Close() error {
 // close ends everything. A broker that does not answer gets half of the close timeout for releases, outboxes
 // and notices, and another eighth for CLOSING.
 func (c *Client) close() {
-	c.queues.consumers.setUnhealthy(errClosed)
+	c.queues.consumers.setUnhealthy(c.closeReason())
 	s := c.refuse()
 	c.lease.closeObservers()
 	s.closeWorkers()

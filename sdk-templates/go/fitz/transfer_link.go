@@ -192,7 +192,7 @@ func (c *engine) linkSession(ctx context.Context, t *transfer) (*session, error)
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-c.life.Done():
-		return nil, errClosed
+		return nil, c.closeError()
 	}
 }
 
@@ -279,7 +279,7 @@ func (c *engine) dialLink() (s, issuer *session, err error) {
 	switch code := CodeOf(err); {
 	case err == nil:
 	case c.life.Err() != nil:
-		return nil, nil, errClosed
+		return nil, nil, c.closeError()
 	case code == sdk.CodeConfigInvalid, code == sdk.CodeAuthRejected, code == sdk.CodeConnUnsupported:
 		return nil, nil, err
 	default:
