@@ -1527,6 +1527,36 @@
       	<-c.life.Done()
       }
 
+- id: sdk.expired-fixed-token-retried
+  side: sdk
+  breaks: [A-05]
+  what: keeps sending a fixed JWT that has expired
+  killed_by: [TOKEN-FIXED-EXPIRED, TOKEN-FIXED-WAITING]
+  edits:
+  - file: generated/go/fitz/core_outage.go
+    find: return c.options.fixedToken &&
+    put: return c.options.fixedToken && !fault("sdk.expired-fixed-token-retried") &&
+
+- id: sdk.any-rejection-locks-out
+  side: sdk
+  breaks: [A-05]
+  what: gives up when a fixed JWT is rejected for a reason that may pass
+  killed_by: [TOKEN-FIXED-WAITING]
+  edits:
+  - file: generated/go/fitz/core_outage.go
+    find: CodeOf(errors.Unwrap(err)) == sdk.CodeTokenExpired
+    put: (CodeOf(errors.Unwrap(err)) == sdk.CodeTokenExpired || fault("sdk.any-rejection-locks-out"))
+
+- id: sdk.token-source-locks-out
+  side: sdk
+  breaks: [A-05]
+  what: gives up when a token source returns an expired JWT
+  killed_by: [TOKEN-EXPIRED-RECONNECT]
+  edits:
+  - file: generated/go/fitz/core_options.go
+    find: o.token, o.fixedToken = source, false
+    put: o.token, o.fixedToken = source, fault("sdk.token-source-locks-out")
+
 - id: sdk.silence-ends-client
   side: sdk
   breaks: [A-06, C-60]
@@ -2201,6 +2231,29 @@
       || s.window.confirmed < s.published().sent
     put: |-
       || s.window.confirmed < s.published().sent && !fault("sdk.notice-flush-forgets-loss")
+
+- id: sdk.notice-denial-forgotten
+  side: sdk
+  breaks: [N-19]
+  what: sends the next publish to a route that the broker has denied
+  killed_by: [NOTICES-AFTER-DENIAL]
+  edits:
+  - file: generated/go/fitz/notice_client.go
+    find: if len(n.denied) < bounds.SDKRefusalsMax {
+    put: if len(n.denied) < bounds.SDKRefusalsMax && !fault("sdk.notice-denial-forgotten") {
+
+- id: sdk.notice-denial-kept
+  side: sdk
+  breaks: [N-19]
+  what: fails every later publish to a route that the broker has denied
+  killed_by: [NOTICES-AFTER-DENIAL]
+  edits:
+  - file: generated/go/fitz/notice_client.go
+    find: delete(n.denied, route)
+    put: |-
+      if !fault("sdk.notice-denial-kept") {
+      	delete(n.denied, route)
+      }
 
 - id: sdk.notice-losses-not-summed
   side: sdk

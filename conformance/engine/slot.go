@@ -658,10 +658,6 @@ func (e *Engine) arguments(settings map[string]any) []string {
 			for _, member := range v {
 				args = append(args, fmt.Sprintf("--%s=%v", flag, member))
 			}
-		case bool:
-			if v {
-				args = append(args, "--"+flag)
-			}
 		default:
 			args = append(args, fmt.Sprintf("--%s=%v", flag, v))
 		}

@@ -8,6 +8,7 @@ auth_reason: it is about tokens
 subject: client
 time: virtual
 needs: [transfer, queue, tokens]
+broker: {settings: {recheck_access: false}} # so that the session outlives its JWT
 vars:
   Q: "queue://$REALM/a/b"
   large: {$repeat: {text: "01020304050607", times: 18000}} # three blocks, which all differ

@@ -9,6 +9,7 @@ time: virtual
 needs: [obs, tokens]
 auth: [token]
 auth_reason: it is about tokens
+broker: {settings: {recheck_access: false}} # so that the session outlives its JWT
 vars:
   R: "lease://$REALM/renderers"
 steps:

@@ -9,6 +9,7 @@ time: virtual
 needs: [lease, tokens]
 auth: [token]
 auth_reason: it is about tokens
+broker: {settings: {recheck_access: false}} # so that the session outlives its JWT
 vars:
   R: "lease://$REALM/jobs/a"
 steps:
@@ -21,7 +22,6 @@ steps:
     on: c1
     as: l1
     args: {route: $R, ttl_ms: 60000}
-  # The session outlives the token.
   - advance: {s: 6}
   - do: lease.query
     on: c1

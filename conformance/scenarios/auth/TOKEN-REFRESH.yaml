@@ -7,7 +7,6 @@ time: virtual
 needs: [lease, tokens]
 auth: [token]
 auth_reason: it is about tokens
-broker: {settings: {recheck_access: true}}
 vars: {R: "lease://$REALM/jobs/a"}
 steps:
   # Each JWT lasts a minute longer than the one before.

@@ -15,7 +15,10 @@ steps:
   - {connect: c1, args: {token: $some}}
   - {do: notice.subscribe, on: c1, as: s1, args: {selector: "$R/**"}, err: {code: notice.unauthorized, class: Unauthorized}}
   - set: {long: {$repeat: {text: x, times: $bound.error_message_max}}}
+  # Once the client has the first rejection, a second publish to that route fails at once (N-19).
+  - hold: {link: c1, dir: down, message: notice.publish, as: rejections}
   - each: {in: [a, open, "b: c", a, $long], var: leaf, steps: [{do: notice.publish, on: c1, args: {route: $R/$leaf}}]}
+  - release: rejections
   - do: notice.flush
     on: c1
     ok: {refusals: [{route: $R/a, code: notice.unauthorized, count: 2}, {route: "$R/b: c", count: 1}, {route: "", count: 1}]}
