@@ -957,17 +957,17 @@
 - id: auth.wildcard-writes-connectors
   side: broker
   breaks: [A-53]
-  what: lets kv://** write the definitions of connectors despite protect_connectors
+  what: lets kv://** write the definitions of connectors
   killed_by: [A-53-CONNECTORS]
   edits:
   - file: broker/auth/access.go
-    find: if !c.ProtectConnectors {
-    put: if !c.ProtectConnectors || fault("auth.wildcard-writes-connectors") {
+    find: if c.OpenConnectors {
+    put: if c.OpenConnectors || fault("auth.wildcard-writes-connectors") {
 
 - id: auth.expired-session-stays
   side: broker
   breaks: [A-60]
-  what: keeps a session whose JWT has expired despite recheck_access
+  what: keeps a session whose JWT has expired
   killed_by: [A-60-RECHECK]
   edits:
   - file: broker/session/recheck.go

@@ -76,7 +76,7 @@ func TestCommentsOfTheSampleAreRight(t *testing.T) {
 		}
 		lines = append(lines, line)
 	}
-	for _, want := range []string{"auth", "hmac_secret_file", "tls_cert", "admin_token_file", "stream_retention", "limits"} {
+	for _, want := range []string{"hmac_secret_file", "tls_cert", "admin_token_file", "stream_retention", "limits"} {
 		if !slices.Contains(hidden, want) {
 			t.Errorf("the sample does not show %s", want)
 		}

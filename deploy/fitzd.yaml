@@ -12,10 +12,7 @@ log_format: json
 #
 # tcp: "0.0.0.0:4191"
 # http: "0.0.0.0:4190"
-# auth: token
 # family_map: {acme: 1} # tokens whose claim "tid" is acme; other tokens are refused
-# protect_connectors: true # kv://** does not reach the definitions of connectors
-# recheck_access: true # a session ends with its JWT, key or principal
 # audit: true # who signs in, is denied, deletes, or reads and changes data as an admin
 # hmac_secret_file: /run/credentials/fitzd.service/fitz_hmac_secret
 # hmac_second_secret_file: /run/credentials/fitzd.service/fitz_hmac_second_secret # only during a rotation
@@ -28,7 +25,8 @@ log_format: json
 # storage_quota: {default: 10GiB}
 # stream_retention: {"stream://acme/**": age=72h bytes=1000000000}
 
-# Metrics for other machines need a token. So do backups, dead letters and whatever changes data, also on this machine.
+# Metrics for other machines need a token. So do backups, dead letters and whatever changes data, also on this machine, and the
+# status and listings once clients need JWTs.
 #
 # admin: "0.0.0.0:4192"
 # admin_token_file: /run/credentials/fitzd.service/fitz_admin_token

@@ -22,8 +22,7 @@
 //	token := broker.Mint(fitztest.Claims{Permissions: []string{"lease://acme/**#read"}, Expires: time.Minute})
 //	client := broker.ConnectTo(broker.TokenURL(), fitz.WithToken(token))
 //	...
-//	time.Sleep(time.Minute) // of the bubble: the token has expired, the session stays
-//	broker.Network().Cut()  // and the client goes on trying, with auth.rejected in its status
+//	time.Sleep(2 * time.Minute) // of the bubble: the session has ended with its token, and the status has auth.rejected
 //
 // WithTLS and WithClientCertificates secure the addresses of a broker with certificates of its own.
 //

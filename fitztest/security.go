@@ -54,19 +54,19 @@ const (
 	FamilyOps = settings.DevelopmentFamilyOps
 )
 
-// tokenLifetime is how long a token is good by default.
-const tokenLifetime = time.Hour
+// tokenLifetime is how long a token is good by default. A session ends with its token, and a test may skip years.
+const tokenLifetime = 100 * 365 * 24 * time.Hour
 
 // Claims are the content of a token.
 type Claims struct {
 	Subject string        // default: that of development
 	Family  string        // FamilyDev or FamilyOps; default FamilyDev
-	Expires time.Duration // from now on the clock of the broker, negative for a token that has expired; default an hour
+	Expires time.Duration // from now on the clock of the broker, negative for a token that has expired; default 100 years
 	// Permissions are entries such as "lease://acme/**#read"; nil: everything in every domain.
 	Permissions []string
 }
 
-// Token returns a token of FamilyDev that is good for an hour on the clock of the broker, with permissions, or with all of them when none is
+// Token returns a token of FamilyDev that is good for 100 years on the clock of the broker, with permissions, or with all of them when none is
 // given.
 func (b *Broker) Token(permissions ...string) string {
 	b.tb.Helper()

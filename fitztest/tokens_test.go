@@ -115,12 +115,11 @@ func TestTokenAtReconnect(t *testing.T) {
 			t.Fatal(err)
 		}
 		o := observing(t, c)
-		time.Sleep(time.Minute)
+		time.Sleep(time.Minute - time.Millisecond)
 		if lease.Err() != nil {
-			t.Fatalf("a session outlives its token: %v", lease.Err())
+			t.Fatalf("the session ended before its token: %v", lease.Err())
 		}
 		before := connects(b)
-		b.Network().Cut()
 		<-lease.Done()
 		time.Sleep(time.Hour)
 		if st := c.Status(); st.State != fitz.ConnReconnecting || !errors.Is(st.Reason, fitz.ErrAuthRejected) || !strings.Contains(st.Reason.Error(), "token expired") {

@@ -17,7 +17,7 @@ settings:
   pipe_allow:         {type: list, flag: pipe-allow, env: FITZ_PIPE_ALLOW, doc: "SIDs of the users and groups that may open named pipes, besides the broker's user."}
   quic:               {type: text, flag: quic, env: FITZ_QUIC, doc: "HOST:PORT at which to accept QUIC over UDP, such as :4191. It needs tls_cert and tls_key."}
   exit_with_stdin:    {type: bool, default: false, flag: exit-with-stdin, env: FITZ_EXIT_WITH_STDIN, doc: "Shut down when standard input closes, so that a child broker exits with its parent."}
-  auth:               {type: enum, values: [anonymous, token, peer], default: anonymous, flag: auth, env: FITZ_AUTH, doc: "Default authentication of the listeners: anonymous, token to require a JWT, or peer to require a row in the principals file."}
+  auth:               {type: enum, values: [anonymous, token, peer], default: anonymous, flag: auth, env: FITZ_AUTH, doc: "Default authentication of the listeners: anonymous, token to require a JWT, or peer to require a row in the principals file. If it is not set, a principals file implies peer, and otherwise any JWT secret or key set implies token."}
   principals_file:    {type: path, flag: principals-file, env: FITZ_PRINCIPALS_FILE, doc: "Table that grants a family and permissions by uid, gid, SID, client key, or JWT issuer and subject. Reloaded when it changes."}
   hmac_secret:        {type: secret, env: FITZ_JWT_HMAC_SECRET, doc: Secret of HS256 tokens.}
   hmac_secret_file:   {type: path, flag: hmac-secret-file, env: FITZ_HMAC_SECRET_FILE, doc: "File that holds the secret of HS256 tokens; it is read again when it changes."}
@@ -36,8 +36,8 @@ settings:
   token_id_claim:     {type: text, default: jti, flag: token-id-claim, env: FITZ_TOKEN_ID_CLAIM, doc: "Claim that identifies a JWT for revocations and the audit, such as uti for Microsoft Entra. A JWT without it is identified by jti."}
   token_types:        {type: list, flag: token-type, env: FITZ_TOKEN_TYPES, doc: "Accepted values of a JWT's header typ, such as at+jwt. Without any, typ is ignored."}
   scope_prefixes:     {type: list, flag: scope-prefix, env: FITZ_SCOPE_PREFIXES, doc: "URLs that may precede a scope, such as https://fitz.example.com in https://fitz.example.com/lease.read. A scope with any other URL is ignored."}
-  protect_connectors: {type: bool, default: true, flag: protect-connectors, env: FITZ_PROTECT_CONNECTORS, doc: "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors."}
-  recheck_access: {type: bool, default: true, flag: recheck-access, env: FITZ_RECHECK_ACCESS, doc: "End a session within 15 s once its JWT has expired, its key is gone or its principal has lost a permission. The SDKs refresh their JWT before that."}
+  protect_connectors: {type: bool, default: true, flag: protect-connectors, env: FITZ_PROTECT_CONNECTORS, doc: "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors. Anonymous sessions are not restricted."}
+  recheck_access: {type: bool, default: true, flag: recheck-access, env: FITZ_RECHECK_ACCESS, doc: "End a session within 15 s once its JWT has expired, its key is gone or its principal has lost a permission. The SDKs refresh their JWT before that. Turn it off only for clients that cannot, such as the public Fitz clients."}
   tls_cert:           {type: path, flag: tls-cert, env: FITZ_TLS_CERT, doc: "Certificate chain in PEM; enables TLS on listeners without their own setting. Reloaded when it changes."}
   tls_key:            {type: path, flag: tls-key, env: FITZ_TLS_KEY, doc: Private key of the certificate as PEM.}
   tls_client_ca:      {type: path, flag: tls-client-ca, env: FITZ_TLS_CLIENT_CA, doc: CA certificates in PEM for verifying client certificates.}
@@ -47,7 +47,7 @@ settings:
   admin_token_file:   {type: path, flag: admin-token-file, env: FITZ_ADMIN_TOKEN_FILE, doc: "File that holds the bearer token of the admin interface; it is read again when it changes."}
   admin_tokens_file:  {type: path, flag: admin-tokens-file, env: FITZ_ADMIN_TOKENS_FILE, doc: "File of named admin tokens, with a line NAME ROLE FAMILY TOKEN for each. ROLE is metrics, viewer, operator or admin, and FAMILY a number or all. It is read again when it changes."}
   audit:              {type: bool, default: false, flag: audit, env: FITZ_AUDIT, doc: "Log sign-ins, rejections, denials, deletions, definitions, policy changes, and admin reads of content and changes, with identity and address, at any log level."}
-  admin_open_reads:   {type: bool, default: false, flag: admin-open-reads, env: FITZ_ADMIN_OPEN_READS, doc: "On loopback admin listeners, require the admin token only for stored content, backups and changes."}
+  admin_open_reads:   {type: bool, default: false, flag: admin-open-reads, env: FITZ_ADMIN_OPEN_READS, doc: "On loopback admin listeners, require an admin token only for stored content, backups and changes. Without it, status and listings need one if the broker has one, or if any listener authenticates its clients."}
   queue_metrics:      {type: list, flag: queue-metrics, env: FITZ_QUEUE_METRICS, doc: "Selectors of the queues that get metrics of their own, such as queue://acme/**, up to queue_metrics_series_max series."}
   hello:              {type: hello, default: immediate, flag: hello, env: FITZ_HELLO, doc: "When SERVER_HELLO is sent: immediate, delayed(ms) or off."}
   insecure_anonymous: {type: bool, default: false, flag: insecure-anonymous, env: FITZ_INSECURE_ANONYMOUS, doc: Allow anonymous listeners on addresses other than loopback.}

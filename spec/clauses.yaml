@@ -74,6 +74,7 @@ clauses:
   A-06: {proof: [{scenario: auth/A-06-ENDINGS}, {test: fitztest TestTokenAtConnect}, {test: broker/internal/e2e TestRefusalIsAnOrderlyClose}, {test: broker/internal/e2e TestTLSRefusalIsOrderly}, {test: broker/transport TestEndOfSendingOverTLS}, {scenario: client/WIRE-HELLO}, {scenario: client/CLIENT-PROXY}]}
   A-07: {proof: [{scenario: auth/A-07-REASONS}, {test: broker/session TestRefusalOfAFirstMessage}]}
   A-08: {proof: [{scenario: client/CLIENT-AUTH-LATER}]}
+  A-09: {proof: [{test: broker/config TestKeysAndPrincipalsImplyAuth}, {test: broker/config TestIncompleteKeysLeaveNoListenerOpen}]}
   A-10: {proof: [{test: broker/auth TestClauseA10}, {test: broker/auth TestTokenBytesMax}, {test: broker/auth TestChangedTokensAreRefused}, {test: broker/auth FuzzDecodeToken}]}
   A-11: {proof: [{scenario: auth/A-11-SIGNATURE}, {test: broker/auth TestClauseA11}, {test: broker/auth TestEmptiedSecondFileIsNoSecret}, {test: broker/internal/e2e TestHMACSecretRotatesUnderLoad}, {test: broker/auth TestKeysInTheHeaderAreIgnored}]}
   A-12: {proof: [{test: broker/auth TestClauseA12}, {test: broker/auth TestKeysTriedForAJWTWithoutAKeyIDAreLimited}, {test: broker/auth TestKeySetsBelongToTheirIssuer}, {test: broker/auth TestKeySets}, {test: broker/auth TestEachKeyVerifiesOneAlgorithm}, {test: broker/auth TestUnusableKeysAreSkipped}, {test: broker/auth TestKeySetMediaTypes}, {test: broker/auth FuzzKeySet}]}
@@ -112,7 +113,7 @@ clauses:
   A-51: {proof: [{test: broker/auth TestFirstMatchingPrincipalDecides}, {test: broker/auth TestPrincipalGetsOnlyTheRowsPermissions}]}
   A-52: {proof: [{test: broker/auth TestPrincipalsAreReloaded}, {test: broker/auth TestInvalidPrincipalsAreNamedWithTheirLine}, {test: broker/internal/e2e TestInvalidTableIsReportedAndThePreviousStays}]}
   A-53: {proof: [{scenario: auth/A-53-CONNECTORS}, {test: broker/internal/e2e TestOnlyANamedRealmWritesConnectors}, {test: broker/auth TestPrincipalsWildcardDoesNotWriteConnectors}]}
-  A-60: {proof: [{scenario: auth/A-60-RECHECK}, {test: broker/internal/e2e TestWithdrawnAccessEndsSessions}]}
+  A-60: {proof: [{scenario: auth/A-60-RECHECK}, {test: broker/internal/e2e TestWithdrawnAccessEndsSessions}, {test: broker/session TestSessionEndsWithItsToken}, {test: broker/cluster TestSessionThroughAFollowerEndsWithItsToken}, {test: broker/httpapi TestExpiredTokenEndsOpenRequests}]}
   A-61: {proof: [{scenario: auth/A-60-RECHECK}, {scenario: auth/A-62-REFRESH}]}
   A-62: {proof: [{scenario: auth/A-62-REFRESH}, {test: broker/auth TestCovers}]}
   A-63: {proof: [{scenario: auth/TOKEN-REFRESH}, {test: broker/internal/e2e TestFailedRefreshIsReported}]}
@@ -124,6 +125,7 @@ clauses:
   A-71: {proof: [{test: broker/internal/e2e TestEveryPathHasItsLeastRole}, {test: broker/internal/e2e TestFollowerAndLeaderBothApplyRoles}]}
   A-72: {proof: [{test: broker/internal/e2e TestTokenForOneFamilyNeitherSeesNorChangesAnother}]}
   A-73: {proof: [{test: broker/internal/e2e TestConsoleSessionStaysWithinItsAdminToken}, {test: broker/internal/e2e TestAnonymousConsoleSessionIsOnlyForItsFamily}]}
+  A-74: {proof: [{test: broker/internal/e2e TestAdminInterfaceWithoutTokenHidesTenants}, {test: broker/internal/e2e TestOneListenerThatAuthenticatesHidesTenants}]}
   A-75: {proof: [{test: broker/internal/e2e TestAuditNamesWhoDidWhat}]}
   A-76: {proof: [{test: broker/internal/e2e TestAuditNamesWhoDidWhat}, {test: broker/audit TestValuesCannotForgeOrSwellALine}]}
   A-77: {proof: [{test: broker/audit TestFloodIsSummedUpAndHidesNobodyElse}, {test: broker/audit TestSourcesBeyondTheLimitAreCountedForTheirFamily}, {test: broker/audit TestRoutineRequestsGetOneLineASecondForEachRoute}, {test: broker/audit TestRepeatedDefinitionsHideNoOtherRoute}]}
@@ -149,7 +151,7 @@ clauses:
   CL-17: {proof: [{test: broker/cluster TestFollowersRemoveFilesWithoutAnOwner}, {test: broker/cluster TestFollowerKeepsAFileThatCanStillBeNamed}, {test: broker/cluster TestNoCrashBringsBackTheOwnerOfARemovedFile}]}
   CL-18: {proof: [{test: broker/cluster TestCorruptBlocksAreRepairedFromOtherNodes}]}
   CL-19: {proof: [{test: broker/cluster TestWeakerListenerOfTheLeaderAdmitsNobody}, {test: broker/cluster TestTokensAreSwitchedOnWithoutLockingClientsOut}, {test: broker/cluster TestMismatchClosesTheLivePageButNotTheAdminAPI}, {test: broker/cluster/link TestPolicyIsMetOnlyByAnEqualOrStricterOne}, {test: tools/internal/e2e/clustertest TestEarlierReleasesAreUpgradedNodeByNodeUnderWrites}]}
-  CL-20: {proof: [{test: broker/cluster/agreement TestEveryNodeNamesTheSameDifferences}, {test: broker/cluster/agreement TestDigestsCompareMeanings}, {test: broker/cluster/agreement TestDigestsConfirmNoSecret}, {test: broker/cluster/agreement TestOlderNodesAgree}]}
+  CL-20: {proof: [{test: broker/cluster/agreement TestEveryNodeNamesTheSameDifferences}, {test: broker/cluster/agreement TestDigestsCompareMeanings}, {test: broker/cluster/agreement TestDigestsConfirmNoSecret}, {test: broker/cluster/agreement TestOlderNodesAgree}, {test: broker/cluster/agreement TestUpgradeIsNoDifferenceInProtectConnectors}]}
   CL-21: {proof: [{test: broker/cluster/agreement TestTimesOfTheFirstNode}, {test: broker/cluster TestNodeWithAWrongClockIsReportedAndGetsNoHandover}, {test: broker/cluster TestWinnerWithAWrongClockHandsOverBeforeItServes}, {test: broker/cluster TestLeaderWhoseClockStepsHandsOverAndDeletesNothing}]}
   CL-22: {proof: [{test: broker/cluster/agreement TestSlowLinksAreNoWrongClock}, {test: broker/cluster TestOfTwoNodesTheEarlierClockExpiresData}, {test: broker/cluster TestOfTwoNodesTheLaterClockStartsLifetimes}]}
   CL-23: {proof: [{test: broker/cluster TestRetentionPausesWithoutAMajorityForTheRules}]}

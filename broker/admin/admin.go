@@ -62,6 +62,8 @@ type Options struct {
 	Audit *audit.Log
 	// OpenReads lets requests without a token have every path that is not guarded. It has no effect with AnyHost.
 	OpenReads bool
+	// HideTenants is for an interface without tokens. It serves only what shows nothing of any tenant (A-74).
+	HideTenants bool
 	// AnyHost means that the listener can be reached from other machines, under names that it does
 	// not know. It needs tokens.
 	AnyHost bool
@@ -125,10 +127,14 @@ func (o Options) admit(w http.ResponseWriter, r *http.Request) *http.Request {
 		return nil
 	}
 	holder, problem := o.checkToken(r, path)
+	code := "token.invalid"
+	if problem == "" && o.hides(r.URL.Path) {
+		code, problem = "token.unconfigured", tenantsHidden
+	}
 	if problem != "" {
 		o.refused(audit.AdminRejected, r, holder, RefusedToken)
 		w.Header().Set("WWW-Authenticate", `Bearer realm="fitz admin"`)
-		refuse(w, http.StatusUnauthorized, "token.invalid", "", problem)
+		refuse(w, http.StatusUnauthorized, code, "", problem)
 		return nil
 	}
 	if !known {

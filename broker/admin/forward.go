@@ -12,7 +12,7 @@ import (
 )
 
 // ownPaths are those that a cluster's node answers itself, besides the probes and the files of
-// the live page.
+// the live page. They need no token if there is none, so they must show nothing of a tenant.
 var ownPaths = map[string]bool{
 	settings.AdminPathMetrics: true, settings.AdminPathCluster: true, settings.AdminPathClusterChecksum: true,
 }

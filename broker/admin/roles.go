@@ -66,10 +66,15 @@ func (h Holder) confine(r *http.Request, path settings.AdminPath) (_ *http.Reque
 	return r, ""
 }
 
-// metricsPage serves the metrics, and to a token for one family only the series with that family's
-// label.
+// metricsPage serves the metrics. A token for one family gets only the series with that family's label, and with
+// HideTenants nobody gets those that name a route.
 func (o Options) metricsPage() http.Handler {
-	all := scrape.Handler(o.Metrics, o.Log)
+	public := o.Metrics
+	if o.HideTenants {
+		namesRoute := func(l *dto.LabelPair) bool { return l.GetName() == "route" }
+		public = someSeries(o.Metrics, func(s *dto.Metric) bool { return !slices.ContainsFunc(s.Label, namesRoute) })
+	}
+	all := scrape.Handler(public, o.Log)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if family := holderOf(r).Family; family != 0 {
 			scrape.Handler(familySeries(o.Metrics, fmt.Sprint(family)), o.Log).ServeHTTP(w, r)
@@ -81,12 +86,14 @@ func (o Options) metricsPage() http.Handler {
 
 func familySeries(all prometheus.Gatherer, family string) prometheus.GathererFunc {
 	ofFamily := func(l *dto.LabelPair) bool { return l.GetName() == "family" && l.GetValue() == family }
+	return someSeries(all, func(s *dto.Metric) bool { return slices.ContainsFunc(s.Label, ofFamily) })
+}
+
+func someSeries(all prometheus.Gatherer, keep func(*dto.Metric) bool) prometheus.GathererFunc {
 	return func() ([]*dto.MetricFamily, error) {
 		metrics, err := all.Gather()
 		for _, m := range metrics {
-			m.Metric = slices.DeleteFunc(m.Metric, func(s *dto.Metric) bool {
-				return !slices.ContainsFunc(s.Label, ofFamily)
-			})
+			m.Metric = slices.DeleteFunc(m.Metric, func(s *dto.Metric) bool { return !keep(s) })
 		}
 		metrics = slices.DeleteFunc(metrics, func(m *dto.MetricFamily) bool { return len(m.Metric) == 0 })
 		if len(metrics) == 0 {

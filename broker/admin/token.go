@@ -47,6 +47,17 @@ func (o Options) checkToken(r *http.Request, path settings.AdminPath) (_ Holder,
 	return Holder{}, "the admin token is missing or wrong"
 }
 
+// tenantsHidden is the message for a path that hides rejects.
+var tenantsHidden = "clients of this broker must authenticate, so this path requires an admin token, and the broker has none; " +
+	"start it with " + settings.SettingAdminToken.Env + " or --" + settings.SettingAdminTokenFile.Flag +
+	", or with --" + settings.SettingAdminOpenReads.Flag + " to show listings to every local program"
+
+// hides reports whether a path is closed to everyone. The paths that a node answers itself describe only the process
+// and its cluster.
+func (o Options) hides(path string) bool {
+	return o.HideTenants && !settings.AdminPaths[path].Open && !ownPaths[path]
+}
+
 // holderOfToken returns the zero Holder for a wrong token. One that is both named and the admin's
 // has only its named role.
 func (o Options) holderOfToken(token tokenHash) Holder {

@@ -48,10 +48,10 @@ type Config struct {
 	TokenTypes []string
 	// ScopePrefixes are the URLs that may precede a coarse scope, as in https://fitz.example.com/lease.read.
 	ScopePrefixes []string
-	// ProtectConnectors lets only grants that name ConnectorRealm write to it.
-	ProtectConnectors bool
-	// RecheckAccess ends sessions whose JWT or principal no longer admits them.
-	RecheckAccess bool
+	// OpenConnectors turns protect_connectors off, so that a wildcard also grants writing to ConnectorRealm.
+	OpenConnectors bool
+	// NoRecheck turns recheck_access off, so that a session outlasts its JWT, key or principal (W-39).
+	NoRecheck bool
 }
 
 // HasKeys reports whether there is anything to verify a JWT with.

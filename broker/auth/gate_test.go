@@ -16,7 +16,7 @@ func TestCovers(t *testing.T) {
 			}
 			grants = append(grants, g)
 		}
-		return auth.Config{ProtectConnectors: true}.NewAccess(family, grants)
+		return auth.Config{}.NewAccess(family, grants)
 	}
 	for _, test := range []struct {
 		old, now []string

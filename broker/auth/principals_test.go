@@ -182,7 +182,7 @@ func TestInvalidPrincipalsAreNamedWithTheirLine(t *testing.T) {
 
 // A-53 holds for the rows of the table too.
 func TestPrincipalsWildcardDoesNotWriteConnectors(t *testing.T) {
-	o := auth.Options{Config: auth.Config{ProtectConnectors: true}, Limits: bounds.Default(), Clock: clock.System()}
+	o := auth.Options{Limits: bounds.Default(), Clock: clock.System()}
 	p, err := auth.OpenPrincipals(file(t, []byte(`principals: [{uid: 1, family: 1, permissions: "kv://**"}]`)), nil, o)
 	if err != nil {
 		t.Fatal(err)

@@ -171,6 +171,31 @@ func TestTokensAreSwitchedOnWithoutLockingClientsOut(t *testing.T) {
 	})
 }
 
+// A-60
+func TestSessionThroughAFollowerEndsWithItsToken(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		strict := listenerWith(config.TransportTCP, config.AuthToken, nil)
+		_, follower := w.reconfigure(strict, strict)
+		expires := time.Now().Add(time.Minute).Truncate(time.Second)
+		token, err := devtoken.Mint([]byte(secret), devtoken.Claims{
+			Subject: "test", Audience: []string{"fitz"}, Expires: expires, Family: "acme", Permissions: []string{"kv://**#*"},
+		})
+		w.must(err)
+		c, err := fitz.Connect(background, "tcp://"+follower.name+":1",
+			fitz.WithToken(token), fitz.WithClock(trueClock{time.Now()}), fitz.WithDialer(w.dialAddress))
+		w.must(err)
+		defer c.Close()
+		time.Sleep(time.Until(expires) - time.Second)
+		if status := c.Status(); status.State != fitz.ConnReady {
+			w.Errorf("before the expiry: %+v", status)
+		}
+		time.Sleep(15 * time.Second)
+		if status := c.Status(); fitz.CodeOf(status.Reason) != "auth.rejected" {
+			w.Errorf("after the expiry: %+v", status)
+		}
+	})
+}
+
 func TestMismatchClosesTheLivePageButNotTheAdminAPI(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		server, client := w.certify()

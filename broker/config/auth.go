@@ -28,10 +28,11 @@ func (b *builder) defaultAuth() given {
 	s := settings.SettingAuth
 	mode := b.enum(s)
 	v, ok := b.lookup(s)
-	if !ok {
-		v.from = fromDefault
-	}
 	v.text = mode
+	if !ok {
+		v = b.impliedAuth()
+		b.config.values[s.Name] = v.text
+	}
 	if ok && (v.from == "--"+s.Flag || v.from == s.Env) {
 		return v
 	}
@@ -49,6 +50,41 @@ func (b *builder) defaultAuth() given {
 	}
 	b.config.values[s.Name] = v.text
 	return v
+}
+
+// impliedAuth is what listeners ask for if auth is not set. Keys and principals are never configured in vain, so a
+// setting that names them counts even if its value is blank.
+func (b *builder) impliedAuth() given {
+	c := b.config
+	if c.PrincipalsFile != "" {
+		return given{text: AuthPeer, from: c.PrincipalsFrom}
+	}
+	if c.AuthFrom != "" {
+		return given{text: AuthToken, from: c.AuthFrom}
+	}
+	if second, _ := b.lookup(settings.SettingHmacSecondSecretFile); second.text != "" {
+		return given{text: AuthToken, from: second.from}
+	}
+	return given{text: settings.SettingAuth.Default, from: fromDefault}
+}
+
+// anonymousHint ends a problem of a listener whose authentication nobody has set, with the cause and the way out.
+func (b *builder) anonymousHint(l Listener) string {
+	if l.AuthFrom != b.impliedAuth().from {
+		return ""
+	}
+	return fmt.Sprintf(" (this setting implies auth %s; to admit every client, set auth %s)", l.Auth, AuthAnonymous)
+}
+
+// HidesTenants reports whether the admin interface shows nothing of tenants, because clients of one of these listeners
+// must prove who they are, and it has no admin token to ask for.
+func (c *Config) HidesTenants(listeners []Listener) bool {
+	authenticates := func(l Listener) bool { return l.Auth == AuthToken || l.Auth == AuthPeer }
+	return !c.hasAdminTokens() && !c.AdminOpenReads && c.Dev == nil && slices.ContainsFunc(listeners, authenticates)
+}
+
+func (c *Config) hasAdminTokens() bool {
+	return c.AdminToken != "" || c.AdminTokenFile != "" || c.AdminTokensFile != ""
 }
 
 // tokens reads what tokens are checked with. What a token listener cannot do without is checked when all listeners are known.
@@ -70,8 +106,8 @@ func (b *builder) tokens() {
 		PermissionsClaim:     b.setting(settings.SettingPermissionsClaim).text,
 		RoleClaim:            b.setting(settings.SettingRoleClaim).text,
 		ScopePrefixes:        b.setting(settings.SettingScopePrefixes).list,
-		ProtectConnectors:    b.boolean(settings.SettingProtectConnectors),
-		RecheckAccess:        b.boolean(settings.SettingRecheckAccess),
+		OpenConnectors:       !b.boolean(settings.SettingProtectConnectors),
+		NoRecheck:            !b.boolean(settings.SettingRecheckAccess),
 	}
 	if warning := input.SecretWarning(c.HMACSecret); warning != "" {
 		b.warn(b.config.secrets[settings.SettingHmacSecret.Name], "%s", warning)
@@ -202,13 +238,14 @@ func (b *builder) checkTokens() {
 		}
 		return
 	}
-	listener := b.config.Listeners[i].AuthFrom
+	listener, hint := b.config.Listeners[i].AuthFrom, b.anonymousHint(b.config.Listeners[i])
 	if sets, _ := b.lookup(settings.SettingJwks); !keys && len(sets.pairs) == 0 { // wrong entries are reported already
-		b.problem(cmp.Or(b.config.AuthFrom, listener), "a token listener needs an entry in %s, %s or %s",
-			settings.SettingHmacSecret.Name, settings.SettingHmacSecretFile.Name, settings.SettingJwks.Name)
+		b.problem(cmp.Or(b.config.AuthFrom, listener), "a token listener needs an entry in %s, %s or %s%s",
+			settings.SettingHmacSecret.Name, settings.SettingHmacSecretFile.Name, settings.SettingJwks.Name, hint)
 	}
 	if v, _ := b.lookup(settings.SettingFamilyMap); len(v.pairs) == 0 && !b.missing(settings.SettingFamilyMap) {
-		b.problem(cmp.Or(v.from, listener), "a token listener needs an entry in %s: every token would be rejected", settings.SettingFamilyMap.Name)
+		b.problem(cmp.Or(v.from, listener), "a token listener needs an entry in %s: every token would be rejected%s",
+			settings.SettingFamilyMap.Name, hint)
 	}
 	if v, _ := b.lookup(settings.SettingAudiences); len(c.Audiences) == 0 && !b.missing(settings.SettingAudiences) {
 		b.problem(cmp.Or(v.from, listener), "a token listener needs an entry in %s: every token would be rejected", settings.SettingAudiences.Name)

@@ -78,6 +78,77 @@ func TestTokenDefaults(t *testing.T) {
 	}
 }
 
+// A-09
+func TestKeysAndPrincipalsImplyAuth(t *testing.T) {
+	const (
+		listeners = "family_map: {dev: 1}\nlisteners:\n  - {transport: tcp, address: \"localhost:1\"}\n" +
+			"  - {transport: tcp, address: \"localhost:2\", auth: anonymous}\n"
+		vault = "vault_address: https://vault.example\nvault_credential_file: t\n"
+	)
+	for _, c := range []struct {
+		file, args string
+		env        map[string]string
+		want       string
+	}{
+		{want: "anonymous"},
+		{file: "hmac_secret: hush", want: "token"},
+		{file: "hmac_secret_file: s", want: "token"},
+		{file: vault + "hmac_secret_file: vault://kv/fitz#hmac", want: "token"},
+		{file: "jwks: {i: \"https://a.example/keys\"}", want: "token"},
+		{args: "--jwks i=keys.json", want: "token"},
+		{args: "dev --hmac-secret-file s", want: "token"},
+		{env: keyed(), want: "token"},
+		{env: map[string]string{"FITZ_JWT_JWKS_MAP": "i=/keys.json"}, want: "token"},
+		{file: "principals_file: p\ntls_cert: c\ntls_key: k", want: "peer"},
+		{file: "principals_file: p", env: keyed(), want: "peer"},
+		{file: "  - {transport: tcp, address: \"localhost:3\", auth: peer}\nprincipals_file: p", env: keyed("FITZ_AUTH_REQUIRED", "true"), want: "token"},
+		{file: "auth: anonymous", env: keyed(), want: "anonymous"},
+		{args: "--auth anonymous", env: keyed(), want: "anonymous"},
+		{env: keyed("FITZ_AUTH_REQUIRED", "false"), want: "anonymous"},
+	} {
+		loaded := load(t, append(strings.Fields(c.args), "--config", written(t, listeners+c.file)), c.env)
+		got := modes(loaded)
+		if got["tcp"] != c.want || got["http"] != c.want || got["listeners[0]"] != c.want || got["listeners[1]"] != "anonymous" {
+			t.Errorf("%+v: %v", c, got)
+		}
+		var printed bytes.Buffer
+		if err := loaded.Print(&printed); err != nil || !strings.Contains(printed.String(), fmt.Sprintf("\nauth: %q\n", c.want)) {
+			t.Errorf("%+v: %v, printed:\n%s", c, err, &printed)
+		}
+	}
+	embedded, err := config.LoadEmbedded([]string{"--hmac-secret-file=s", "--family=dev=1"}, []string{"fitz://localhost:1"})
+	if err != nil || modes(embedded)[config.ListenName(0)] != "token" {
+		t.Errorf("embedded: %+v, %v", embedded, err)
+	}
+}
+
+// A-09
+func TestIncompleteKeysLeaveNoListenerOpen(t *testing.T) {
+	for args, want := range map[string]string{
+		"--hmac-secret-file s":                       "--hmac-secret-file: a token listener needs an entry in family_map",
+		"--check-config --jwks i=keys.json":          "--jwks: a token listener needs an entry in family_map",
+		"--family dev=1 --hmac-second-secret-file s": "--hmac-second-secret-file: a token listener needs an entry in hmac_secret",
+	} {
+		got := problems(t, strings.Fields(args), nil)
+		if len(got) != 1 || !strings.HasPrefix(got[0], want) || !strings.HasSuffix(got[0], "set auth anonymous)") {
+			t.Errorf("%s: %q, want %q and the way out", args, got, want)
+		}
+	}
+	if got := problems(t, []string{"--config", written(t, "family_map: {dev: 1}\nhmac_secret: \"\"\n")}, nil); len(got) == 0 {
+		t.Error("a blank secret is accepted")
+	}
+}
+
+// A-74
+func TestQueueMetricsThatNobodyCanScrapeAreWarnedOf(t *testing.T) {
+	for args, want := range map[string]bool{"": true, "--admin-open-reads": false, "--admin-tokens-file t": false, "--admin off": false} {
+		c := load(t, append(strings.Fields(args), "--queue-metrics", "queue://**"), keyed())
+		if got := strings.Contains(strings.Join(c.Warnings, "\n"), "queue_metrics has no effect"); got != want {
+			t.Errorf("%q: warnings %q", args, c.Warnings)
+		}
+	}
+}
+
 // The way of authentication: flag, environment, alias, file, default; and listeners of the file that say it themselves.
 func TestAuthPrecedence(t *testing.T) {
 	file := written(t, "auth: token\nlisteners:\n  - {transport: tcp, address: \"localhost:1\"}\n  - {transport: tcp, address: \"localhost:2\", auth: anonymous}\n"+
@@ -144,7 +215,7 @@ func TestTokenMistakes(t *testing.T) {
 		{"list of families with nothing in it", token, keyed("FITZ_FAMILY_MAP", " , "), "FITZ_FAMILY_MAP: " + needs + "family_map"},
 		{"empty audiences", file("auth: token\nhmac_secret: hush\nfamily_map: {a: 1}\naudiences: []\n"), nil, ":4: " + needs + "audiences"},
 		{"audiences with nothing in them", token, keyed("FITZ_JWT_AUDIENCES", ","), "FITZ_JWT_AUDIENCES: " + needs + "audiences"},
-		{"listener of the list", file("hmac_secret: hush\nlisteners:\n  - {transport: tcp, address: \"localhost:1\", auth: token}\n"), nil, ":3: " + needs + "family_map"},
+		{"listener of the list", file("hmac_secret: hush\nlisteners:\n  - {transport: tcp, address: \"localhost:1\", auth: token}\n"), nil, ":1: " + needs + "family_map"},
 		{"two kinds of keys", token, keyed("FITZ_JWKS", "i=f"), "FITZ_JWKS: jwks cannot be given together with hmac_secret (FITZ_JWT_HMAC_SECRET)"},
 		{"two secrets", append(token, "--hmac-secret-file", "f"), keyed(), "--hmac-secret-file: hmac_secret_file cannot be given together with hmac_secret"},
 		{"two kinds of keys for nobody", nil, keyed("FITZ_JWKS", "i=f"), "FITZ_JWKS: jwks cannot be given together"},
@@ -174,7 +245,7 @@ func TestTokenMistakes(t *testing.T) {
 		{"admin token as a flag", []string{"--admin-token=hush"}, nil, "unknown flag --admin-token"},
 		{"admin token with a space", nil, map[string]string{"FITZ_ADMIN_TOKEN": "hush hush"}, "FITZ_ADMIN_TOKEN: admin_token: the token contains characters other than letters"},
 		{"two admin tokens", []string{"--admin-token-file", "f"}, map[string]string{"FITZ_ADMIN_TOKEN": "hush"}, "--admin-token-file: admin_token_file cannot be given together with admin_token (FITZ_ADMIN_TOKEN)"},
-		{"open anonymous listener beside a token listener", file("listeners:\n  - {transport: tcp, address: \"0.0.0.0:1\", auth: token}\n  - {transport: tcp, address: \"0.0.0.0:2\"}\n"), keyed(), ":3: anonymous listener 0.0.0.0:2 can be reached"},
+		{"open anonymous listener beside a token listener", file("listeners:\n  - {transport: tcp, address: \"0.0.0.0:1\", auth: token}\n  - {transport: tcp, address: \"0.0.0.0:2\", auth: anonymous}\n"), keyed(), ":3: anonymous listener 0.0.0.0:2 can be reached"},
 		{"open admin listener without a token", []string{"--admin", "0.0.0.0:1", "--auth", "token"}, keyed(), "--admin: the admin listener 0.0.0.0:1 can be reached"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -186,7 +257,7 @@ func TestTokenMistakes(t *testing.T) {
 	}
 	load(t, []string{"--admin", "0.0.0.0:1"}, map[string]string{"FITZ_ADMIN_TOKEN": "hush"})
 	load(t, []string{"--tcp", "0.0.0.0:1", "--http", "0.0.0.0:2", "--auth", "token"}, keyed())
-	if c := load(t, nil, keyed()); len(c.Warnings) != 1 || c.Warnings[0] != "FITZ_JWT_HMAC_SECRET has no effect: no listener asks for tokens" {
+	if c := load(t, nil, keyed("FITZ_AUTH", "anonymous")); len(c.Warnings) != 1 || c.Warnings[0] != "FITZ_JWT_HMAC_SECRET has no effect: no listener asks for tokens" {
 		t.Errorf("%q", c.Warnings)
 	}
 }

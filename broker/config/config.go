@@ -425,6 +425,7 @@ func (b *builder) build() {
 	b.checkCluster()
 	b.warnOfBlockedPorts()
 	b.checkHTTPAPI()
+	b.checkQueueMetrics()
 	b.contracts()
 }
 
@@ -623,8 +624,7 @@ func (b *builder) checkListeners() {
 		}
 		switch {
 		case l.Loopback(), b.config.Dev != nil:
-		case l.Transport == TransportAdmin && b.config.AdminToken == "" && b.config.AdminTokenFile == "" &&
-			b.config.AdminTokensFile == "":
+		case l.Transport == TransportAdmin && !b.config.hasAdminTokens():
 			b.problem(l.From, "the admin listener %s can be reached from other machines; use a loopback address or %s",
 				l.Address(), settings.SettingAdminTokenFile.Name)
 		case l.Auth == AuthAnonymous && !b.config.InsecureAnonymous:

@@ -100,7 +100,7 @@ func TestListFlagsSplitAsTheirVariables(t *testing.T) {
 		if s.Name == settings.SettingHTTPApiHosts.Name {
 			value = "a.example, b.example"
 		}
-		more := []string{"--families", "2"}
+		more := []string{"--families", "2", "--auth", "anonymous"}
 		if s.Name == settings.SettingClusterNodes.Name {
 			value, more = "a=localhost:1, b=localhost:2, c=localhost:3", []string{"--node", "a"}
 		}
@@ -392,7 +392,7 @@ func TestPrintIsAConfiguration(t *testing.T) {
 		for range rapid.IntRange(0, 2).Draw(rt, "origins") {
 			args = append(args, "--websocket-origin", rapid.SampledFrom([]string{"https://a.example", "http://b:81"}).Draw(rt, "origin"))
 		}
-		env := map[string]string{"FITZ_JWT_HMAC_SECRET": "hush-hush"}
+		env := map[string]string{"FITZ_JWT_HMAC_SECRET": "hush-hush", "FITZ_AUTH": "anonymous"}
 		if rapid.Bool().Draw(rt, "list") {
 			env["FITZ_CONFIG"] = written(t, "listeners:\n  - {transport: websocket, address: \"127.0.0.1:7003\", hello: \"delayed(7)\"}\n")
 		}

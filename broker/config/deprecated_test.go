@@ -64,7 +64,7 @@ func TestCommasInsideOfAnItem(t *testing.T) {
 	if len(c.Auth.Issuers) != 2 || !maps.Equal(c.Auth.FamilyMap, families) {
 		t.Errorf("issuers %q, families %v", c.Auth.Issuers, c.Auth.FamilyMap)
 	}
-	sets := load(t, []string{"--jwks", "a=https://a/keys?use=x,y", "--jwks", "b=f,c=g"}, nil).Auth.JWKS
+	sets := load(t, []string{"--jwks", "a=https://a/keys?use=x,y", "--jwks", "b=f,c=g", "--family", "a=1"}, nil).Auth.JWKS
 	if !maps.Equal(sets, map[string]string{"a": "https://a/keys?use=x,y", "b": "f", "c": "g"}) {
 		t.Errorf("key sets %v", sets)
 	}

@@ -71,7 +71,7 @@ func (b *builder) checkDev() {
 	if c.Cluster != nil {
 		b.problem("", "fitzd dev is a single broker; run a cluster's node without dev")
 	}
-	if c.AdminToken != "" || c.AdminTokenFile != "" || c.AdminTokensFile != "" {
+	if c.hasAdminTokens() {
 		b.problem("", "fitzd dev has no admin token; run fitzd without dev to lock the console")
 	}
 	for _, l := range c.Listeners {

@@ -19,7 +19,7 @@ func (b *builder) checkPrincipals() {
 		used = true
 		if proves := l.Path != "" && transport.HasCredentials || l.Pipe != "" || l.TLS != nil || c.Auth.HasKeys(); !proves {
 			b.problem(l.AuthFrom, "clients of listener %s (%s) cannot prove an identity: give it TLS, set %s, or "+
-				"switch it off with %s", l.Name, l.Address(), settings.SettingJwks.Name, l.Change)
+				"switch it off with %s%s", l.Name, l.Address(), settings.SettingJwks.Name, l.Change, b.anonymousHint(l))
 		}
 	}
 	for _, l := range c.Listeners {

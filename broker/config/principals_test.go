@@ -11,7 +11,8 @@ func TestPeerListenersNeedATableAndAProof(t *testing.T) {
 	for args, want := range map[string]string{
 		"--auth peer --tls-cert c --tls-key k":       "--auth: auth peer needs principals_file",
 		"--auth peer --principals-file p --http off": "--auth: clients of listener tcp (localhost:4191) cannot prove an identity",
-		"--principals-file p":                        "--principals-file: principals_file has no effect: no listener has auth peer",
+		"--principals-file p --auth anonymous":       "--principals-file: principals_file has no effect: no listener has auth peer",
+		"--principals-file p --http off":             "--principals-file: clients of listener tcp (localhost:4191) cannot prove an identity",
 	} {
 		if got := problems(t, strings.Fields(args), nil); len(got) != 1 || !strings.HasPrefix(got[0], want) {
 			t.Errorf("%s: %q, want %q", args, got, want)
@@ -28,7 +29,7 @@ func TestPeerListenersWithJWTsNeedNoFamilyMap(t *testing.T) {
 }
 
 func TestAnonymousListenerBesideATableIsWarnedOf(t *testing.T) {
-	file := written(t, "principals_file: p\nhttp: \"off\"\ntls_cert: c\ntls_key: k\nlisteners: [{transport: tcp, address: \"localhost:5000\", auth: peer}]\n")
+	file := written(t, "auth: anonymous\nprincipals_file: p\nhttp: \"off\"\ntls_cert: c\ntls_key: k\nlisteners: [{transport: tcp, address: \"localhost:5000\", auth: peer}]\n")
 	c := load(t, []string{"--config", file}, nil)
 	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "listener tcp (localhost:4191) is anonymous") {
 		t.Errorf("warnings %q", c.Warnings)

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"slices"
+
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -15,5 +17,16 @@ func (b *builder) queueMetrics() {
 			continue
 		}
 		b.config.QueueMetrics = append(b.config.QueueMetrics, selector)
+	}
+}
+
+// checkQueueMetrics warns if no scrape could get the series of single queues, whose labels have routes.
+func (b *builder) checkQueueMetrics() {
+	c := b.config
+	scraped := slices.ContainsFunc(c.Listeners, func(l Listener) bool { return l.Transport == TransportAdmin })
+	if len(c.QueueMetrics) > 0 && scraped && c.HidesTenants(c.Listeners) {
+		v, _ := b.lookup(settings.SettingQueueMetrics)
+		b.warn(v.from, "%s has no effect: clients must authenticate, so /metrics shows routes only with an admin token; set %s or %s",
+			settings.SettingQueueMetrics.Name, settings.SettingAdminTokensFile.Name, settings.SettingAdminOpenReads.Name)
 	}
 }

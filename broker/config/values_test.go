@@ -67,7 +67,7 @@ limits:
 
 func TestEveryPathStartsAtHome(t *testing.T) {
 	c := load(t, []string{"--tls-cert=~/c", "--tls-key=~/k", "--tls-client-ca=~/ca", "--tls-client-auth=REQUIRED", "--jwks=a=~/j",
-		"--admin-token-file=~/t", "--addresses-file=~/a"}, map[string]string{"HOME": "/h"})
+		"--family=a=1", "--admin-token-file=~/t", "--addresses-file=~/a"}, map[string]string{"HOME": "/h"})
 	tls := c.Listeners[0].TLS
 	got := []string{tls.CertFile, tls.KeyFile, tls.ClientCAFile, c.Auth.JWKS["a"], c.AdminTokenFile, c.AddressesFile}
 	if want := []string{"/h/c", "/h/k", "/h/ca", "/h/j", "/h/t", "/h/a"}; !slices.Equal(got, want) {

@@ -72,6 +72,7 @@ func startWith(t *testing.T, options []broker.Option, args ...string) *rig {
 	environment := map[string]string{
 		"FITZ_HTTP_API": "true", "FITZ_JWT_HMAC_SECRET": secret, "FITZ_FAMILY_MAP": "dev=1,ops=2", "FITZ_FAMILIES": "2",
 		"FITZ_TCP": "127.0.0.1:0", "FITZ_HTTP": "127.0.0.1:0", "FITZ_ADMIN": "127.0.0.1:0", "FITZ_STORAGE": "memory",
+		"FITZ_AUTH": "anonymous", "FITZ_ADMIN_OPEN_READS": "true",
 	}
 	if slices.Contains(args, "--hmac-secret-file") {
 		delete(environment, "FITZ_JWT_HMAC_SECRET")

@@ -109,7 +109,7 @@ func TestDrainEndsWaitsAndFinishesWrites(t *testing.T) {
 }
 
 func TestExpiredTokenEndsOpenRequests(t *testing.T) {
-	r := start(t, "--auth", "token", "--recheck-access")
+	r := start(t, "--auth", "token")
 	token := r.bearer("dev", "notice://**", "queue://**")
 	stream := r.follow("notice.subscribe?selector=notice://**", token)
 	r.clock.Advance(55 * time.Second) // beyond session_idle_ms

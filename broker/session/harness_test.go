@@ -207,6 +207,9 @@ func run(t *testing.T, change func(*bounds.Limits), test func(t *testing.T, w *w
 // logging, when set, gets what hubs log.
 var logging *slog.Logger
 
+// withoutRecheck, when set, turns recheck_access off in new hubs.
+var withoutRecheck bool
+
 func newWorld(t *testing.T, change func(*bounds.Limits)) *world {
 	w := &world{t: t, domain: &domain{}, limits: bounds.Default(), metrics: metrics.NewSession(nil), auth: metrics.NewAuth(nil), ends: newEnds()}
 	if change != nil {
@@ -215,6 +218,7 @@ func newWorld(t *testing.T, change func(*bounds.Limits)) *world {
 	bubble := bubbleClock{time.Now()}
 	w.slots = transport.NewSlots(int(w.limits.ConnectionsMax))
 	w.hub = session.NewHub(session.Options{
+		NoRecheck:      withoutRecheck,
 		Limits:         w.limits,
 		Clock:          bubble,
 		Domains:        domains{dispatch.New(w.limits, dispatch.Handlers{Lease: w.domain}), w.domain},

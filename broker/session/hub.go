@@ -42,7 +42,7 @@ type Domains interface {
 }
 
 // Options are what a Hub needs. All fields are required except Families, Connections,
-// RecheckAccess, RecheckAdmins, Revocations, Audit, Log, Metrics and Auth.
+// NoRecheck, RecheckAdmins, Revocations, Audit, Log, Metrics and Auth.
 type Options struct {
 	Limits   bounds.Limits
 	Clock    clock.Clock
@@ -53,8 +53,8 @@ type Options struct {
 	Family         uint32 // of anonymous sessions
 	Families       uint32 // that have shares of the broker-wide limits
 	Connections    int64  // the slots that they share; 0 for connections_max
-	RecheckAccess  bool   // ends sessions that would no longer be admitted
-	RecheckAdmins  bool   // ends those of the live page whose admin token is gone, even without RecheckAccess
+	NoRecheck      bool   // keeps sessions that would no longer be admitted (W-39)
+	RecheckAdmins  bool   // ends those of the live page whose admin token is gone, even with NoRecheck
 	Revocations    Revocations
 	Audit          *audit.Log
 	Metrics        *metrics.Session
@@ -92,8 +92,8 @@ type Hub struct {
 	verified      *auth.Verified // the JWTs of short sessions
 	audit         *audit.Log     // nil: nothing is recorded
 	otherWire     otherWireLog
-	recheck       clock.Timer // nil unless something is rechecked
 	recheckAccess bool
+	recheckAdmins bool
 
 	mu       sync.Mutex
 	sessions map[uint64]*Session // with a connection, by incarnation
@@ -109,6 +109,10 @@ type Hub struct {
 	closed   bool
 	graceEnd clock.Instant
 	ended    sync.Cond // a session has ended
+	// rechecked are the open sessions with a credential that can be withdrawn. recheck is nil unless a round of checks is
+	// due or running, so anonymous sessions cause no timer.
+	rechecked map[*Session]struct{}
+	recheck   clock.Timer
 }
 
 // retention is what ends a session when its client must have noticed that it has no connection.
@@ -139,6 +143,7 @@ func NewHub(o Options) *Hub {
 		sessions:     make(map[uint64]*Session),
 		retained:     make(map[uint64]*retention),
 		tickets:      make(map[ticketKey]*ticket),
+		rechecked:    make(map[*Session]struct{}),
 	}
 	h.ended.L = &h.mu
 	h.requests.counts = make([]requestCount, o.Families)
@@ -152,11 +157,8 @@ func NewHub(o Options) *Hub {
 	if h.auth == nil {
 		h.auth = metrics.NewAuth(nil)
 	}
-	h.recheckAccess = o.RecheckAccess
+	h.recheckAccess, h.recheckAdmins = !o.NoRecheck, !o.NoRecheck || o.RecheckAdmins
 	h.verified = auth.NewVerified(h.limits.HTTPVerifiedTokensBytesMax)
-	if o.RecheckAccess || o.RecheckAdmins {
-		h.startRechecks()
-	}
 	return h
 }
 
@@ -195,6 +197,9 @@ func (h *Hub) register(conn transport.Conn, entry *transport.Entry, door Door, a
 	h.sessions[s.incarnation] = s
 	closed := h.closed
 	h.mu.Unlock()
+	if door.Admin.Valid != nil && h.recheckAdmins {
+		h.startRechecks(s)
+	}
 	h.metrics.of(conn).sessions.Inc()
 	return s, closed
 }
@@ -234,6 +239,7 @@ func (h *Hub) remove(s *Session) {
 	defer h.mu.Unlock()
 	h.retired += s.work() + 1
 	delete(h.sessions, s.incarnation)
+	delete(h.rechecked, s)
 	h.ended.Broadcast()
 }
 

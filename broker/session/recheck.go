@@ -3,6 +3,8 @@ package session
 import (
 	"bytes"
 	"cmp"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/audit"
@@ -13,8 +15,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// With recheck_access a session lasts only as long as it would be admitted again. The broker asks for a
-// new JWT in time, so that no SDK has to read one or keep a timer.
+// A session lasts only as long as it would be admitted again, unless recheck_access is off. The broker
+// asks for a new JWT in time, so that no SDK has to read one or keep a timer.
 
 // credential is what a session was admitted with. A new JWT replaces the whole of it.
 type credential struct {
@@ -30,19 +32,36 @@ type credential struct {
 	problem string // why the last NEW_TOKEN was rejected
 }
 
-// startRechecks checks all sessions every access_check_ms until the hub is closed.
-func (h *Hub) startRechecks() {
+// startRechecks has a session checked every access_check_ms until it ends.
+func (h *Hub) startRechecks(s *Session) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.recheck = h.clock.AfterFunc(milliseconds(bounds.AccessCheckMs), func() {
-		versions := map[auth.Gate]uint64{}
-		h.Each(func(s *Session) { s.recheck(versions) })
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		if !h.closed {
-			h.recheck.Reset(milliseconds(bounds.AccessCheckMs))
-		}
-	})
+	if h.sessions[s.incarnation] == s {
+		h.rechecked[s] = struct{}{}
+		h.scheduleRecheck()
+	}
+}
+
+// scheduleRecheck sets the timer of the next round, if one is needed and none is set. The hub's lock is held.
+func (h *Hub) scheduleRecheck() {
+	if h.recheck == nil && !h.closed && len(h.rechecked) > 0 {
+		h.recheck = h.clock.AfterFunc(milliseconds(bounds.AccessCheckMs), h.recheckSessions)
+	}
+}
+
+// recheckSessions is one round of checks.
+func (h *Hub) recheckSessions() {
+	h.mu.Lock()
+	due := slices.AppendSeq(make([]*Session, 0, len(h.rechecked)), maps.Keys(h.rechecked))
+	h.mu.Unlock()
+	versions := map[auth.Gate]uint64{}
+	for _, s := range due {
+		s.recheck(versions)
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.recheck = nil
+	h.scheduleRecheck()
 }
 
 // versionOf returns the version of a gate, if sessions will be checked against it.
@@ -64,8 +83,9 @@ func (s *Session) keepCredential(admission auth.Admission, token []byte, version
 		c.token, c.askFrom = bytes.Clone(token), admission.Expires.Add(-ahead)
 	}
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.credential = c
+	s.mu.Unlock()
+	s.hub.startRechecks(s)
 }
 
 // recheck ends the session, or asks it for a new JWT, if that is due. versions caches those of the gates.

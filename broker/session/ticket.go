@@ -133,6 +133,9 @@ func (s *Session) leaveTicket() {
 
 	s.mu.Lock()
 	graceEnd := s.ticketing.graceEnd
+	if s.why.name == wire.CloseAccessWithdrawn.Name { // a drain's grace does not prolong access
+		graceEnd = 0
+	}
 	s.mu.Unlock()
 	for _, second := range sessions {
 		second.outliveUntil(graceEnd)

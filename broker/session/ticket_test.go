@@ -46,6 +46,22 @@ func TestTicketEndsWithItsSession(t *testing.T) {
 	})
 }
 
+//
+func TestDrainDoesNotProlongATicketWhoseTokenExpires(t *testing.T) {
+	withTokens(t, nil, func(t *testing.T, w *world, dial func() *rawclient.Client) {
+		main := dial()
+		issuer, ticket := w.issue(main)
+		second := present(dial(), ticket)
+		for label := range uint64(5) { // until 10 s before the expiry
+			time.Sleep(10 * time.Second)
+			main.Sync(2 + label)
+			second.Sync(2 + label)
+		}
+		issuer.SendAway(time.Minute)
+		second.ExpectClose(wire.CloseTicketEnded) // without GOAWAY
+	})
+}
+
 // T-52: lost sessions that the broker still counts do not lock their client out.
 func TestNewestSessionsKeepATicket(t *testing.T) {
 	withTokens(t, nil, func(t *testing.T, w *world, dial func() *rawclient.Client) {

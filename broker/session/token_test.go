@@ -275,8 +275,31 @@ func TestGrammarBeforePermission(t *testing.T) {
 	})
 }
 
-// W-39: a session outlives its token, with the permissions of the CONNECT.
+// A-60: a client that has not negotiated gets no frame but the close, and that not before its JWT expires.
+func TestSessionEndsWithItsToken(t *testing.T) {
+	withTokens(t, nil, func(t *testing.T, _ *world, dial func() *rawclient.Client) {
+		for range 2 { // the checks stop with the last session, and start again
+			time.Sleep(300 * time.Millisecond) // so that no check falls on the expiry
+			expires := time.Now().Add(10 * time.Second).Truncate(time.Second)
+			client := dial()
+			client.Send(connect(mint(t, devtoken.Claims{Family: "dev", Permissions: []string{"lease://r/**"}, Expires: expires})))
+			client.Expect(0, wire.TypeServerHello)
+			time.Sleep(time.Until(expires) - time.Millisecond)
+			client.Send(query(t))
+			client.Expect(0, wire.TypeLeaseQuery)
+			client.ExpectClose(wire.CloseAccessWithdrawn)
+			if late := time.Since(expires); late < 0 || late > bounds.AccessCheckMs*time.Millisecond {
+				t.Errorf("closed %v after the expiry", late)
+			}
+			time.Sleep(time.Minute)
+		}
+	})
+}
+
+// W-39: with recheck_access off a session outlives its token, with the permissions of the CONNECT.
 func TestClauseW39(t *testing.T) {
+	withoutRecheck = true
+	defer func() { withoutRecheck = false }()
 	withTokens(t, nil, func(t *testing.T, _ *world, dial func() *rawclient.Client) {
 		shown := token(t, "dev", "lease://r/**#read")
 		client := dial()

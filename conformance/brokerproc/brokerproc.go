@@ -212,13 +212,14 @@ func (b *Broker) addressesFile() string { return filepath.Join(b.dir, "addresses
 
 func (b *Broker) configFile() string { return filepath.Join(b.dir, "config.yaml") }
 
-// writeConfig writes the file with the listeners that want tokens.
+// writeConfig writes the file with the listeners that want tokens. The other listeners and the listings stay open.
 func (b *Broker) writeConfig() error {
 	if b.options.Tokens == "" {
 		return nil
 	}
 	text := fmt.Sprintf("listeners:\n  - {transport: %s, address: %q, auth: token}\n  - {transport: websocket, address: %q, auth: token}\n",
 		stream.Network(b.addresses[TokenTCP]), b.addresses[TokenTCP], b.addresses[TokenHTTP])
+	text += "auth: anonymous\nadmin_open_reads: true\n"
 	return os.WriteFile(b.configFile(), []byte(text+b.options.Tokens), 0o600)
 }
 

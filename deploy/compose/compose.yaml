@@ -30,8 +30,6 @@ x-node: &node
     FITZ_HMAC_SECRET_FILE: /run/secrets/hmac_secret
     FITZ_HMAC_SECOND_SECRET_FILE: /run/secrets/hmac_second_secret # only during a rotation
     FITZ_FAMILY_MAP: acme=1
-    FITZ_PROTECT_CONNECTORS: "true"
-    FITZ_RECHECK_ACCESS: "true"
     FITZ_AUDIT: "true"
     FITZ_ADMIN_TOKEN_FILE: /run/secrets/admin_token
     FITZ_ADMIN_TOKENS_FILE: /run/secrets/admin_tokens

@@ -21,8 +21,6 @@ services:
       FITZ_HMAC_SECRET_FILE: /run/secrets/hmac_secret
       FITZ_HMAC_SECOND_SECRET_FILE: /run/secrets/hmac_second_secret # only during a rotation
       FITZ_FAMILY_MAP: acme=1
-      FITZ_PROTECT_CONNECTORS: "true"
-      FITZ_RECHECK_ACCESS: "true"
       FITZ_AUDIT: "true"
       FITZ_ADMIN_TOKEN_FILE: /run/secrets/admin_token
     ports: ["127.0.0.1:4191:4191"]

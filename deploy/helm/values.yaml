@@ -20,8 +20,7 @@ auth: hmac
 httpApi: false
 
 # Keys of fitzd's configuration file, such as family_map, limits or tls_cert. They are visible in the pods'
-# annotations, so put no secret here. Unless you set them, family_map is {default: 1}, and audit, recheck_access and
-# protect_connectors are true.
+# annotations, so put no secret here. Unless you set them, family_map is {default: 1} and audit is true.
 config: {}
 
 # The names of existing Secrets.

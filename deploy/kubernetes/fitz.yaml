@@ -89,8 +89,6 @@ spec:
             - {name: FITZ_HMAC_SECRET_FILE, value: /etc/fitz/secret/hmac_secret}
             - {name: FITZ_HMAC_SECOND_SECRET_FILE, value: /etc/fitz/secret/hmac_second_secret} # only during a rotation
             - {name: FITZ_FAMILY_MAP, value: acme=1}
-            - {name: FITZ_PROTECT_CONNECTORS, value: "true"}
-            - {name: FITZ_RECHECK_ACCESS, value: "true"}
             - {name: FITZ_AUDIT, value: "true"}
             - {name: FITZ_ADMIN, value: ":4192"}
             - {name: FITZ_ADMIN_TOKEN_FILE, value: /etc/fitz/secret/admin_token}

@@ -122,9 +122,7 @@ func (d Digests) addAuthentication(c *config.Config, remote reload.Remote) {
 	if len(a.TokenTypes) > 0 {
 		d.add(GroupAuthentication, settings.SettingTokenTypes.Name, setText(a.TokenTypes))
 	}
-	if a.ProtectConnectors {
-		d.add(GroupAuthentication, settings.SettingProtectConnectors.Name, "true")
-	}
+	d.add(GroupAuthentication, settings.SettingProtectConnectors.Name, strconv.FormatBool(!a.OpenConnectors))
 }
 
 // unreadable stands for the content of a file that cannot be read.

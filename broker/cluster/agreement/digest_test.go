@@ -19,7 +19,7 @@ const secret = "a-secret-of-more-than-thirty-two-bytes"
 // load returns the configuration of a command line, in which NAME=VALUE words at the start are variables.
 func load(t *testing.T, words ...string) *config.Config {
 	t.Helper()
-	env := map[string]string{}
+	env := map[string]string{"FITZ_AUTH": "anonymous"} // so that a secret needs no other setting
 	for len(words) > 0 && strings.HasPrefix(words[0], "FITZ_") {
 		name, value, _ := strings.Cut(words[0], "=")
 		env[name], words = value, words[1:]

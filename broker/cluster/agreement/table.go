@@ -30,6 +30,8 @@ type Report struct {
 	Outvoted bool `json:"outvoted,omitempty"`
 	// IndexBudget is the sender's queue_index_total_bytes_max. Releases up to 0.4.0 send none.
 	IndexBudget int64 `json:"index_budget,omitempty"`
+	// Connectors is the digest of protect_connectors. Releases up to 0.5.0 have it in Settings, and only if it is on.
+	Connectors string `json:"connectors,omitempty"`
 }
 
 // Table holds the latest report of each other node. It is safe for concurrent use.
@@ -57,6 +59,8 @@ type peer struct {
 	echo     int64
 	budget   int64
 	settings Digests
+
+	comparesConnectors bool // it sends Report.Connectors
 }
 
 // verdict is what follows from the reports. It is replaced, and never changed.
@@ -82,7 +86,8 @@ func NewTable(name string, own clock.Clock, skewLimit time.Duration, settings Di
 func (t *Table) Report() Report {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r := Report{Process: t.process, Echoes: map[uint64]int64{}, Settings: t.settings, Outvoted: t.Outvoted(), IndexBudget: t.budget}
+	r := Report{Process: t.process, Echoes: map[uint64]int64{}, Outvoted: t.Outvoted(), IndexBudget: t.budget}
+	r.Settings, r.Connectors = t.reportedSettings(), t.settings[connectorsKey]
 	for _, p := range t.peers {
 		if p.process != 0 {
 			r.Echoes[p.process] = p.echo
@@ -105,8 +110,8 @@ func (t *Table) Hear(name string, r Report) {
 		p = &peer{origin: anytime}
 		t.peers[name] = p
 	}
-	p.process, p.settings, p.echo = r.Process, r.Settings, wall-plausible(r.Sent)
-	p.budget = r.IndexBudget
+	p.process, p.settings, p.echo = r.Process, r.ownSettings(), wall-plausible(r.Sent)
+	p.budget, p.comparesConnectors = r.IndexBudget, r.Connectors != ""
 	if r.Process == 0 {
 		p.origin = anytime
 	} else {
@@ -200,14 +205,18 @@ type Difference struct {
 func (t *Table) Differences() []Difference {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	settings := map[string]Digests{t.name: t.settings}
+	settings, upgrading := map[string]Digests{t.name: t.settings}, false
 	for _, name := range t.reachable {
 		if p := t.peers[name]; p != nil && p.process != 0 {
 			settings[name] = p.settings
+			upgrading = upgrading || !p.comparesConnectors
 		}
 	}
 	var all []Difference
 	usual := mostCommon(settings)
+	if upgrading {
+		delete(usual, connectorsKey)
+	}
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		if offset := t.offset(name); offset != 0 {
 			all = append(all, Difference{Node: name, Group: GroupClock, Setting: "wall_clock", Offset: offset})

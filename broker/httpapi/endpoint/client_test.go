@@ -33,7 +33,7 @@ func must[T any](value T, err error) T {
 
 func start(t *testing.T, args ...string) client {
 	args = append(args, "--http-api", "--storage=memory", "--tcp=127.0.0.1:0", "--http=127.0.0.1:0", "--admin=127.0.0.1:0")
-	environment := map[string]string{"FITZ_JWT_HMAC_SECRET": secret, "FITZ_FAMILY_MAP": "dev=1"}
+	environment := map[string]string{"FITZ_JWT_HMAC_SECRET": secret, "FITZ_FAMILY_MAP": "dev=1", "FITZ_AUTH": "anonymous"}
 	settings, _, err := config.Load(args, func(name string) string { return environment[name] }, io.Discard)
 	manual := clock.NewManual(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 	b := must(broker.Start(t.Context(), must(settings, err), broker.WithClock(manual), broker.WithLog(slog.New(slog.DiscardHandler))))

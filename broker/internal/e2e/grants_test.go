@@ -117,9 +117,9 @@ func TestNarrowGrantsInCommitsAndSchedules(t *testing.T) {
 	}
 }
 
-// with protect_connectors a wildcard does not reach the definitions of connectors.
+// a wildcard does not reach the definitions of connectors.
 func TestOnlyANamedRealmWritesConnectors(t *testing.T) {
-	open, protected := startGuarded(t, "dev=1"), startGuarded(t, "dev=1", "--protect-connectors")
+	open, protected := startGuarded(t, "dev=1", "--protect-connectors=false"), startGuarded(t, "dev=1")
 	begin := func(route string, mode wire.KVTxMode) []byte {
 		return rawclient.Encode(t, wire.TypeKVBegin, &wire.KVBeginRequest{Route: route, Mode: mode})
 	}
@@ -142,7 +142,7 @@ func TestOnlyANamedRealmWritesConnectors(t *testing.T) {
 		client = rawclient.Dial(t, rawclient.TCP, brokertest.Address(open, rawclient.TCP))
 		enter(t, client, "dev", c.permission)
 		if isDenied(client, begin(route, wire.KVTxModeReadWrite)) {
-			t.Errorf("%s is denied without the setting", c.permission)
+			t.Errorf("%s is denied although the setting is off", c.permission)
 		}
 	}
 }

@@ -48,7 +48,8 @@ const (
 func startMarked(t *testing.T, args ...string) (*broker.Broker, *output) {
 	t.Helper()
 	environment := map[string]string{
-		"FITZ_JWT_HMAC_SECRET": markSecret, "FITZ_ROUTE_FAMILY_MAP": "dev=1,ops=2", "FITZ_FAMILIES": "2", settings.SettingAdminToken.Env: markAdmin}
+		"FITZ_JWT_HMAC_SECRET": markSecret, "FITZ_ROUTE_FAMILY_MAP": "dev=1,ops=2", "FITZ_FAMILIES": "2", settings.SettingAdminToken.Env: markAdmin,
+		"FITZ_AUTH": "anonymous"}
 	c, _, err := config.Load(append([]string{"--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0"}, args...),
 		func(name string) string { return environment[name] }, io.Discard)
 	if err != nil {

@@ -152,7 +152,7 @@ func TestHMACSecretRotatesUnderLoad(t *testing.T) {
 	const next = tokenSecret + ", replaced"
 	keys := keyFiles(t)
 	keys.write("hmac", []byte(tokenSecret))
-	s := secure(t, "", "auth: token", "family_map: {dev: 1}", "recheck_access: true", untimed,
+	s := secure(t, "", "auth: token", "family_map: {dev: 1}", untimed,
 		fmt.Sprintf("hmac_secret_file: %q", keys.path("hmac")), fmt.Sprintf("hmac_second_secret_file: %q", keys.path("second")))
 	expectSecond := func(want float64) {
 		if got := metric(t, s.Broker, "fitz_auth_second_secret"); got != want {
@@ -188,7 +188,7 @@ func TestKeySetRotatesUnderLoad(t *testing.T) {
 			set := func(members ...string) []byte { return []byte(`{"keys": [` + strings.Join(members, ",") + "]}") }
 			keys := keyFiles(t)
 			keys.write("jwks", set(members[outgoing]))
-			s := secure(t, "", "auth: token", "family_map: {dev: 1}", "recheck_access: true", untimed,
+			s := secure(t, "", "auth: token", "family_map: {dev: 1}", untimed,
 				fmt.Sprintf("jwks: {issuer: %q}", keys.path("jwks")))
 			rotateJWTKey(t, s, tokens,
 				func(r *rotation) { r.replace(keys.path("jwks"), set(members[:]...)) },
@@ -267,7 +267,7 @@ func TestClientKeyRotatesUnderLoad(t *testing.T) {
 		certificates[i], keys[i] = clientKey(t, authority())
 		rows[i] = fmt.Sprintf("\n- {key: %q, family: 2, permissions: ['kv://acme/**']}", keys[i])
 	}
-	s, table := withTable(t, fmt.Sprintf("key: %q", keys[outgoing]), "", "recheck_access: true", untimed)
+	s, table := withTable(t, fmt.Sprintf("key: %q", keys[outgoing]), "", untimed)
 	r := underLoad(t, s, func(credential int, url string) error { return put(url, presenting(certificates[credential])) })
 	r.replace(table.path(tableFile), []byte("principals:"+rows[outgoing]+rows[incoming]))
 	r.switchClients()

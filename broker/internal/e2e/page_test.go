@@ -188,7 +188,7 @@ func TestPageFollowsTheWebSocketListeners(t *testing.T) {
 	files.write(keyPEM, pair.Key)
 	files.write(caPEM, authority().PEM())
 	files.write("secret", []byte(tokenSecret))
-	tokens := fmt.Sprintf("hmac_secret_file: %q\nfamily_map: {dev: 1}\n", files.path("secret"))
+	tokens := fmt.Sprintf("auth: anonymous\nadmin_open_reads: true\nhmac_secret_file: %q\nfamily_map: {dev: 1}\n", files.path("secret"))
 	certificates := fmt.Sprintf(", tls: {cert: %q, key: %q, client_ca: %q, client_auth: %s}",
 		files.path(certPEM), files.path(keyPEM), files.path(caPEM), config.ClientAuthRequired)
 	listener := func(transport, more string) string {

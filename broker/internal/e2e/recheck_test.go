@@ -54,18 +54,18 @@ func (s *secured) signIn(config *tls.Config, token []byte, more wire.Capabilitie
 	return c
 }
 
-func withSecretFile(t *testing.T, recheck bool) (s, keys *secured) {
+func withSecretFile(t *testing.T, more ...string) (s, keys *secured) {
 	keys = &secured{tb: t, dir: t.TempDir(), stamp: time.Unix(1_600_000_000, 0)}
 	keys.write("secret", []byte(tokenSecret))
-	return secure(t, "", "auth: token", "family_map: {dev: 1}", fmt.Sprintf("hmac_secret_file: %q", keys.path("secret")),
-		fmt.Sprint("recheck_access: ", recheck), patient), keys
+	more = append(more, "family_map: {dev: 1}", fmt.Sprintf("hmac_secret_file: %q", keys.path("secret")), patient)
+	return secure(t, "", more...), keys
 }
 
 func TestWithdrawnAccessEndsSessions(t *testing.T) {
 	const newSecret = tokenSecret + ", replaced"
 
 	t.Run("replaced secret", func(t *testing.T) {
-		s, keys := withSecretFile(t, true)
+		s, keys := withSecretFile(t)
 		released := s.signIn(trusting(), s.signed(tokenSecret), 0)
 		silent := s.signIn(trusting(), s.signed(tokenSecret), wire.CapTokenRefresh)
 		refreshing := s.signIn(trusting(), s.signed(tokenSecret), wire.CapTokenRefresh)
@@ -82,8 +82,8 @@ func TestWithdrawnAccessEndsSessions(t *testing.T) {
 		refreshing.Sync(3)
 	})
 
-	t.Run("without the setting", func(t *testing.T) {
-		s, keys := withSecretFile(t, false)
+	t.Run("with the setting off", func(t *testing.T) {
+		s, keys := withSecretFile(t, "recheck_access: false")
 		c := s.signIn(trusting(), s.signed(tokenSecret), wire.CapTokenRefresh)
 		keys.write("secret", []byte(newSecret))
 		s.pass(2 * withdrawalLimit)
@@ -102,7 +102,7 @@ func TestWithdrawnAccessEndsSessions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			certificate, key := clientKey(t, authority())
-			s, table := withTable(t, fmt.Sprintf("key: %q", key), "", "recheck_access: true", patient)
+			s, table := withTable(t, fmt.Sprintf("key: %q", key), "", patient)
 			c := s.signIn(trusting(func(c *tls.Config) { c.Certificates = []tls.Certificate{certificate} }), nil, wire.CapTokenRefresh)
 			table.stamp = s.stamp
 			table.write(tableFile, []byte(strings.ReplaceAll(test.table, "KEY", key)))
@@ -119,7 +119,7 @@ func TestWithdrawnAccessEndsSessions(t *testing.T) {
 
 // A program learns why its session is about to end, and the error does not show its JWT.
 func TestFailedRefreshIsReported(t *testing.T) {
-	s, _ := withSecretFile(t, true)
+	s, _ := withSecretFile(t)
 	token, events := string(s.signed(tokenSecret)), make(chan fitz.Event, 16)
 	var asked atomic.Bool
 	source := func(context.Context) (string, error) {

@@ -153,7 +153,7 @@ func TestRevocationClosesSessionsAndKeepsThemOut(t *testing.T) {
 	subject := strings.Repeat("long ", 100) // more than the listing of sessions keeps
 	for claim, value := range map[string]string{"sub": subject, "jti": "leaked"} {
 		t.Run(claim, func(t *testing.T) {
-			w := newControlled(t)
+			w := newControlled(t, "--recheck-access=false")
 			token := w.jwt("dev", subject, "leaked", time.Hour)
 			main := w.signIn(token)
 			var reply wire.AttachmentTicketReply
@@ -191,7 +191,7 @@ func TestRevocationClosesSessionsAndKeepsThemOut(t *testing.T) {
 
 //
 func TestWorkerWithOneMinuteTokensHoldsALeaseUntilItIsRevoked(t *testing.T) {
-	w := newControlled(t, "--recheck-access")
+	w := newControlled(t)
 	issued := 0
 	fresh := func() []byte {
 		issued++
@@ -231,7 +231,7 @@ func TestWorkerWithOneMinuteTokensHoldsALeaseUntilItIsRevoked(t *testing.T) {
 
 //
 func TestSessionCannotChangeToARevokedToken(t *testing.T) {
-	w := newControlled(t, "--recheck-access")
+	w := newControlled(t)
 	c := w.signIn(w.jwt("dev", "worker", "first", time.Minute))
 	w.revoke("jti", "leaked")
 	w.clock.Advance(30 * time.Second)

@@ -60,7 +60,7 @@ func (d *sizedDisk) Space() (free, total uint64) {
 func startTenancy(t *testing.T, dir string, diskBytes uint64, args ...string) *tenancy {
 	t.Helper()
 	args = append([]string{"--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--auth", "token",
-		"--families", "2", "--family", greedy + "=1," + modest + "=2"}, args...)
+		"--admin-open-reads", "--families", "2", "--family", greedy + "=1," + modest + "=2"}, args...)
 	c, _, err := config.Load(args, func(name string) string { return map[string]string{"FITZ_JWT_HMAC_SECRET": tokenSecret}[name] }, io.Discard)
 	if err != nil {
 		t.Fatal(err)

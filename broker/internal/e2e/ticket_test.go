@@ -70,7 +70,7 @@ func TestTicketGivesTheAuthorityOfItsSession(t *testing.T) {
 func TestTicketOfAPrincipalOutlastsItsJWTAndIsNotLogged(t *testing.T) {
 	const issuer, account = "https://issuer.example", "web"
 	s, _ := withTable(t, fmt.Sprintf("issuer: %q, subject: %q", issuer, account), "",
-		fmt.Sprintf("hmac_secret: %q\nissuers: [%q]", tokenSecret, issuer))
+		fmt.Sprintf("hmac_secret: %q\nissuers: [%q]", tokenSecret, issuer), "recheck_access: false")
 	for _, url := range s.urls() {
 		token, err := devtoken.Mint([]byte(tokenSecret), devtoken.Claims{
 			Issuer: issuer, Subject: account, Audience: []string{"fitz"}, Expires: s.clock.Wall().Add(2 * time.Second)})

@@ -37,7 +37,8 @@ func guarded(t *testing.T, test func(t *testing.T, b *broker.Broker, dial func()
 func startGuarded(t *testing.T, families string, args ...string) *broker.Broker {
 	t.Helper()
 	environment := map[string]string{
-		"FITZ_JWT_HMAC_SECRET": tokenSecret, "FITZ_ROUTE_FAMILY_MAP": families, "FITZ_FAMILIES": fmt.Sprint(strings.Count(families, "="))}
+		"FITZ_JWT_HMAC_SECRET": tokenSecret, "FITZ_ROUTE_FAMILY_MAP": families, "FITZ_FAMILIES": fmt.Sprint(strings.Count(families, "=")),
+		"FITZ_ADMIN_OPEN_READS": "true"}
 	c, _, err := config.Load(append([]string{"--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--auth", "token"}, args...),
 		func(name string) string { return environment[name] }, io.Discard)
 	if err != nil {

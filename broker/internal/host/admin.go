@@ -24,9 +24,18 @@ func (a *Acceptor) AdminOptions(d *Door) admin.Options {
 	}
 	return admin.Options{
 		Log: a.Log, Refused: a.AdminRefused, Token: a.Host.keys.adminToken, OpenReads: a.Config.AdminOpenReads,
-		Named: a.Host.keys.namedTokens, Audit: a.Host.Audit, Unlocked: unlocked,
+		Named: a.Host.keys.namedTokens, Audit: a.Host.Audit, Unlocked: unlocked, HideTenants: a.Host.hidesTenants(),
 		Port: d.Socket.Addr().(*net.TCPAddr).AddrPort().Port(), AnyHost: !d.Config.Loopback(),
 	}
+}
+
+// hidesTenants considers every listener, also those that a program has added to the configured ones.
+func (h *Host) hidesTenants() bool {
+	listeners := slices.Clone(h.Config.Listeners)
+	for _, d := range h.Doors {
+		listeners = append(listeners, d.Config)
+	}
+	return h.Config.HidesTenants(listeners)
 }
 
 // ServeAdmin serves an admin listener. It counts the requests, so that the store is not closed under one.
@@ -127,7 +136,8 @@ func requiredCA(l config.Listener) string {
 
 // Asks reports whether clients of a listener must show a token.
 func (h *Host) Asks(l config.Listener) string {
-	if l.Auth == config.AuthToken || l.Transport == config.TransportAdmin && h.adminTokenUse(l) == adminapi.PageAccessAdminTokenRequired {
+	if l.Auth == config.AuthToken ||
+		l.Transport == config.TransportAdmin && (h.adminTokenUse(l) == adminapi.PageAccessAdminTokenRequired || h.hidesTenants()) {
 		return adminapi.ListenerAuthToken
 	}
 	if l.Auth == config.AuthPeer {

@@ -133,7 +133,7 @@ func (in *instance) assemble() error {
 	limits := in.Config.Limits
 	options := session.Options{Limits: limits, Clock: in.Clock, Family: settings.AnonymousFamily, Log: in.Log}
 	options.Families, options.Connections = in.Families(), int64(in.host.Connections)
-	options.RecheckAccess, options.RecheckAdmins = in.Config.Auth.RecheckAccess, in.Config.AdminTokensFile != ""
+	options.NoRecheck, options.RecheckAdmins = in.Config.Auth.NoRecheck, in.Config.AdminTokensFile != ""
 	var tokenSeed [32]byte
 	for _, secret := range [][]byte{options.Lifetime[:], options.IncarnationKey[:], tokenSeed[:]} {
 		if _, err := io.ReadFull(in.Random, secret); err != nil {

@@ -200,18 +200,19 @@ export class Connection {
       throw new Error(unanswered);
     });
     if (response.ok) return response.json();
-    if (response.status === 401 && token === this.#tokens.admin) this.#rejected(token);
     const failure: Partial<Answers['failure']> = await response.json().catch(() => ({})); // a proxy has words of its own
     const { code = '', message = `the admin listener answers with the status ${response.status}` } =
       failure.error ?? {};
+    if (response.status === 401 && token === this.#tokens.admin) this.#rejected(token, code, message);
     throw new AdminError(code, message);
   }
 
   /** Forgets an admin token that the broker has rejected, and asks for one. */
-  #rejected(token: string): void {
+  #rejected(token: string, code: string, message: string): void {
     this.#tokens.admin = '';
     this.#showLock();
-    if (token) this.#ask(this.#optional ? 'unlock' : 'admin', 'The broker does not accept this token.');
+    if (code === 'token.unconfigured') this.#ask('admin', `No token can work yet: ${message}.`);
+    else if (token) this.#ask(this.#optional ? 'unlock' : 'admin', 'The broker does not accept this token.');
     else if (this.#asking !== 'admin') this.#ask('admin', '');
   }
 

@@ -7416,16 +7416,17 @@ var Connection = class {
       throw new Error(unanswered);
     });
     if (response.ok) return response.json();
-    if (response.status === 401 && token === this.#tokens.admin) this.#rejected(token);
     const failure2 = await response.json().catch(() => ({}));
     const { code: code2 = "", message: message2 = `the admin listener answers with the status ${response.status}` } = failure2.error ?? {};
+    if (response.status === 401 && token === this.#tokens.admin) this.#rejected(token, code2, message2);
     throw new AdminError(code2, message2);
   }
   /** Forgets an admin token that the broker has rejected, and asks for one. */
-  #rejected(token) {
+  #rejected(token, code2, message2) {
     this.#tokens.admin = "";
     this.#showLock();
-    if (token) this.#ask(this.#optional ? "unlock" : "admin", "The broker does not accept this token.");
+    if (code2 === "token.unconfigured") this.#ask("admin", `No token can work yet: ${message2}.`);
+    else if (token) this.#ask(this.#optional ? "unlock" : "admin", "The broker does not accept this token.");
     else if (this.#asking !== "admin") this.#ask("admin", "");
   }
   #showLock() {

@@ -178,6 +178,13 @@ test('among 10,000 rows a change touches only those that are visible and changed
   await eventually(clipboard(page), numbered(9997));
 });
 
+test('a broker whose clients need JWTs says that it lacks an admin token', async (t) => {
+  const world = await start(t, { FITZ_JWT_HMAC_SECRET: 's'.repeat(48), FITZ_FAMILY_MAP: 'dev=1' });
+  const page = await world.open(browser, '#/queues');
+  const form = page.getByRole('form', { name: 'Admin token' });
+  await form.getByText(/the broker has none; start it with FITZ_ADMIN_TOKEN/).waitFor();
+});
+
 test('the form asks for both tokens, which stay in memory', async (t) => {
   const adminToken = 'an/admin+token~~~==';
   const world = await start(t, {

@@ -15,7 +15,7 @@ const names = { FITZ_FAMILIES: '4', FITZ_FAMILY_NAMES: `1=Acme,2=Globex,3=${mark
 test('the busiest of four tenants comes first, with its backlog, dead letters and storage', async (t) => {
   const world = await start(t, {
     ...names,
-    FITZ_AUTH: 'token',
+    FITZ_ADMIN_OPEN_READS: 'true',
     FITZ_JWT_HMAC_SECRET: 's'.repeat(48),
     FITZ_FAMILY_MAP: 'a=1,b=2,c=3,d=4',
     FITZ_STORAGE_QUOTA: '2=1GiB',

@@ -101,7 +101,7 @@ func (r *runCommand) newCluster(ctx context.Context, tree *kit.Tree, folder stri
 		file := n.Dir + ".yaml"
 		listeners := fmt.Sprintf("listeners:\n  - {transport: tcp, address: %q, auth: token}\n  - {transport: websocket, address: %q, auth: token}\n",
 			n.Address(localcluster.PortTokenTCP), n.Address(localcluster.PortTokenHTTP))
-		if err := os.WriteFile(file, []byte(listeners+e.TokenSettings()), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte("auth: anonymous\n"+listeners+e.TokenSettings()), 0o600); err != nil {
 			return nil, err
 		}
 		n.Args = []string{"--config", file}

@@ -81,7 +81,7 @@ func (r *runCommand) startQUICBroker(ctx context.Context, tree *kit.Tree, folder
 	}
 	file := filepath.Join(folder, "fitzd.yaml")
 	settings := fmt.Sprintf("tls_cert: %q\ntls_key: %q\nquic: 127.0.0.1:0\nlisteners:\n  - {transport: quic, address: \"127.0.0.1:0\", auth: token}\n", cert, key)
-	if err := os.WriteFile(file, []byte(settings+e.TokenSettings()), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("auth: anonymous\n"+settings+e.TokenSettings()), 0o600); err != nil {
 		return nil, err
 	}
 	return brokerproc.Start(ctx, brokerproc.Options{Command: []string{fitzd}, Args: []string{"--config", file}})

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: A-53-CONNECTORS
-title: with protect_connectors, only a permission that names the realm writes the definitions of connectors
+title: only a permission that names the realm writes the definitions of connectors
 proves: [A-53]
 refuses: [A-53]
 codes: [KV_UNAUTHORIZED]
@@ -8,7 +8,6 @@ subject: broker
 time: virtual
 auth: [token]
 auth_reason: it is about tokens
-broker: {settings: {protect_connectors: true}}
 vars: {R: "kv://fitz-connect/connectors/definitions"}
 steps:
   - {mint: wild, permissions: ["kv://**"]}

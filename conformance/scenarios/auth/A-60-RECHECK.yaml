@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: A-60-RECHECK
-title: with recheck_access a session ends with its JWT, after a grace if it could have sent a new one
+title: a session ends with its JWT, after a grace if it could have sent a new one
 proves: [A-60, A-61]
 refuses: [A-60]
 subject: broker
@@ -8,7 +8,6 @@ time: virtual
 auth: [token]
 auth_reason: it is about tokens
 labels: [on]
-broker: {settings: {recheck_access: true}}
 vars: {R: "lease://$REALM/q/a"}
 steps:
   - {mint: short, expires_in_ms: 8000}

@@ -9,7 +9,7 @@ time: virtual
 auth: [token]
 auth_reason: it is about tokens
 labels: [on]
-broker: {settings: {recheck_access: true, limits: {session_idle_ms: 300000}}}
+broker: {settings: {limits: {session_idle_ms: 300000}}}
 vars: {R: "lease://$REALM/q/a", K: "kv://$REALM/q/a"}
 steps:
   - {mint: first, expires_in_ms: 20000, permissions: ["lease://$REALM/**"]}

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: W-39-EXPIRED-LATER
-title: the end of a token does not end the session, whose permissions stay those of its CONNECT
+title: with recheck_access off, the end of a token does not end the session, whose permissions stay those of its CONNECT
 proves: [W-39, A-38]
 refuses: [A-38]
 codes: [LEASE_UNAUTHORIZED]
@@ -9,6 +9,7 @@ time: virtual
 auth: [token]
 auth_reason: it is about tokens
 labels: [on, off]
+broker: {settings: {recheck_access: false}}
 vars:
   R: "lease://$REALM/q/a"
 steps:

@@ -3,7 +3,7 @@
 {{- $name := include "fitz.name" . }}
 {{- $config := dict "audit" true }}
 {{- if ne .Values.auth "none" }}
-  {{- $config = dict "audit" true "recheck_access" true "protect_connectors" true "family_map" (dict "default" 1) }}
+  {{- $config = dict "audit" true "family_map" (dict "default" 1) }}
 {{- else if .Values.httpApi }}
   {{- $host := print $name "." .Release.Namespace }}
   {{- $_ := set $config "http_api_hosts" (list $name $host (print $host ".svc") (print $host ".svc.cluster.local")) }}

@@ -319,7 +319,7 @@ var (
 		Default: "anonymous",
 		Flag:    "auth",
 		Env:     "FITZ_AUTH",
-		Doc:     "Default authentication of the listeners: anonymous, token to require a JWT, or peer to require a row in the principals file.",
+		Doc:     "Default authentication of the listeners: anonymous, token to require a JWT, or peer to require a row in the principals file. If it is not set, a principals file implies peer, and otherwise any JWT secret or key set implies token.",
 		Values:  []string{"anonymous", "token", "peer"},
 	}
 	SettingPrincipalsFile = Setting{
@@ -467,7 +467,7 @@ var (
 		Default: "true",
 		Flag:    "protect-connectors",
 		Env:     "FITZ_PROTECT_CONNECTORS",
-		Doc:     "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors.",
+		Doc:     "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors. Anonymous sessions are not restricted.",
 	}
 	SettingRecheckAccess = Setting{
 		Name:    "recheck_access",
@@ -475,7 +475,7 @@ var (
 		Default: "true",
 		Flag:    "recheck-access",
 		Env:     "FITZ_RECHECK_ACCESS",
-		Doc:     "End a session within 15 s once its JWT has expired, its key is gone or its principal has lost a permission. The SDKs refresh their JWT before that.",
+		Doc:     "End a session within 15 s once its JWT has expired, its key is gone or its principal has lost a permission. The SDKs refresh their JWT before that. Turn it off only for clients that cannot, such as the public Fitz clients.",
 	}
 	SettingTlsCert = Setting{
 		Name: "tls_cert",
@@ -550,7 +550,7 @@ var (
 		Default: "false",
 		Flag:    "admin-open-reads",
 		Env:     "FITZ_ADMIN_OPEN_READS",
-		Doc:     "On loopback admin listeners, require the admin token only for stored content, backups and changes.",
+		Doc:     "On loopback admin listeners, require an admin token only for stored content, backups and changes. Without it, status and listings need one if the broker has one, or if any listener authenticates its clients.",
 	}
 	SettingQueueMetrics = Setting{
 		Name: "queue_metrics",

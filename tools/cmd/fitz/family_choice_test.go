@@ -271,10 +271,22 @@ func TestPurgeSparesTheOtherFamily(t *testing.T) {
 
 func TestStaleJWTIsNoObstacleWithOneFamily(t *testing.T) {
 	t.Parallel()
-	b, _ := startTokenBroker(t, "queue://**")
+	b, _ := startTokenBroker(t, "queue://**", "--admin-open-reads")
 	s := siteOf(t, b)
 	s.environ = []string{fitz.EnvToken + "=stale"}
 	s.ok("queue ls @", "")
+}
+
+func TestBrokerWithoutAdminTokenSaysWhyItListsNothing(t *testing.T) {
+	t.Parallel()
+	b, token := startTokenBroker(t, "queue://**")
+	s := siteOf(t, b)
+	s.environ = []string{fitz.EnvToken + "=" + token}
+	const cause = "requires an admin token, and the broker has none; start it with FITZ_ADMIN_TOKEN"
+	s.steps(
+		step{line: "status @", code: exitUnavailable, message: cause},
+		step{line: "queue ls @", code: exitUnavailable, message: cause},
+	)
 }
 
 func TestAdminCommandTakesTheFamilyOfAPrincipal(t *testing.T) {

@@ -44,10 +44,10 @@ func file(t *testing.T, name string, content []byte) string {
 }
 
 // startTokenBroker runs a broker that asks for tokens, and returns one with a permission.
-func startTokenBroker(t *testing.T, permission string) (b *broker.Broker, token string) {
+func startTokenBroker(t *testing.T, permission string, args ...string) (b *broker.Broker, token string) {
 	t.Helper()
-	b = startBroker(t, "--auth", "token", "--family", settings.DevelopmentFamilyDev+"=1",
-		"--hmac-secret-file", file(t, "secret", []byte(settings.DevelopmentHMACSecret)))
+	b = startBroker(t, append(args, "--family", settings.DevelopmentFamilyDev+"=1",
+		"--hmac-secret-file", file(t, "secret", []byte(settings.DevelopmentHMACSecret)))...)
 	token, err := devtoken.Mint([]byte(settings.DevelopmentHMACSecret), devtoken.Claims{
 		Subject: settings.DevelopmentSubject, Audience: []string{settings.DevelopmentAudience}, Expires: time.Now().Add(time.Hour),
 		Family: settings.DevelopmentFamilyDev, Permissions: []string{permission},

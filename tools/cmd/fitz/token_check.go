@@ -23,7 +23,7 @@ type checkTokenCmd struct {
 	With []string `name:"with" sep:"none" placeholder:"CONDITION" help:"A condition that holds, such as replace for a send, or existing for a stream consumer; repeatable."`
 
 	tokenSettings     `embed:""`
-	ProtectConnectors bool `name:"protect-connectors" help:"Check as a broker with this setting does."`
+	ProtectConnectors bool `name:"protect-connectors" default:"true" help:"Check as a broker with this setting does. For a broker that turns it off, give --protect-connectors=false."`
 }
 
 // Help is the long help text.
@@ -66,7 +66,7 @@ func (c *checkTokenCmd) Run(a *app) error {
 	if token.Refused == "" && token.expired {
 		token.Refused = string(auth.ReasonExpired)
 	}
-	answer, err := auth.Config{ProtectConnectors: c.ProtectConnectors}.Check(token.grants, question)
+	answer, err := auth.Config{OpenConnectors: !c.ProtectConnectors}.Check(token.grants, question)
 	if err != nil {
 		return usage("%w", err)
 	}
@@ -78,7 +78,7 @@ func (c *checkTokenCmd) Run(a *app) error {
 		line = "denied: a broker rejects the token: " + v.Refused
 	case len(answer.Missing) > 0:
 		v, line = denial(answer.Missing)
-		if unprotected, _ := (auth.Config{}).Check(token.grants, question); len(unprotected.Missing) == 0 { // the question is valid
+		if open, _ := (auth.Config{OpenConnectors: true}).Check(token.grants, question); len(open.Missing) == 0 { // the question is valid
 			line = "denied: with protect_connectors, only a permission that names the realm " + auth.ConnectorRealm + " writes there"
 		}
 	case !answer.Allowed():

@@ -279,7 +279,6 @@ func TestTokenCheck(t *testing.T) {
 		"queue.wait queue://r/a/q":          "allowed by queue://r/a/q#await\n",
 		"kv.put kv://r/a/k":                 "allowed by kv://**#*\n",
 		"call rpc://r/a":                    "allowed by rpc://r/**#write\n",
-		"write kv://fitz-connect/a/b":       "allowed by kv://**#*\n",
 		"queue.take queue://r/a/*":          "denied: it needs the permission queue://r/a/*#consume" + contains,
 		"write queue://r/a/q":               "denied: it needs the permission queue://r/a/q#write" + contains,
 		"send queue://s/a/q":                "denied: it needs the permission queue://s/a/q#send" + contains,
@@ -288,7 +287,8 @@ func TestTokenCheck(t *testing.T) {
 		"schedule.list schedule://r/a/b/c":  "denied: it needs the permission schedule://**#read" + contains,
 		"send queue://s/a/q --json":         `{"allowed":false,"missing":"queue://s/a/q#send"}` + "\n",
 
-		"write kv://fitz-connect/a/b --protect-connectors": "denied: with protect_connectors, only a permission that names the realm fitz-connect writes there\n",
+		"write kv://fitz-connect/a/b --protect-connectors=false": "allowed by kv://**#*\n",
+		"write kv://fitz-connect/a/b":                            "denied: with protect_connectors, only a permission that names the realm fitz-connect writes there\n",
 	} {
 		got := tokens(t, nil, token, append([]string{"check"}, strings.Fields(line)...)...)
 		if got.stdout != want || (got.code == 0) != strings.HasPrefix(want, "allowed") {

@@ -26,6 +26,8 @@ const (
 
 // floodConfig lowers the shared limits so that filling them hides no leak. An eighth of each is enough for the load.
 const floodConfig = `
+auth: anonymous
+admin_open_reads: true
 listeners: [{transport: tcp, address: "127.0.0.1:0", auth: token}]
 families: 2
 family_map: {flood: 2}
