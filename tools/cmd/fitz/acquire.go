@@ -25,14 +25,16 @@ type acquireCmd struct {
 	TTL       time.Duration  `name:"ttl" default:"${acquire_ttl}" placeholder:"DURATION" help:"TTL of the lease, in whole seconds (default ${acquire_ttl})."`
 	Wait      time.Duration  `name:"wait" placeholder:"DURATION" help:"How long to wait, in whole seconds, if another owner holds the lease. A wait above ${longest_turn} is split into requests that each join the back of the queue."`
 	Owner     string         `name:"owner" placeholder:"ID" help:"Owner ID (default HOST-PID-RANDOM)."`
-	KillAfter *time.Duration `name:"kill-after" placeholder:"DURATION" help:"Time between SIGTERM and SIGKILL when the lease is being lost (default ${kill_after}, less for a short ttl)."`
+	KillAfter *time.Duration `name:"kill-after" placeholder:"DURATION" help:"Time between SIGTERM and SIGKILL when the lease is being lost, or after a second interrupt (default ${kill_after}, less for a short ttl)."`
 }
 
 // Help is the long help text.
 func (*acquireCmd) Help() string {
-	return `The lease is renewed while the command runs, and released when it exits. The command's environment has FITZ_ROUTE, FITZ_FENCING_TOKEN,
+	return `The lease is renewed while the command runs, and released when it has finished. The command's environment has FITZ_ROUTE, FITZ_FENCING_TOKEN,
 FITZ_BROKER_LIFETIME and FITZ_OWNER_ID. Compare fencing tokens only within one broker lifetime. "fitz commit --fence" uses these
-variables to write only while the lease is held. INT, TERM, HUP, QUIT, USR1 and USR2 are forwarded to the command's process group.
+variables to write only while the lease is held.
+
+` + holdingGroupHelp + `
 
 If the lease cannot be renewed, the group gets SIGTERM at --kill-after before the local deadline, and SIGKILL at the deadline.
 If the connection drops, the broker may free the lease at once, so SIGTERM follows immediately. In both cases the exit status is 75.
@@ -44,6 +46,12 @@ the deadline, it sends SIGKILL to the group at once, and a command that is still
 Without a command the lease is held until the program is interrupted.`
 }
 
+// holdingGroupHelp is the part of the help of "lease acquire" and "kv hold" that describes the command's processes.
+const holdingGroupHelp = `The command has finished when every process of its process group has exited. Start a daemon that should outlive it with setsid.
+INT, TERM, HUP, QUIT, USR1 and USR2 are forwarded to the group. Once the first process has exited, INT and TERM send SIGTERM to the
+rest, and if fitz has had one of them before, SIGKILL follows after --kill-after. The exit status is that of the first process, or
+128+N if that was 0 and signal N then interrupted the rest.`
+
 // suspension defines what the deadline does while the machine sleeps, where that matters (L-103): the SDK has a clock that counts it on Linux.
 var suspension = func() string {
 	if runtime.GOOS == "linux" {
@@ -51,7 +59,7 @@ var suspension = func() string {
 	}
 	const text = "\nThe local deadline does not count time in which the machine is suspended: this platform has no clock for it."
 	if runtime.GOOS == "windows" {
-		return text + "\nOn Windows, Ctrl-Break takes the place of SIGTERM, and the command's children are killed when it exits."
+		return text + "\nOn Windows, Ctrl-Break takes the place of SIGTERM, and a job object, which no process can leave, that of the group."
 	}
 	return text
 }()

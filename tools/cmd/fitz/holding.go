@@ -172,6 +172,8 @@ func (h *holding) tell(w io.Writer, name string, token *uint64, reason string) e
 		return nil
 	case name == "waiting":
 		line = "fitz: waiting for " + route
+	case name == "waiting_for_processes":
+		line = "fitz: the command has exited; waiting for the rest of " + reason + " before releasing " + route
 	case name == "lost":
 		line = "fitz: lost " + route + ": " + display.Text(reason)
 	case name == "going_away":
@@ -239,7 +241,7 @@ func (h *holding) held() bool { return h.grant.Err() == nil && h.left() > h.term
 // long one would fire late (L-104).
 const look = time.Second
 
-// withCommand runs the command while the lease is held.
+// withCommand runs the command while the lease is held, and keeps the lease until its whole group has exited.
 func (h *holding) withCommand(signals <-chan os.Signal) error {
 	stdout, _ := h.stdout.(*os.File)
 	stderr, _ := h.stderr.(*os.File)
@@ -250,23 +252,24 @@ func (h *holding) withCommand(signals <-chan os.Signal) error {
 	}
 	j, err := job.Start(job.Options{
 		Argv: h.command, Env: h.commandEnv(), Stdin: h.stdin, Stdout: stdout, Stderr: stderr, Foreground: true,
-		Resume: func() bool { return h.heldAgain(lost) },
+		Resume:  func() bool { return h.heldAgain(lost) },
+		Waiting: func(group string) { _ = h.tell(h.stderr, "waiting_for_processes", nil, group) }, // only a notice
 	})
 	if err != nil {
 		_, failed := h.release()
 		return errors.Join(&failure{code: exitNotRunnable, err: err}, failed)
 	}
-	if !h.supervise(j, signals) {
+	stop := &stopper{job: j, grace: h.terms.lead}
+	if !h.supervise(j, stop, signals) {
 		close(lost)
 		h.endCommand(j, signals)
-		j.Wait()
 		return ended(exitLost)
 	}
-	status := j.Wait()
+	code := stop.exitCode(j.Wait())
 	if lost, _ := h.release(); lost { // what fails is reported there; the status is that of the command (L-106)
 		return ended(exitLost)
 	}
-	return ended(status.ExitCode())
+	return ended(code)
 }
 
 // heldAgain reports whether a command that was stopped may go on. While its deadline is over, a renewal that is under way can still save
@@ -291,18 +294,20 @@ func (h *holding) commandEnv() []string {
 	return slices.Concat(h.environ, common, h.grant.env)
 }
 
-// supervise passes signals on until the command has ended. False: the lease is lost, or too near to its deadline. A command whose end is
+// supervise passes signals on until the command's group has ended. False: the lease is lost, or too near to its deadline. A command whose end is
 // noticed only after that counts as one that ran without the lease: its end is unknown.
-func (h *holding) supervise(j *job.Job, signals <-chan os.Signal) bool {
+func (h *holding) supervise(j *job.Job, stop *stopper, signals <-chan os.Signal) bool {
 	stopped := h.ctx.Done()
 	for h.held() {
 		timer := time.NewTimer(min(h.left()-h.terms.lead, look))
 		select {
-		case <-j.Exited():
+		case <-j.Done():
 			timer.Stop()
 			return h.grant.Err() == nil
 		case s := <-signals:
-			_ = j.Signal(s) // a group that has ended is noticed above
+			stop.pass(s)
+		case <-stop.overdue:
+			_ = j.Kill()
 		case <-stopped:
 			stopped = nil
 			_ = j.Terminate()
@@ -312,7 +317,7 @@ func (h *holding) supervise(j *job.Job, signals <-chan os.Signal) bool {
 		timer.Stop()
 	}
 	select {
-	case <-j.Exited(): // in the last moment
+	case <-j.Done(): // in the last moment
 		return h.grant.Err() == nil
 	default:
 		return false
@@ -337,7 +342,7 @@ func (h *holding) endCommand(j *job.Job, signals <-chan os.Signal) {
 	for left() > 0 {
 		timer := time.NewTimer(min(left(), look))
 		select {
-		case <-j.Exited():
+		case <-j.Done():
 			over = time.Now()
 		case s := <-signals:
 			_ = j.Signal(s)
@@ -346,5 +351,9 @@ func (h *holding) endCommand(j *job.Job, signals <-chan os.Signal) {
 		timer.Stop()
 	}
 	_ = j.Kill() // nothing that the command started may go on without the lease
+	select {
+	case <-j.Done():
+	case <-time.After(signalPatience): // a process of another user cannot be killed, and there is no lease to keep for it
+	}
 	<-told
 }

@@ -18,18 +18,19 @@ type kvHoldCmd struct {
 	Command   []string       `arg:"" optional:"" completes:"commands" help:"Command to run while the key is held, after --."`
 	TTL       time.Duration  `name:"ttl" default:"${acquire_ttl}" placeholder:"DURATION" help:"How long the key outlives a holder that the broker does not hear from, from 1s to 1h (default ${acquire_ttl})."`
 	Wait      time.Duration  `name:"wait" placeholder:"DURATION" help:"How long to wait while the key exists, or 0 to fail at once. Without it there is no limit."`
-	KillAfter *time.Duration `name:"kill-after" placeholder:"DURATION" help:"Time between SIGTERM and SIGKILL when the key is being lost (default ${kill_after}, less for a short ttl)."`
+	KillAfter *time.Duration `name:"kill-after" placeholder:"DURATION" help:"Time between SIGTERM and SIGKILL when the key is being lost, or after a second interrupt (default ${kill_after}, less for a short ttl)."`
 	Encoding  encoding       `embed:""`
 }
 
 // Help is the long help text.
 func (*kvHoldCmd) Help() string {
-	return `It waits until the key is absent, inserts it, keeps it alive while the command runs, and deletes it when the command exits. Unlike a lease,
+	return `It waits until the key is absent, inserts it, keeps it alive while the command runs, and deletes it when the command has finished. Unlike a lease,
 the key outlasts reconnects, restarts and failovers that are shorter than its remaining time. The exit code is 1 if the key still exists after --wait.
 
 The command's environment has FITZ_ROUTE, FITZ_KEY and FITZ_FENCING_TOKEN. The token is the key's version, which rises with every holder, also
 over restarts. With the line "kv check ROUTE KEY TOKEN", "fitz commit" writes only while the key is held.
-INT, TERM, HUP, QUIT, USR1 and USR2 are forwarded to the command's process group.
+
+` + holdingGroupHelp + `
 
 If the key cannot be extended, the group gets SIGTERM at --kill-after before the local deadline, and SIGKILL at the deadline. If another client
 writes or removes the key, SIGTERM follows at the next extension, within about a third of the ttl. In both cases the exit status is 75.

@@ -82,7 +82,7 @@ func (t *stderrTail) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// texts returns the tail and the trace after the command has ended. A background process may hold the pipe open, so it
+// texts returns the tail and the trace after the command has ended. A process outside its group may hold the pipe open, so it
 // waits for the end of the output only briefly.
 func (t *stderrTail) texts() (tail, trace string) {
 	if t == nil {

@@ -106,9 +106,9 @@ type serveCmd struct {
 func (*serveCmd) Help() string {
 	return `The command gets the body on standard input and the route in FITZ_ROUTE. Its standard output is streamed as the response, and a nonzero
 exit status fails the call. If the call is cancelled, the command and its children are killed. It shares fitz's standard
-error. Its children may outlive a kill -9 of fitz.
+error.
 
-` + attachmentsHelp + `
+` + workerGroupHelp + "\n\n" + attachmentsHelp + `
 
 An interrupt lets running commands finish, and a second one kills them. Startup and each call are reported on standard error, or
 with --json on standard output. Reports that are not read in time are dropped.`

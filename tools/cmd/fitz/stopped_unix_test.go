@@ -51,7 +51,7 @@ func TestLateSuccessOfACommandCounts(t *testing.T) {
 	t.Parallel()
 	run := func(script string, beforeCancel func(output *os.File)) (rest string, err error) {
 		w := &worker{app: &app{}}
-		w.environ = os.Environ()
+		w.environ, w.log = os.Environ(), &workerLog{}
 		if w.command, err = resolveCommand([]string{"sh", "-c", script}); err != nil {
 			t.Fatal(err)
 		}
@@ -69,12 +69,21 @@ func TestLateSuccessOfACommandCounts(t *testing.T) {
 	ended := func(output *os.File) {
 		poll(t, "the end of the output", func() bool { return job.WritersGone(output) })
 	}
-	if rest, err := run("echo done", ended); err != nil || rest != "done\n" {
+	exited := func(output *os.File) {
+		var pid int
+		if _, err := fmt.Fscanln(output, &pid); err != nil {
+			t.Fatal(err)
+		}
+		ended(output)
+		poll(t, "the command's exit", func() bool { return unix.Kill(pid, 0) != nil })
+	}
+	if rest, err := run("echo $$; echo done", exited); err != nil || rest != "done\n" {
 		t.Errorf("output %q, error %v", rest, err)
 	}
 	for script, beforeCancel := range map[string]func(*os.File){
-		"exec sleep 1000 >&-": ended,
-		"sleep 1000 & echo":   func(output *os.File) { _, _ = output.Read(make([]byte, 1)) },
+		"exec sleep 1000 >&-":      ended,
+		"sleep 1000 >&- & echo $$": exited,
+		"sleep 1000 & echo":        func(output *os.File) { _, _ = output.Read(make([]byte, 1)) },
 	} {
 		var failed *commandError
 		if _, err := run(script, beforeCancel); !errors.As(err, &failed) || !failed.cancelled {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -153,4 +154,30 @@ func TestTerminalShowsTheProgressOfAnUpload(t *testing.T) {
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
 	}
+}
+
+// A script's background program ignores the interrupt key, so the key must reach fitz once the script has exited.
+func TestInterruptKeyEndsWhatAScriptHasLeft(t *testing.T) {
+	t.Parallel()
+	cmd, v := onTerminal(t, "", newSite(t).args("lease acquire "+leased+script("sleep 1000 &"))...)
+	v.until(waitsForTheRest)
+	v.write("\x03")
+	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != exitSignal+int(unix.SIGINT) {
+		t.Fatal(err)
+	}
+}
+
+func TestStopKeyStopsWhatAScriptHasLeft(t *testing.T) {
+	t.Parallel()
+	cmd, v := onTerminal(t, "", newSite(t).args("lease acquire "+leased+" --ttl 1h"+script("sleep 1000 & echo $!"))...)
+	program, err := strconv.Atoi(strings.TrimSpace(v.until("\n")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	v.until(waitsForTheRest)
+	v.write("\x1a")
+	awaitState(t, program, 'T')
+	awaitState(t, cmd.Process.Pid, 'T')
+	send(t, cmd.Process.Pid, unix.SIGCONT)
+	awaitState(t, program, 'S')
 }

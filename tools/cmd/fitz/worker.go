@@ -37,7 +37,13 @@ type worker struct {
 
 // workerHelp ends the help of a command whose worker prints the output of what it runs.
 const workerHelp = `The command's standard output is forwarded line by line, with a final newline, and it shares fitz's standard error. Failures
-are reported on standard error; with --json, every result is. An interrupt lets running commands finish, and a second one kills them.`
+are reported on standard error; with --json, every result is. An interrupt lets running commands finish, and a second one kills them.
+
+` + workerGroupHelp
+
+// workerGroupHelp is the part of a worker's help that says when a command has finished.
+const workerGroupHelp = `A command has finished when every process of its process group has exited and its standard output is closed. Its exit status
+is that of its first process. Start a daemon that should outlive it with setsid, and redirect the daemon's output.`
 
 // work runs serve with a worker of a command.
 func (a *app) work(command []string, serve func(*worker) error) (err error) {
@@ -94,7 +100,7 @@ func (w *worker) supervise(signals <-chan os.Signal, serve func(*worker) error) 
 	return err
 }
 
-// run runs the command with an input, until it has ended and pass has read its output to the end. A command that
+// run runs the command with an input, until its whole group has exited and pass has read its output to the end. A command that
 // succeeded before it could be killed is a success even if ctx has ended, for example while this process was stopped.
 func (w *worker) run(ctx context.Context, body []byte, pass func(output io.Reader) error, variables ...string) error {
 	return w.runWith(ctx, body, nil, pass, variables)
@@ -129,15 +135,17 @@ func (w *worker) runWith(ctx context.Context, body []byte, files []*os.File, pas
 	var cutShort atomic.Bool
 	defer context.AfterFunc(ctx, func() {
 		if j.OutputEnded(output) { // the command may have succeeded already, and its output is still to be read
-			_ = j.Kill()
 			return
 		}
 		cutShort.Store(true)
 		kill()
 	})()
+	passed := make(chan struct{})
+	feeding.Go(func() { w.reportOpenOutput(j, output, passed) })
 	if err = pass(output); err != nil {
 		kill()
 	}
+	close(passed)
 	code := j.Wait().ExitCode()
 	cancelled := ctx.Err() != nil
 	last, trace := tail.texts()
@@ -152,9 +160,27 @@ func (w *worker) runWith(ctx context.Context, body []byte, files []*os.File, pas
 	return err
 }
 
+// reportOpenOutput says so if a process that has left the command's group keeps the output open, unless passed is
+// closed first. The worker waits for that process, because what it writes is part of the result.
+func (w *worker) reportOpenOutput(j *job.Job, output *os.File, passed <-chan struct{}) {
+	select {
+	case <-j.Done():
+	case <-passed:
+		return
+	}
+	select {
+	case <-time.After(job.Patience):
+		if !j.OutputEnded(output) {
+			w.log.waiting("a process outside its group to close its standard output")
+		}
+	case <-passed:
+	}
+}
+
 // start starts the command, and returns the other ends of its standard input and output.
 func (w *worker) start(variables []string, stderr *os.File, files []*os.File) (j *job.Job, input, output *os.File, err error) {
 	o := job.Options{Argv: w.command, Env: slices.Concat(w.environ, variables), Stderr: stderr, ExtraFiles: files}
+	o.Waiting = func(group string) { w.log.waiting("the rest of " + group) }
 	if o.Stdin, input, err = os.Pipe(); err == nil {
 		output, o.Stdout, err = os.Pipe()
 	}
@@ -248,6 +274,11 @@ func (l *workerLog) note(text string, object map[string]any) {
 
 func (l *workerLog) serving(selector string) {
 	l.note("serving "+selector, map[string]any{"serving": selector})
+}
+
+// waiting reports why the work of a command whose first process has exited is not finished.
+func (l *workerLog) waiting(what string) {
+	l.note("a command has exited; waiting for "+what, map[string]any{"waiting_for": what})
 }
 
 func (l *workerLog) outage(e fitz.Event) {

@@ -55,7 +55,7 @@ func execute(ctx context.Context, program string, args, environ []string, out *o
 	}
 	select {
 	case <-running.Exited():
-		if code := running.Wait().ExitCode(); code != 0 {
+		if code := running.Status().ExitCode(); code != 0 { // a build server that it leaves behind is not awaited
 			return fmt.Errorf("exit status %d", code)
 		}
 		return nil
@@ -67,6 +67,6 @@ func execute(ctx context.Context, program string, args, environ []string, out *o
 	case <-time.After(grace):
 	}
 	_ = running.Kill()
-	running.Wait()
+	<-running.Exited()
 	return context.Cause(ctx)
 }

@@ -1,5 +1,6 @@
 // Package job runs one command in a process group of its own, passes signals on to the whole group, and hands the terminal over like a
-// shell does. The group is killed when this process dies, however that happens. On Windows a job object takes the group's place.
+// shell does. The command lasts until every process of the group has exited.
+// The group is killed when this process dies, however that happens. On Windows a job object takes the group's place.
 package job
 
 import (
@@ -26,6 +27,9 @@ type Options struct {
 	// Resume, if set, is asked before a command that was stopped from the terminal goes on. False: it is not continued, because what it
 	// relied on is gone, and the caller ends it.
 	Resume func() bool
+	// Waiting, if set, is called once, in a goroutine of its own, when the group outlasts the first process by Patience.
+	// It gets a name by which a user can find the group.
+	Waiting func(group string)
 }
 
 // Status is how a command ended.

@@ -1,6 +1,10 @@
 package job
 
 import (
+	"bytes"
+	"os"
+	"slices"
+	"strconv"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -9,35 +13,49 @@ import (
 // killWithParent covers the moment before the guard knows the command.
 func killWithParent(attr *syscall.SysProcAttr) { attr.Pdeathsig = unix.SIGKILL }
 
-// waiter waits for one command. A command that has ended keeps its number until it is reaped, so that no signal to its group can hit
-// another.
-type waiter struct{ pid int }
-
-// change waits until the command was stopped or has ended.
-func (w *waiter) change() (stopped bool, err error) {
-	if _, err := w.look(unix.WEXITED | unix.WSTOPPED | unix.WNOWAIT); err != nil {
-		return false, err
-	}
-	ended, err := w.look(unix.WEXITED | unix.WNOWAIT | unix.WNOHANG)
-	if ended || err != nil {
-		return false, err
-	}
-	_, err = w.look(unix.WSTOPPED | unix.WNOHANG) // takes the news
-	return true, err
+// census finds out whether a group consists of zombies. They remain members for ever in a container whose first
+// process reaps no orphans.
+type census struct {
+	living int // a member that was alive at the last check, which saves a search of /proc while it lasts
 }
 
-// look reports whether there is something of that kind.
-func (w *waiter) look(options int) (bool, error) {
-	var info unix.Siginfo
-	_, err := ignoringEINTR(func() (int, error) { return 0, unix.Waitid(unix.P_PID, w.pid, &info, options, nil) })
-	return info.Signo != 0, err
+// onlyZombies reports whether the group has members and all of them have exited. It is false when /proc cannot tell.
+func (c *census) onlyZombies(group int) bool {
+	if c.living != 0 && isMember(c.living, group) && !isZombie(c.living) {
+		return false
+	}
+	// A search misses the child of a member that forks and exits meanwhile. The next one then has another result.
+	zombies := c.search(group)
+	return len(zombies) > 0 && slices.Equal(zombies, c.search(group))
 }
 
-// reap lets the operating system forget the command and returns how it ended.
-func (w *waiter) reap() Status {
-	var status unix.WaitStatus
-	if _, err := ignoringEINTR(func() (int, error) { return unix.Wait4(w.pid, &status, 0, nil) }); err != nil {
-		return Status{Code: 1}
+// search returns the members of a group if all are zombies, and otherwise nil.
+func (c *census) search(group int) (zombies []int) {
+	entries, err := os.ReadDir("/proc")
+	if err != nil {
+		return nil
 	}
-	return statusOf(status)
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil || !isMember(pid, group) {
+			continue
+		}
+		if !isZombie(pid) {
+			c.living = pid
+			return nil
+		}
+		zombies = append(zombies, pid)
+	}
+	return zombies
+}
+
+func isMember(pid, group int) bool {
+	its, err := unix.Getpgid(pid)
+	return err == nil && its == group
+}
+
+// isZombie reports whether every thread of a process has exited. The state alone is that of the main thread.
+func isZombie(pid int) bool {
+	status, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status")
+	return err == nil && bytes.Contains(status, []byte("\nState:\tZ")) && bytes.Contains(status, []byte("\nThreads:\t1\n"))
 }

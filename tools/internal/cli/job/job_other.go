@@ -20,18 +20,12 @@ func Check([]string) error { return nil }
 func (*Job) OutputEnded(*os.File) bool { return false }
 
 // Job is one running command. There are none on this platform.
-type Job struct{}
+type Job struct{ lifetime }
 
 // Start fails.
 func Start(Options) (*Job, error) {
 	return nil, errors.New("running a command while a lease is held needs process groups, which this platform does not have")
 }
-
-// Exited returns a channel that is never closed.
-func (j *Job) Exited() <-chan struct{} { return nil }
-
-// Wait returns at once.
-func (j *Job) Wait() Status { return Status{Code: 1} }
 
 // Signal does nothing.
 func (j *Job) Signal(os.Signal) error { return nil }

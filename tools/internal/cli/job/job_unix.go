@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"sync"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -38,29 +39,27 @@ func WritersGone(pipe *os.File) (gone bool) {
 	return gone
 }
 
-// OutputEnded reports whether no process can write to the pipe of the command's output any more.
-func (*Job) OutputEnded(pipe *os.File) bool { return WritersGone(pipe) }
+// OutputEnded reports whether the whole group has exited, and no process that left it can write to the pipe of its
+// output. It asks the kernel, so it may be true before Done is closed.
+func (j *Job) OutputEnded(pipe *os.File) bool { return !j.running() && WritersGone(pipe) }
 
 // Job is one running command.
 type Job struct {
+	lifetime
 	options  Options
-	pid      int // of the command and of its group
+	pid      int // of the first process and of its group
 	terminal *terminal
-	exited   chan struct{} // the command ended; its group may still have members
-	reap     chan struct{} // its number may be used by others from now on
-	done     chan struct{}
-	status   Status
 
 	mu     sync.Mutex
-	reaped bool
+	census census
+	reaped bool // the first process
+	gone   bool // the group has ended, and its number may belong to another
 }
 
 // Start starts the command. The error is that of the operating system.
 func Start(o Options) (*Job, error) {
-	j := &Job{
-		options: o, terminal: controllingTerminal(o.Stdin),
-		exited: make(chan struct{}), reap: make(chan struct{}), done: make(chan struct{}),
-	}
+	j := &Job{lifetime: newLifetime(), options: o, terminal: controllingTerminal(o.Stdin)}
+	j.status = Status{Code: 1} // unless the kernel reports one
 	if err := theGuard.prepare(); err != nil && o.Stderr != nil {
 		fmt.Fprintf(o.Stderr, "fitz: if fitz is killed, this command's children will keep running: %v\n", err)
 	}
@@ -86,20 +85,93 @@ func (j *Job) run(started chan<- error) {
 	started <- nil
 	defer close(j.done)
 	defer func() { _ = command.Process.Release() }()
-	w := waiter{pid: j.pid}
-	for {
-		stopped, err := w.change()
-		if err != nil || !stopped {
-			break
-		}
-		j.onStop()
+	j.awaitFirstProcess()
+	// The terminal returns to this process, as it would to a shell. A script's background processes ignore the
+	// interrupt key, so nothing could end them otherwise.
+	stops := make(chan os.Signal, 1)
+	if j.terminal != nil {
+		signal.Notify(stops, unix.SIGTSTP)
+		defer signal.Stop(stops)
 	}
 	j.terminal.takeBack()
 	close(j.exited)
-	<-j.reap
+	awaitGroup(fmt.Sprint("process group ", j.pid), j.running, func(d time.Duration) { j.pause(d, stops) }, j.options.Waiting)
 	theGuard.forget(j.pid)
-	j.finish(w.reap())
 }
+
+// awaitFirstProcess returns when the first process has been reaped, here or by running.
+func (j *Job) awaitFirstProcess() {
+	for {
+		var status unix.WaitStatus
+		_, err := ignoringEINTR(func() (int, error) { return unix.Wait4(j.pid, &status, unix.WUNTRACED, nil) })
+		if err == nil && status.Stopped() {
+			j.onStop()
+			continue
+		}
+		j.mu.Lock()
+		if err == nil {
+			j.status = statusOf(status)
+		}
+		j.reaped = true
+		j.mu.Unlock()
+		return
+	}
+}
+
+// pause waits between two checks of the group. The stop key stops the group along with this process, which could not
+// watch over it meanwhile.
+func (j *Job) pause(d time.Duration, stops <-chan os.Signal) {
+	select {
+	case <-time.After(d):
+	case <-stops:
+		_ = j.Signal(unix.SIGSTOP) // an orphaned group would discard SIGTSTP
+		if j.stopUntilResumed() {
+			_ = j.Signal(unix.SIGCONT)
+		}
+	}
+}
+
+// running reports whether a process of the group has not exited yet.
+func (j *Job) running() bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.gone {
+		return false
+	}
+	if !j.reaped {
+		var status unix.WaitStatus
+		switch pid, _ := unix.Wait4(j.pid, &status, unix.WNOHANG, nil); pid {
+		case 0:
+			return true
+		case j.pid: // otherwise awaitFirstProcess has the status
+			j.status = statusOf(status)
+		}
+		j.reaped = true
+	}
+	if j.numberIsReused() {
+		j.gone = true
+		return false
+	}
+	j.reapOrphans()
+	j.gone = !exists(-j.pid) || j.census.onlyZombies(j.pid)
+	return !j.gone
+}
+
+// numberIsReused reports whether a new process has the group's number, which the kernel allows only after the group
+// has ended. The caller holds mu.
+func (j *Job) numberIsReused() bool { return j.reaped && exists(j.pid) }
+
+// reapOrphans removes the group's zombies that this process has inherited as the first process of a container.
+func (j *Job) reapOrphans() {
+	for {
+		if pid, _ := unix.Wait4(-j.pid, nil, unix.WNOHANG, nil); pid <= 0 {
+			return
+		}
+	}
+}
+
+// exists reports whether there is such a process, or for a negative number such a group, even one of another user.
+func exists(pid int) bool { return !errors.Is(unix.Kill(pid, 0), unix.ESRCH) }
 
 func (j *Job) command() *exec.Cmd {
 	command := &exec.Cmd{
@@ -123,31 +195,6 @@ func (j *Job) command() *exec.Cmd {
 	return command
 }
 
-func (j *Job) finish(status Status) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.reaped = true
-	j.status = status
-}
-
-// Exited returns a channel that is closed when the command has ended. Its group still exists as far as Signal and Kill are concerned,
-// until Wait is called.
-func (j *Job) Exited() <-chan struct{} { return j.exited }
-
-// Wait waits for the end of the command and returns how it ended.
-func (j *Job) Wait() Status {
-	<-j.exited
-	j.mu.Lock()
-	select {
-	case <-j.reap:
-	default:
-		close(j.reap)
-	}
-	j.mu.Unlock()
-	<-j.done
-	return j.status
-}
-
 // Signal sends a signal to every process of the group. A group that has ended is no error.
 func (j *Job) Signal(s os.Signal) error {
 	number, ok := s.(syscall.Signal)
@@ -156,11 +203,11 @@ func (j *Job) Signal(s os.Signal) error {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.reaped { // the number may belong to another by now
+	if j.gone || j.numberIsReused() {
 		return nil
 	}
 	err := unix.Kill(-j.pid, number)
-	if errors.Is(err, unix.ESRCH) || errors.Is(err, unix.EPERM) { // EPERM: only the ended command is left, on some systems
+	if errors.Is(err, unix.ESRCH) || errors.Is(err, unix.EPERM) { // EPERM: only zombies are left, on some systems
 		return nil
 	}
 	return err
@@ -181,8 +228,7 @@ func (j *Job) onStop() {
 		return // the command was stopped on purpose
 	}
 	j.terminal.takeBack()
-	stopSelf()
-	if j.options.Resume != nil && !j.options.Resume() {
+	if !j.stopUntilResumed() {
 		return
 	}
 	if j.terminal.inForeground() {
@@ -191,8 +237,17 @@ func (j *Job) onStop() {
 	_ = j.Signal(unix.SIGCONT)
 }
 
+// stopUntilResumed stops this process, and reports afterwards whether the command may continue.
+func (j *Job) stopUntilResumed() bool {
+	stopSelf()
+	return j.options.Resume == nil || j.options.Resume()
+}
+
 // stopSelf stops the whole group of this process, as the terminal would have done, and returns when it is continued.
 func stopSelf() {
+	if os.Getpid() == 1 {
+		return // the first process of a container cannot stop itself, and no shell would continue it
+	}
 	continued := make(chan os.Signal, 1)
 	signal.Notify(continued, unix.SIGCONT)
 	defer signal.Stop(continued)

@@ -2,32 +2,11 @@
 
 package job
 
-import (
-	"syscall"
-
-	"golang.org/x/sys/unix"
-)
+import "syscall"
 
 func killWithParent(*syscall.SysProcAttr) {}
 
-// waiter waits for one command.
-type waiter struct {
-	pid    int
-	status Status
-}
+// census has nothing to find out here, because launchd or init reaps every orphan.
+type census struct{}
 
-// change waits until the command was stopped or has ended.
-func (w *waiter) change() (stopped bool, err error) {
-	var status unix.WaitStatus
-	if _, err := ignoringEINTR(func() (int, error) { return unix.Wait4(w.pid, &status, unix.WUNTRACED, nil) }); err != nil {
-		return false, err
-	}
-	if status.Stopped() {
-		return true, nil
-	}
-	w.status = statusOf(status)
-	return false, nil
-}
-
-// reap returns how the command ended.
-func (w *waiter) reap() Status { return w.status }
+func (*census) onlyZombies(int) bool { return false }

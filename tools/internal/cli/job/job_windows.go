@@ -24,13 +24,12 @@ const killedCode = signalBase + uint32(syscall.SIGKILL)
 // Job is one running command, in a job object that its children cannot leave. Only this process has a handle of the
 // object, and Windows kills the members when that handle is closed, however this process exits.
 type Job struct {
+	lifetime
 	foreground bool
 	group      uint32 // of console events; the ID of the first process
-	exited     chan struct{}
-	status     Status
 
 	mu      sync.Mutex
-	object  windows.Handle // 0 after Wait
+	object  windows.Handle // 0 once it has no members
 	process windows.Handle // keeps the group's ID from being reused
 }
 
@@ -52,16 +51,24 @@ func Start(o Options) (*Job, error) {
 		_ = windows.CloseHandle(object) // it has no members
 		return nil, &os.PathError{Op: "run", Path: o.Argv[0], Err: err}
 	}
-	j := &Job{foreground: o.Foreground, group: id, exited: make(chan struct{}), object: object, process: process}
-	go func() {
-		defer close(j.exited)
-		code := uint32(1) // neither call fails for a valid handle
-		_, _ = windows.WaitForSingleObject(process, windows.INFINITE)
-		_ = windows.GetExitCodeProcess(process, &code)
-		j.status = Status{Code: int(code)}
-		_ = j.Kill() // a child that has inherited the output would keep its reader from calling Wait
-	}()
+	j := &Job{lifetime: newLifetime(), foreground: o.Foreground, group: id, object: object, process: process}
+	go j.run(o.Waiting)
 	return j, nil
+}
+
+// run waits for the first process and then for the other members, and closes the handles.
+func (j *Job) run(waiting func(group string)) {
+	defer close(j.done)
+	code := uint32(1) // neither call fails for a valid handle
+	_, _ = windows.WaitForSingleObject(j.process, windows.INFINITE)
+	_ = windows.GetExitCodeProcess(j.process, &code)
+	j.status = Status{Code: int(code)}
+	close(j.exited)
+	awaitGroup(fmt.Sprint("the job object of process ", j.group), j.running, time.Sleep, waiting)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	_, _ = windows.CloseHandle(j.object), windows.CloseHandle(j.process)
+	j.object = 0
 }
 
 func newJobObject() (windows.Handle, error) {
@@ -80,27 +87,6 @@ func newJobObject() (windows.Handle, error) {
 	return object, nil
 }
 
-// Exited returns a channel that is closed when the command has exited. Its children are killed then.
-func (j *Job) Exited() <-chan struct{} { return j.exited }
-
-// killPatience is how long Wait waits for killed processes, which exit only after their pending I/O.
-const killPatience = 5 * time.Second
-
-// Wait waits until the command and its children have exited, and returns its status.
-func (j *Job) Wait() Status {
-	<-j.exited
-	for began := time.Now(); !j.isEmpty() && time.Since(began) < killPatience; {
-		time.Sleep(time.Millisecond)
-	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.object != 0 {
-		_, _ = windows.CloseHandle(j.object), windows.CloseHandle(j.process)
-		j.object = 0
-	}
-	return j.status
-}
-
 // accounting is JOBOBJECT_BASIC_ACCOUNTING_INFORMATION.
 type accounting struct {
 	_               [4]int64  // CPU times
@@ -109,18 +95,22 @@ type accounting struct {
 	_               uint32
 }
 
-// isEmpty reports whether the command and all its descendants have exited.
-func (j *Job) isEmpty() bool {
+// running reports whether the command or one of its descendants has not exited yet.
+func (j *Job) running() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if j.object == 0 {
+		return false
+	}
 	var counts accounting
-	return j.object == 0 || windows.QueryInformationJobObject(j.object, windows.JobObjectBasicAccountingInformation,
-		uintptr(unsafe.Pointer(&counts)), uint32(unsafe.Sizeof(counts)), nil) == nil && counts.activeProcesses == 0
+	err := windows.QueryInformationJobObject(j.object, windows.JobObjectBasicAccountingInformation,
+		uintptr(unsafe.Pointer(&counts)), uint32(unsafe.Sizeof(counts)), nil)
+	return err != nil || counts.activeProcesses > 0
 }
 
 // OutputEnded reports whether no process can write to the command's output any more. It asks the job object, because
 // a query of the pipe would wait behind a pending read.
-func (j *Job) OutputEnded(*os.File) bool { return j.isEmpty() }
+func (j *Job) OutputEnded(*os.File) bool { return !j.running() }
 
 // Signal passes on a signal that this process has received. A command in the foreground has had Ctrl-C from the
 // console already. Everything else becomes Terminate.

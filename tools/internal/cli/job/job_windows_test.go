@@ -171,27 +171,41 @@ func TestFileThatIsNoProgramCannotRun(t *testing.T) {
 	}
 }
 
-func TestChildrenEndWithTheCommand(t *testing.T) {
+func TestCommandLastsUntilItsChildrenHaveExited(t *testing.T) {
+	inBothModes(t, func(t *testing.T, foreground bool) {
+		waiting := make(chan string, 1)
+		j, output := start(t, "family:exit", Options{Foreground: foreground, Waiting: func(group string) { waiting <- group }})
+		child := readPID(t, output)
+		exits := watch(t, child)
+		select {
+		case <-waiting:
+		case <-j.Done():
+			t.Fatal("the command is done while its child runs")
+		}
+		if exits(0) || j.OutputEnded(nil) {
+			t.Fatal("the child was killed, or does not count")
+		}
+		process, err := os.FindProcess(child)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, _ = process.Kill(), process.Release() // Wait shows whether it worked
+		if got := j.Wait().ExitCode(); got != 0 || !j.OutputEnded(nil) {
+			t.Errorf("exit code %d, or the output has not ended", got)
+		}
+	})
+}
+
+func TestKillEndsTheChildren(t *testing.T) {
 	inBothModes(t, func(t *testing.T, foreground bool) {
 		for role, code := range map[string]int{"family:wait": 137, "family:exit": 0} {
-			input, release, err := os.Pipe()
-			if err != nil {
-				t.Fatal(err)
-			}
-			j, output := start(t, role, Options{Stdin: input, Foreground: foreground})
-			_ = input.Close()
+			j, output := start(t, role, Options{Foreground: foreground})
 			exits := watch(t, readPID(t, output))
-			if j.OutputEnded(nil) {
-				t.Error("the output has ended while a child runs")
+			if code == 0 {
+				<-j.Exited()
 			}
-			if code != 0 {
-				_ = j.Kill()
-			}
-			_ = release.Close()
-			if !exits(aMinute) { // a worker reads the output to its end before it calls Wait
-				t.Fatalf("%s: the child outlives the command", role)
-			}
-			if got := j.Wait().ExitCode(); got != code || !j.OutputEnded(nil) {
+			_ = j.Kill()
+			if got := j.Wait().ExitCode(); got != code || !exits(aMinute) {
 				t.Errorf("%s: exit code %d, or the child still runs", role, got)
 			}
 		}
