@@ -83,7 +83,7 @@ type leaseTaker struct {
 }
 
 func (l *leaseTaker) options() []fitz.Option {
-	return []fitz.Option{fitz.WithOwnerID(l.terms.owner), fitz.WithHooks(fitz.Hooks{Begin: l.begin})}
+	return []fitz.Option{fitz.WithOwnerID(l.terms.owner), fitz.WithHooks(fitz.Hooks{Begin: l.begin, Event: logSessionTrouble})}
 }
 
 func (l *leaseTaker) take(ctx context.Context, client *fitz.Client, waiting func()) (grant, error) {

@@ -300,6 +300,7 @@ func (a *app) report(err error) int {
 	if err == nil || osfile.IsBrokenPipe(err) { // the reader is gone: that is an end, not a failure
 		return exitOK
 	}
+	err = explainExpiry(err)
 	code := codeOf(err)
 	if f := (*failure)(nil); errors.As(err, &f) {
 		code = f.code

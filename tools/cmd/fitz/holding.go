@@ -188,7 +188,9 @@ func (h *holding) tell(w io.Writer, name string, token *uint64, reason string) e
 // tellLost reports why the lease is lost. The exit code reports it too, so that nothing is left to do when this cannot be read.
 func (h *holding) tellLost(cause error) {
 	reason := string(fitz.LeaseLostExpired) // of a lease that could not be renewed so far
-	if lost := (*fitz.LeaseLost)(nil); errors.As(cause, &lost) {
+	if jwtExpired(cause) {
+		reason = "the JWT has expired"
+	} else if lost := (*fitz.LeaseLost)(nil); errors.As(cause, &lost) {
 		reason = string(lost.Reason)
 	} else if lost := (*fitz.Error)(nil); errors.As(cause, &lost) {
 		reason = lost.Text

@@ -97,16 +97,13 @@ type keyTaker struct {
 	wait  *time.Duration // nil: no limit
 }
 
-// options replaces the SDK's warnings, because the command reports a lost key itself. Only two other
-// warnings can concern a hold.
+// options replaces the SDK's warnings, because the command reports a lost key itself.
 func (k *keyTaker) options() []fitz.Option {
 	return []fitz.Option{fitz.WithHooks(fitz.Hooks{Event: func(e fitz.Event) {
-		switch e.Name {
-		case sdk.EventKVKeyPermanent:
+		if e.Name == sdk.EventKVKeyPermanent {
 			slog.Warn(`key is permanent: nobody can hold it until "fitz kv del" deletes it`, "route", e.Route, "key", *k.terms.key)
-		case sdk.EventTokenRefreshFailed:
-			slog.Warn("the token was not refreshed, so the broker will end the session", "error", e.Err)
 		}
+		logSessionTrouble(e)
 	}})}
 }
 

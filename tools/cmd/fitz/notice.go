@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -34,6 +35,7 @@ func (c *pubCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
+	a.more = []fitz.Option{fitz.WithLogger(slog.New(slog.DiscardHandler))} // a rejection is the command's error
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
 		if err := client.Notice().Publish(ctx, c.Route, body); err != nil {
 			return err

@@ -139,7 +139,11 @@ func (c *serveCmd) serve(w *worker) error {
 		return err
 	}
 	w.log.serving(c.Pattern)
-	<-w.taking.Done()
+	for status := range w.client.StatusChanges(w.taking) {
+		if status.State == fitz.ConnClosed { // its fixed JWT has expired
+			return status.Reason
+		}
+	}
 	return server.Drain(w.life)
 }
 

@@ -12,7 +12,7 @@ import (
 
 // security is how a command proves who it is and what it trusts.
 type security struct {
-	TokenFile  string `name:"token-file" env:"${env_token_file}" placeholder:"FILE" type:"file" completes:"files" help:"File that contains the JWT, read before every connection attempt. Alternatively, put the JWT in ${env_token}. No flag takes it, because other users can see command lines."`
+	TokenFile  string `name:"token-file" env:"${env_token_file}" placeholder:"FILE" type:"file" completes:"files" help:"File that contains the JWT, read before every connection attempt and before the JWT expires. Alternatively, put the JWT in ${env_token}; a command then fails when it expires. No flag takes it, because other users can see command lines."`
 	CAFile     string `name:"ca-file" env:"${env_ca_file}" placeholder:"FILE" type:"file" completes:"files" help:"PEM file of CA certificates to trust instead of the system's. TLS addresses start with fitzs://, tls://, wss:// and quic://."`
 	ServerName string `name:"server-name" env:"${env_server_name}" placeholder:"NAME" help:"Name to verify in the broker's certificate, instead of the URL's host."`
 	ClientCert string `name:"client-cert" env:"${env_client_cert}" placeholder:"FILE" type:"file" completes:"files" help:"PEM client certificate for mutual TLS."`

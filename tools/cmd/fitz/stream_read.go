@@ -84,7 +84,7 @@ func (c *readCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	a.more = []fitz.Option{fitz.WithLogger(slog.New(removalNotes{slog.DiscardHandler, a, c.Selector}))}
+	a.more = []fitz.Option{fitz.WithLogger(slog.New(removalNotes{slog.Default().Handler(), a, c.Selector}))}
 	show := func(ctx context.Context, client *fitz.Client) error { return c.show(ctx, a, client.Stream(), options) }
 	if c.Follow {
 		return a.follow(c.Limit, show)
@@ -118,7 +118,7 @@ func (c *readCmd) show(ctx context.Context, a *app, streams *fitz.StreamClient, 
 }
 
 // removalNotes is a log handler that tells the user about removed records. Unlike an event hook, it is called before the
-// reader ends.
+// reader ends. It passes other warnings on, such as that of a rejected JWT.
 type removalNotes struct {
 	slog.Handler
 	app      *app
@@ -126,12 +126,15 @@ type removalNotes struct {
 }
 
 // Enabled is part of slog.Handler.
-func (removalNotes) Enabled(_ context.Context, level slog.Level) bool { return level == slog.LevelWarn }
+func (removalNotes) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
 
 // Handle is part of slog.Handler.
-func (n removalNotes) Handle(_ context.Context, r slog.Record) error {
+func (n removalNotes) Handle(ctx context.Context, r slog.Record) error {
+	if r.Message != fitz.EventStreamRecordsRemoved {
+		return n.Handler.Handle(ctx, r)
+	}
 	for attr := range r.Attrs {
-		if r.Message == fitz.EventStreamRecordsRemoved && attr.Key == "count" {
+		if attr.Key == "count" {
 			n.app.note("skipped %s of %s that retention or a delete had removed (see --fail-on-removed)",
 				counted(attr.Value.Uint64(), "record"), n.selector)
 		}

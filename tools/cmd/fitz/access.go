@@ -1,0 +1,43 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+// renewalAdvice tells how a command can outlive a JWT.
+const renewalAdvice = "keep a valid JWT in the file of --token-file"
+
+// jwtExpired reports whether the broker's rejection of an expired JWT is among the causes of err.
+func jwtExpired(err error) bool {
+	return errors.Is(err, fitz.ErrAuthRejected) && errors.Is(err, fitz.ErrTokenExpired)
+}
+
+// explainExpiry replaces an error that only wraps an expired JWT, such as a lost subscription, with that rejection.
+func explainExpiry(err error) error {
+	if own := (*failure)(nil); !jwtExpired(err) || errors.As(err, &own) {
+		return err
+	}
+	if fitz.CodeOf(err) != fitz.CodeAuthRejected {
+		err = &fitz.Error{Code: fitz.CodeAuthRejected, Outcome: fitz.OutcomeOf(err), Text: "token expired", Err: err}
+	}
+	return fmt.Errorf("%w (%s)", err, renewalAdvice)
+}
+
+// renewalWarning is the text for the event fitz.token.refresh_failed.
+func renewalWarning(e fitz.Event) string {
+	return fmt.Sprintf("the JWT was not renewed, so the broker will end the session: %v (%s)", e.Err, renewalAdvice)
+}
+
+// logSessionTrouble logs the events that can cost a lease or a held key.
+func logSessionTrouble(e fitz.Event) {
+	switch e.Name {
+	case fitz.EventTokenRefreshFailed:
+		slog.Warn(renewalWarning(e))
+	case fitz.EventAuthRejected, fitz.EventConnectionOutage:
+		slog.Warn("no session with the broker", "error", e.Err)
+	}
+}
