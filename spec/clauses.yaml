@@ -345,7 +345,7 @@ clauses:
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
-  L-03: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: tools/internal/e2e/quictest TestLeaseIsWithheldAfterACrashButNotAfterAShutdown}, {scenario: lease/LEASE-RESTART}]}
+  L-03: {proof: [{test: broker/internal/e2e TestCrashGivesNoLeaseTwoHolders}, {test: broker/internal/e2e TestLeasesKeepWorkingOnAFullOrHungDisk}, {test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: tools/internal/e2e/quictest TestLeaseIsWithheldAfterACrashButNotAfterAShutdown}, {scenario: lease/LEASE-RESTART}]}
   L-04: {proof: [{test: broker/lease TestListOnlyHeld}, {scenario: listing/LIST-HELD}]}
   L-05: {proof: [{test: broker/lease TestObservationChangesNothing}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OBSERVE}]}
   L-06: {proof: [{test: broker/lease TestOneCommandAtATime}, {test: broker/lease TestLinearizable}]}
@@ -382,7 +382,7 @@ clauses:
   L-46: {proof: [{test: broker/lease TestRenewReplacesTheDeadline}, {scenario: lease/LEASE-RENEW}, {scenario: client/HANDLE-TOKEN}]}
   L-47: {proof: [{test: broker/lease TestFencedAndQueryTexts}, {scenario: lease/LEASE-FENCED}]}
   L-48: {proof: [{test: broker/lease TestFencedAndQueryTexts}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-EXPIRED-UNSWEPT}]}
-  L-49: {proof: [{test: broker/lease TestTokens}, {test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-TOKENS}]}
+  L-49: {proof: [{test: broker/internal/e2e TestFencingTokensNeverFall}, {test: broker/internal/e2e TestFencingTokensStayExactInJSON}, {test: broker/lease TestTokens}, {test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-TOKENS}]}
   L-50: {proof: [{test: broker/lease TestListShapes}, {test: broker/lease TestPagingUnderChurn}, {scenario: listing/LIST-SELECTORS}]}
   L-51: {proof: [{test: broker/lease TestListShapes}, {test: broker/lease TestListSeveralMasks}, {test: broker/lease TestPagingUnderChurn}, {scenario: listing/LIST-SNAPSHOT}]}
   L-52: {proof: [{test: broker/lease TestMillionLeasesAreListedUnderRenewals}, {test: broker/lease TestListEmptyPageWithNext}]}
@@ -901,7 +901,7 @@ clauses:
   W-34: {proof: [{test: broker/session TestRefusedConnectClosesAtOnce}, {test: broker/session TestRefusedTokens}, {scenario: auth/A-07-REASONS}, {test: broker/session TestRefusalOfAFirstMessage}, {test: broker/internal/e2e TestKilledBrokerRefusesNobody}]}
   W-35: {proof: [{test: broker/lease TestCloseSession}, {test: broker/lease TestRegistrationsEndWithTheSession}, {test: broker/lease TestCursorOfAClosedSession}]}
   W-36: {proof: [{test: broker/session TestRequestsBehindTheEndAreDiscarded}, {test: broker/lease TestCloseSession}]}
-  W-37: {proof: [{test: broker/session TestDrain}, {test: broker/internal/e2e TestShutdown}, {test: broker/cmd/fitzd TestSignals}, {test: broker/session TestDrainForReplacement}, {test: broker/internal/e2e TestDrainLosesNothing}, {test: broker/cmd/fitzd TestReplacementSignal}, {test: broker/session TestFirstMessageDuringADrain}]}
+  W-37: {proof: [{test: broker/internal/e2e TestRestartIsQuickWithAClientThatHasNotNegotiated}, {test: broker/internal/e2e TestDrainWaitsForUnfinishedWorkAndClearsHorizonsMeanwhile}, {test: broker/session TestDrain}, {test: broker/internal/e2e TestShutdown}, {test: broker/cmd/fitzd TestSignals}, {test: broker/session TestDrainForReplacement}, {test: broker/internal/e2e TestDrainLosesNothing}, {test: broker/cmd/fitzd TestReplacementSignal}, {test: broker/session TestFirstMessageDuringADrain}]}
   W-38: {proof: [{test: broker/internal/e2e TestFleetComesBack}, {test: broker/internal/e2e TestSilentPeersGiveWayToOthers}, {test: broker/internal/e2e TestUnreadConnectionsAreReset}, {test: broker/transport TestNothingIsAcceptedAtTheBound}, {test: broker/internal/e2e TestConnectionsMax}, {test: broker/internal/e2e TestPreauthLimits}, {test: broker/internal/e2e TestTLSHandshakesGiveWay}, {test: broker/internal/e2e TestSiegeOfEveryKind}]}
   W-39: {proof: [{scenario: auth/W-39-EXPIRED-LATER}, {test: broker/session TestClauseW39}]}
   W-40: {proof: [{test: broker/internal/e2e TestPipelinedRequestsKeepTheirOrder}, {test: broker/internal/e2e TestRequestsBehindAWaitingOne}, {test: broker/kv TestBeginWaitsForTheCommit}]}

@@ -23,6 +23,8 @@ type Use func(name string, used, limit int64)
 type Holdings struct {
 	adminapi.Holds
 	Owners []string
+	// Calling is how many RPC calls of the session have not ended.
+	Calling uint64
 	// Room is how many Items are wanted. With 0 a domain only counts, in constant time.
 	Room      int
 	Items     []adminapi.Holding

@@ -8,7 +8,14 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// tokenBlocks reserves fencing tokens in the store, so that a later leader continues above every
+const (
+	// tokenMax is the largest fencing token, so that a JSON number holds every one exactly.
+	tokenMax = 1<<53 - 1
+	// floorMax limits what a clock or an import can raise the tokens to, so that a wrong one cannot use them up.
+	floorMax = tokenMax - 1<<48
+)
+
+// tokenBlocks reserves fencing tokens in the store, so that a later lifetime continues above every
 // token that a client has seen (CL-10).
 type tokenBlocks struct {
 	committed atomic.Uint64 // the largest token that may be handed out
@@ -17,19 +24,49 @@ type tokenBlocks struct {
 	pending chan struct{} // closed when the next block is committed; nil if none is submitted
 }
 
-// reserveTokens submits the next block when half of the present one is used. It returns nil if a
-// token is available, and otherwise a channel that closes with the commit.
+// StartTokens makes the fencing tokens begin above the wall clock in Unix microseconds. That is above those of
+// an earlier lifetime whose blocks are not stored here, as after a restore. It is called before the first request.
+func (d *Domain) StartTokens() { d.raiseCounter(d.clockFloor()) }
+
+func (d *Domain) clockFloor() uint64 {
+	return min(uint64(max(d.clock.Wall().UnixMicro(), 0)), floorMax)
+}
+
+// raiseCounter makes later fencing tokens exceed a floor.
+func (d *Domain) raiseCounter(floor uint64) {
+	for last := d.tokens.Load(); last < floor; last = d.tokens.Load() {
+		d.tokens.CompareAndSwap(last, floor)
+	}
+}
+
+// exhausted reports whether a cluster has not reserved the token that follows last. x may be nil.
+func (x *failover) exhausted(last uint64) bool {
+	return x != nil && x.disk == nil && last >= x.blocks.committed.Load()
+}
+
+// reserveTokens submits the next block when half a block is left. It returns nil if a token is
+// available, and otherwise a channel that closes with the commit.
 func (x *failover) reserveTokens() <-chan struct{} {
+	last := x.domain.tokens.Load()
+	pending := x.reserveAbove(last + bounds.ClusterTokenBlock/2)
+	if last < x.blocks.committed.Load() {
+		return nil
+	}
+	return pending
+}
+
+// reserveAbove returns nil if a token above a floor is reserved, and otherwise a channel that closes with the next commit.
+// A full disk also gives nil.
+func (x *failover) reserveAbove(floor uint64) <-chan struct{} {
 	t := &x.blocks
+	if t.committed.Load() > floor {
+		return nil
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	limit := t.committed.Load()
-	left, next := limit-x.domain.tokens.Load(), limit+bounds.ClusterTokenBlock
-	if left <= bounds.ClusterTokenBlock/2 && t.pending == nil {
-		x.submitBlock(next)
-	}
-	if left > 0 {
-		return nil
+	if t.pending == nil && t.committed.Load() <= floor && !x.disk.full() {
+		// The next lifetime begins above the clock anyway, so the tokens up to it cost nothing and save writes.
+		x.submitBlock(max(floor+bounds.ClusterTokenBlock, x.domain.clockFloor()))
 	}
 	return t.pending
 }
@@ -42,35 +79,17 @@ func (x *failover) submitBlock(limit uint64) {
 	x.store.Submit(store.Change{Batch: batch, Done: func() { x.blocks.commit(limit) }})
 }
 
-// reserveAbove returns nil if a token above a floor is reserved, and otherwise a channel that closes with the next commit.
-func (x *failover) reserveAbove(floor uint64) <-chan struct{} {
-	t := &x.blocks
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.committed.Load() > floor {
-		return nil
-	}
-	if t.pending == nil {
-		x.submitBlock(floor + bounds.ClusterTokenBlock)
-	}
-	return t.pending
-}
-
-// RaiseTokens makes a cluster's later fencing tokens exceed a floor. It does nothing in a single broker, whose tokens begin anew
-// at each start. Its only error is store.ErrEnded.
+// RaiseTokens makes later fencing tokens exceed a floor, also in later lifetimes. Its only error is store.ErrEnded.
 func (d *Domain) RaiseTokens(floor uint64) error {
-	x := d.failover
-	if x == nil {
-		return nil
-	}
-	for pending := x.reserveAbove(floor); pending != nil; pending = x.reserveAbove(floor) {
-		if err := x.store.Await(pending); err != nil {
-			return err
+	floor = min(floor, floorMax)
+	if x := d.failover; x != nil {
+		for pending := x.reserveAbove(floor); pending != nil; pending = x.reserveAbove(floor) {
+			if err := x.store.Await(pending); err != nil {
+				return err
+			}
 		}
 	}
-	for last := d.tokens.Load(); last < floor; last = d.tokens.Load() {
-		d.tokens.CompareAndSwap(last, floor)
-	}
+	d.raiseCounter(floor)
 	return nil
 }
 

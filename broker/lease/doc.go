@@ -22,12 +22,13 @@
 //	domain.go     handlers, Stop, admin listing
 //	status.go     what the domain holds
 //
-// In a cluster the domain also keeps two kinds of numbers in the store, so that a failover never yields two holders.
-// A single broker with a QUIC listener keeps the horizons too:
+// The domain also keeps two kinds of numbers in the store, so that a crash or a failover yields neither two holders
+// nor a lower fencing token:
 //
 //	failover.go   loading, and the wait of a request for its commit
 //	horizon.go    how long a family's holders may trust their leases
 //	withheld.go   waiters while the horizon of an earlier lifetime runs
 //	blocks.go     blocks of fencing tokens
+//	localdisk.go  a single broker's full or hanging disk
 //	rows.go       the stored rows, check and salvage
 package lease

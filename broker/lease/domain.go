@@ -84,8 +84,8 @@ func New(o Options) *Domain {
 
 func (d *Domain) newFamily(number uint32, b *mailbox) *family {
 	f := newFamily(&d.shared, number)
-	if d.horizons != nil {
-		f.horizon = &horizon{store: d.horizons, mailbox: b, family: number, alone: d.failover == nil}
+	if d.failover != nil {
+		f.horizon = &horizon{store: d.failover.store, disk: d.failover.disk, mailbox: b, family: number}
 	}
 	return f
 }

@@ -10,20 +10,26 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 )
 
-// failover is what the domain needs in a cluster, where holders of an earlier lifetime may still
-// trust their leases. A single broker has none.
+// failover is what the domain needs because holders of an earlier lifetime may still trust their
+// leases, and resources remember their fencing tokens. A broker without a data directory has none.
 type failover struct {
 	domain  *Domain
 	store   *store.Store
-	opensAt clock.Instant // earlier leaders have stopped answering
+	opensAt clock.Instant // earlier lifetimes have stopped answering
 	blocks  tokenBlocks
+	disk    *localDisk // nil in a cluster
 }
 
-// Failover makes the domain keep horizons and token blocks in a store (CL-08 to CL-10). Earlier
+// Failover makes the domain keep horizons and token blocks in a cluster's store (CL-08 to CL-10). Earlier
 // leaders have stopped answering at opensAt. The result must load before the first request.
 func (d *Domain) Failover(s *store.Store, opensAt clock.Instant) store.Loader {
 	d.failover = &failover{domain: d, store: s, opensAt: opensAt}
-	d.horizons = s
+	return d.failover
+}
+
+// Restart is Failover for a single broker, whose predecessor has stopped by now (L-03).
+func (d *Domain) Restart(s *store.Store) store.Loader {
+	d.failover = &failover{domain: d, store: s, opensAt: d.clock.Now(), disk: &localDisk{domain: d, store: s}}
 	return d.failover
 }
 
@@ -35,39 +41,21 @@ func (x *failover) Load() error {
 		return err
 	}
 	d := x.domain
-	// A single broker's tokens are not stored, and a backup lacks the later blocks. Both are below
-	// the time in microseconds.
-	last := max(rows.tokenLimit, uint64(max(d.clock.Wall().UnixMicro(), 0)))
-	d.tokens.Store(last)
-	x.blocks.committed.Store(last)
-	d.inherit(rows.horizons, x.opensAt)
+	d.raiseCounter(max(rows.tokenLimit, x.store.CounterFloor()))
+	x.blocks.committed.Store(d.tokens.Load())
+	for number, length := range rows.horizons {
+		d.With(number, func(f *family) { f.horizon.inherit(length, x.opensAt.Add(peer.WithDrift(length))) })
+	}
 	return nil
 }
 
-// inherit withholds grants in each family until its horizon has passed, counted from opensAt.
-func (d *Domain) inherit(horizons map[uint32]time.Duration, opensAt clock.Instant) {
-	for number, length := range horizons {
-		d.With(number, func(f *family) { f.horizon.inherit(length, opensAt.Add(peer.WithDrift(length))) })
+// await waits for the commit of a write that a grant relies on. Its only error is store.ErrEnded.
+func (x *failover) await(pending <-chan struct{}) error {
+	if x.disk == nil {
+		return x.store.Await(pending)
 	}
-}
-
-// crash loads the horizons that a single broker has left by crashing.
-type crash struct{ domain *Domain }
-
-// WithholdAfterCrash makes a single broker keep horizons in a store, for clients that nothing tells of its crash
-// (L-03). No grant waits for that store, so leases keep working on a full or hung disk. The result must load before
-// the first request.
-func (d *Domain) WithholdAfterCrash(s *store.Store) store.Loader {
-	d.horizons = s
-	return crash{d}
-}
-
-func (c crash) Load() error {
-	rows, err := readRows(c.domain.horizons)
-	if err == nil {
-		c.domain.inherit(rows.horizons, c.domain.clock.Now())
-	}
-	return err
+	x.disk.await(pending)
+	return nil
 }
 
 // trust returns how long a session may trust a lease with that ttl without any answer (W-66, L-80).
@@ -79,22 +67,19 @@ func (d *Domain) trust(s peer.Session, ttl uint64) time.Duration {
 	return min(seconds(ttl), milliseconds(uint64(silenceMs)))
 }
 
-// beginGrant is begin for a request that may grant or renew a lease. In a cluster it first waits,
-// without the lock, until the family's horizon covers the lease and a fencing token is reserved.
-// The session's later requests wait too, so they keep their order.
+// beginGrant is begin for a request that may grant or renew a lease. It first waits, without the
+// lock, until the family's horizon covers the lease and a fencing token is reserved. The session's
+// later requests wait too, so they keep their order.
 func (d *Domain) beginGrant(s peer.Session, call peer.Call, bytes int, ttl uint64) (command, bool) {
 	c, ok := d.begin(s, call, bytes)
-	if ok && d.failover == nil && d.horizons != nil {
-		c.family.horizon.cover(d.trust(s, ttl))
-	}
 	for ok && d.failover != nil {
 		horizon := c.family.horizon.cover(d.trust(s, ttl))
 		pending := cmp.Or(d.failover.reserveTokens(), horizon)
-		if pending == nil {
+		if pending == nil || d.failover.disk.hangs() {
 			break
 		}
 		c.mailbox.Leave()
-		if ok = d.failover.store.Await(pending) == nil; ok {
+		if ok = d.failover.await(pending) == nil; ok {
 			_, c.at.now, ok = c.mailbox.Enter(bytes)
 		}
 		if !ok {
@@ -104,10 +89,10 @@ func (d *Domain) beginGrant(s peer.Session, call peer.Call, bytes int, ttl uint6
 	return c, ok
 }
 
-// ClearHorizons removes the horizon of each family without holders, so that the next leader grants
+// ClearHorizons removes the horizon of each family without holders, so that the next lifetime grants
 // at once. A draining broker calls it while it still keeps the leases of clients that have not left.
 func (d *Domain) ClearHorizons() {
-	if d.horizons == nil {
+	if d.failover == nil {
 		return
 	}
 	for _, b := range d.All {

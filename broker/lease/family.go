@@ -10,7 +10,6 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/subscription"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -29,8 +28,7 @@ type shared struct {
 	feed      *domain.Feed
 	metrics   *instruments
 	snapshots *snapshots
-	failover  *failover    // nil in a single broker
-	horizons  *store.Store // keeps the horizons; nil in a single broker without QUIC
+	failover  *failover // nil without a data directory
 
 	orderBatch int // the constant, except in tests
 }
@@ -39,7 +37,7 @@ type shared struct {
 func (sh *shared) nextToken() (uint64, bool) {
 	for {
 		last := sh.tokens.Load()
-		if last == ^uint64(0) || sh.failover != nil && last >= sh.failover.blocks.committed.Load() {
+		if last >= tokenMax || sh.failover.exhausted(last) {
 			return 0, false
 		}
 		if sh.tokens.CompareAndSwap(last, last+1) {

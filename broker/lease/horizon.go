@@ -8,13 +8,13 @@ import (
 )
 
 // horizon is the longest time for which a holder in one family may trust a lease without an answer.
-// It is stored before any grant relies on it, and the next leader waits for that long (CL-08,
+// It is stored before any grant relies on it, and the next lifetime waits for that long (CL-08,
 // CL-09). It belongs to the family lock.
 type horizon struct {
 	store   *store.Store
+	disk    *localDisk // nil in a cluster
 	mailbox *mailbox
 	family  uint32
-	alone   bool // in a single broker, where no grant waits for the store
 
 	needed    time.Duration // by the requests of this lifetime
 	submitted time.Duration // the latest value that was loaded or submitted
@@ -68,17 +68,18 @@ func (h *horizon) lower(now clock.Instant) {
 	}
 }
 
-// clear removes the horizon of a family that has neither holders nor waiters.
+// clear removes the horizon of a family that has neither holders nor waiters. It leaves a pending
+// one, for which a grant may be waiting.
 func (h *horizon) clear(now clock.Instant) {
-	if !h.withholds(now) && h.submitted > 0 {
+	if !h.withholds(now) && h.submitted > 0 && h.pending == nil {
 		h.needed = 0
 		h.write(0)
 	}
 }
 
 func (h *horizon) write(length time.Duration) {
-	if h.alone && h.store.Refusal(store.Removing) != "" {
-		return // a write that waits for space would fail the shutdown; the next grant tries again
+	if h.disk.full() {
+		return // the next grant tries again
 	}
 	var batch store.Batch
 	if length == 0 {

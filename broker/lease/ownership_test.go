@@ -523,11 +523,11 @@ func TestTokens(t *testing.T) {
 	b.acquire(key, "w2", 30, 5)
 	a.acquire("r/a/2", "w1", 30, 0)
 	h.expect("a: 400 kind 0 token 1", "o: 400 kind 0 token 2", "b: 400 kind 2 token 3", "a: 400 kind 0 token 4")
-	h.domain.tokens.Store(^uint64(0) - 1)
+	h.domain.tokens.Store(1<<53 - 2)
 	a.acquire("r/a/3", "w1", 30, 0)
 	a.acquire("r/a/4", "w1", 30, 0)
 	a.acquire(key, "w9", 30, 5)
-	h.expect(fmt.Sprintf("a: 400 kind 0 token %d", ^uint64(0)), "a: 400 5007 lease limit", "a: 400 5007 lease limit")
+	h.expect(fmt.Sprintf("a: 400 kind 0 token %d", uint64(1<<53-1)), "a: 400 5007 lease limit", "a: 400 5007 lease limit")
 	h.family(1).verify(t)
 }
 

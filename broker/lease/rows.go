@@ -8,7 +8,7 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 )
 
-// This file has the rows that a cluster stores for leases. Each is one number: a family's horizon
+// This file has the rows that are stored for leases. Each is one number: a family's horizon
 // in milliseconds, or the largest fencing token that may be in use.
 
 func horizonKey(family uint32) []byte { return store.LeaseHorizons.Key(family, "", nil) }
@@ -48,7 +48,7 @@ func readRows(s *store.Store) (r rows, err error) {
 	return r, err
 }
 
-// Check validates the stored rows and returns a summary. It is empty if no cluster has stored any.
+// Check validates the stored rows and returns a summary. It is empty if there are none.
 func Check(s *store.Store) (string, error) {
 	r, err := readRows(s)
 	if err != nil || r.tokenLimit == 0 && len(r.horizons) == 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// While grants are withheld after a failover, a route with waiters has a placeholder: a lease that
+// While grants are withheld after a failover or crash, a route with waiters has a placeholder: a lease that
 // carries the wait queue and expires with the inherited horizon. It is not in the held set, so
 // QUERY, LIST, NOTIFY and fences do not see it (CL-09).
 

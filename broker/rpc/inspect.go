@@ -17,7 +17,7 @@ func (d *Domain) Holdings(s peer.Session, h *domain.Holdings) {
 	d.Look(s.Family(), func(f *family) {
 		h.Workers = f.ListAs(adminapi.HoldingKindWorker, s, h)
 		if p := f.parties[s.Number()]; p != nil {
-			h.Calls = uint64(p.serving.Len())
+			h.Calls, h.Calling = uint64(p.serving.Len()), uint64(p.calling.Len())
 		}
 	})
 }

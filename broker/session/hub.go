@@ -361,6 +361,19 @@ func (h *Hub) DrainThen(ctx context.Context, why Farewell, warned func()) {
 	}
 }
 
+// CloseUnwarned closes each session that has not negotiated, and so gets no GOAWAY, unless it has a request or a
+// reply in flight or busy reports other unfinished work. Its client would stay for the whole grace period (W-37).
+func (h *Hub) CloseUnwarned(busy func(*Session) bool) {
+	h.Each(func(s *Session) {
+		if s.Negotiated() {
+			return
+		}
+		if mark := s.work(); s.atRest() && !busy(s) && s.work() == mark {
+			s.Close(wire.CloseGoingAway)
+		}
+	})
+}
+
 // SendAway sends GOAWAY to one session, whose client is connected through a node that shuts down
 // after a grace period. A session that negotiates later gets it then.
 func (s *Session) SendAway(grace time.Duration) {

@@ -58,6 +58,15 @@ func (s *Session) idle() (idle, stalled bool) {
 	return s.readerWaits(), false
 }
 
+// atRest reports whether the session has written every reply, except those of requests that wait for another client.
+// A session with a ticket never is, because it works for its main session.
+func (s *Session) atRest() bool {
+	idle, stalled := s.idle()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return idle && !stalled && s.held.executing == 0 && s.begun.Load() == 0 && !s.presentedTicket()
+}
+
 // readerWaits reports whether the reader waits for the peer or for room, and has sent what it had.
 func (s *Session) readerWaits() bool {
 	return !s.out.corked && (s.waiting.Load() || s.paused.Load() && (!s.prioritized() || s.readerPausedLocked()))

@@ -146,8 +146,8 @@ const (
 	ScheduleClaims      Table = 'c' // the last minute
 	ScheduleTargets     Table = 't' // path: claim, misses, policy, path of the queue
 	ScheduleOptions     Table = 'l' // path: the options of its jobs
-	LeaseHorizons       Table = 'z' // in a cluster: how long a holder may trust a lease without an answer, in milliseconds
-	LeaseTokens         Table = 'f' // in a cluster: the largest fencing token that may be in use
+	LeaseHorizons       Table = 'z' // how long a holder may trust a lease without an answer, in milliseconds
+	LeaseTokens         Table = 'f' // the largest fencing token that may be in use
 	Revocations         Table = 'm' // the claim sub or jti, its value: when it was revoked, and until when
 	KVHolds             Table = 'H' // path, key: the version, holder and duration of a held key
 	StreamConsumers     Table = 'C' // path of a queue: the definition and position of its consumer

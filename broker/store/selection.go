@@ -14,7 +14,7 @@ func compareSpans(a, b span) int { return bytes.Compare(a.low, b.low) }
 var counterTables = []Table{KVVersions, QueueIDs, LeaseTokens}
 
 // holdsData reports whether a table's rows belong to their family, and are replaced with it. A lease horizon describes the
-// clients of one cluster. A revocation is exported, but must outlast a drop, or a restore would readmit a leaked JWT.
+// clients of one broker. A revocation is exported, but must outlast a drop, or a restore would readmit a leaked JWT.
 func (t Table) holdsData() bool {
 	return t != LeaseHorizons && t != Revocations && t != FamilyStates && !slices.Contains(counterTables, t)
 }

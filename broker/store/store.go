@@ -171,6 +171,9 @@ func (s *Store) Refusal(need Need) string {
 	return s.refusal(need, s.pending.Load() > s.limits.StoragePendingBytesMax)
 }
 
+// SpaceRefusal is the Refusal for Removing without storage_pending_bytes_max, for a write too small and rare to add to a backlog.
+func (s *Store) SpaceRefusal() string { return s.refusal(Removing, false) }
+
 // Available is Refusal as an error, for the requests of an operator.
 func (s *Store) Available(need Need) error {
 	if reason := s.Refusal(need); reason != "" {

@@ -15,10 +15,12 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// succession runs one broker lifetime after another on the same data, as a cluster's leaders do.
+// succession runs one broker lifetime after another on the same data, as a cluster's leaders do, or a single
+// broker that restarts.
 type succession struct {
 	*testing.T
 	*broker.Broker
+	single  bool
 	data    store.Engine
 	engine  *replica
 	clock   *clock.Manual
@@ -41,8 +43,11 @@ func newSuccession(t *testing.T) *succession {
 // seconds, and one without for 30.
 func (s *succession) lead(wall time.Time) {
 	s.engine, s.clock = newReplica(s.data), clock.NewManual(wall)
-	s.Broker = startWith(s, "", []broker.Option{s.engine.option(), broker.WithClock(s.clock), broker.WithFailover(s.clock.Now().Add(takeover))},
-		"--limit", "heartbeat_ms=2000", "--limit", "session_idle_ms=30000")
+	options := []broker.Option{s.engine.option(), broker.WithClock(s.clock)}
+	if !s.single {
+		options = append(options, broker.WithFailover(s.clock.Now().Add(takeover)))
+	}
+	s.Broker = startWith(s, "", options, "--limit", "heartbeat_ms=2000", "--limit", "session_idle_ms=30000")
 	s.Cleanup(s.hangUp)
 	s.advance(takeover)
 }
@@ -271,20 +276,14 @@ func TestTokenBlockIsCommittedBeforeTheQueuedReply(t *testing.T) {
 	}
 }
 
-// CL-10: no block is stored by a single broker, and a backup lacks the later ones.
+// CL-10: a backup lacks the later blocks.
 func TestFencingTokensGrowWithoutAStoredBlock(t *testing.T) {
-	s := &succession{T: t, data: store.Memory(1 << 30)}
-	s.Broker = startWith(t, "", []broker.Option{newReplica(s.data).option()})
-	if token := s.hold(s.connect(true), 60); token != 1 || s.Load().Changes != 0 {
-		t.Fatalf("a single broker has the token %d and %d writes", token, s.Load().Changes)
-	}
-	s.Close()
-	s.lead(successionStart)
+	s := newSuccession(t)
 	clustered := s.hold(s.connect(true), 1)
 	s.data = store.Memory(1 << 30)
 	s.crash(successionStart.Add(time.Second))
-	if restored := s.hold(s.connect(true), 1); clustered <= 1 || restored <= clustered {
-		t.Errorf("the tokens are 1, %d and %d", clustered, restored)
+	if restored := s.hold(s.connect(true), 1); restored <= clustered {
+		t.Errorf("the token %d follows %d", restored, clustered)
 	}
 }
 

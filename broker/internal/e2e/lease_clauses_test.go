@@ -11,7 +11,7 @@ import (
 )
 
 // L-02, L-03, L-13, L-49, AC-B07, AC-B09: another broker, be it a second one or the same one after a restart, is another universe: no
-// lease, waiter, registration or snapshot of the first, tokens and registration ids from 1, another lifetime and other incarnations.
+// lease, waiter, registration or snapshot of the first, higher tokens, registration ids from 1, another lifetime and other incarnations.
 func TestRestartIsAnEmptyUniverse(t *testing.T) {
 	for _, transport := range rawclient.Transports {
 		t.Run(transport, func(t *testing.T) {
@@ -24,7 +24,7 @@ func TestRestartIsAnEmptyUniverse(t *testing.T) {
 				expectGrant(t, a, 1, wire.LeaseGrantKindAcquired)
 			}
 			a.Request(2, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: "lease://r/a/k0", OwnerID: "w2", TTL: 600, Wait: 30})
-			expectGrant(t, a, 2, wire.LeaseGrantKindQueued)
+			last := expectGrant(t, a, 2, wire.LeaseGrantKindQueued).FencingToken
 			a.Request(3, wire.TypeLeaseSubscribe, &wire.LeaseSubscribeRequest{Selector: "lease://**"})
 			a.Expect(3, wire.TypeLeaseSubscribe)
 			page := list(t, a, wire.LeaseListRequest{Selector: "lease://**", Limit: 1})
@@ -52,8 +52,8 @@ func TestRestartIsAnEmptyUniverse(t *testing.T) {
 			b.Request(1, wire.TypeLeaseRenew, &wire.LeaseRenewRequest{Route: "lease://r/a/k1", OwnerID: "w1", FencingToken: 2, TTL: 600})
 			b.ExpectRefusal(1, wire.TypeLeaseRenew, wire.CodeLeaseNotFound)
 			b.Request(1, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: "lease://r/a/k0", OwnerID: "w9", TTL: 600})
-			if granted := expectGrant(t, b, 1, wire.LeaseGrantKindAcquired); granted.FencingToken != 1 {
-				t.Errorf("first token %d", granted.FencingToken)
+			if granted := expectGrant(t, b, 1, wire.LeaseGrantKindAcquired); granted.FencingToken <= last {
+				t.Errorf("the token %d follows %d", granted.FencingToken, last)
 			}
 			var registered wire.LeaseSubscribeReply
 			b.Request(1, wire.TypeLeaseSubscribe, &wire.LeaseSubscribeRequest{Selector: "lease://**"})

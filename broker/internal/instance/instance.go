@@ -149,6 +149,7 @@ func (in *instance) assemble() error {
 	leases := lease.New(lease.Options{
 		Limits: limits, Families: in.Families(), Clock: in.Clock, Lifetime: options.Lifetime, Log: in.Log,
 		Metrics: metrics.NewLease(in.metrics.Registry)})
+	leases.StartTokens()
 	in.notice = notice.New(limits, in.Clock, metrics.NewNotice(in.metrics.Registry))
 	in.durable = newDurable(in.Setup, in.metrics.Registry, leases, tokenSeed)
 	in.rpc = rpc.New(limits, in.Families(), in.Clock, metrics.NewRPC(in.metrics.Registry))
@@ -282,12 +283,12 @@ func (in *instance) Shutdown(ctx context.Context, why session.Farewell) {
 			}
 		}
 		in.Log.Info("draining", "sessions", in.hub.Len())
+		stopLooking := in.lookDuringDrain()
 		in.hub.DrainThen(ctx, why, in.rpc.RejectCalls)
-		if in.withholds {
-			in.hub.Disconnect() // a client that uses its whole grace has left too, once it answers the close
-			in.lease.ClearHorizons()
-			in.markCleanStop()
-		}
+		stopLooking()
+		in.hub.Disconnect() // a client that uses its whole grace has left too, once it answers the close
+		in.lease.ClearHorizons()
+		in.markCleanStop()
 	})
 	in.finish()
 }

@@ -40,15 +40,15 @@ type durable struct {
 	consumer   *consumer.Domain
 	commit     *commit.Domain
 	attachment *attachment.Domain
-	lease      *lease.Domain // on the store only with withholds
+	lease      *lease.Domain // nil in a check of the data
 
 	revocations *revocation.List
 
 	handlers   dispatch.Handlers
 	registered []domain.Registered // the domains whose files name a handler
 
-	// withholds delays grants and exclusive jobs after a start. A new leader does so, and a single broker with a
-	// QUIC listener, because no kernel tells those clients that a crash has ended their leases and reservations.
+	// withholds delays exclusive jobs after a start. A new leader does so, and a single broker with a QUIC
+	// listener, because no kernel tells those clients that a crash has ended their reservations.
 	withholds  bool
 	cleanStops store.CleanStops // nil if nothing is withheld after a start, or the engine keeps no mark
 }
@@ -100,22 +100,17 @@ func newDurable(s *Setup, registry *prometheus.Registry, leases *lease.Domain, t
 	return d
 }
 
-// open loads the domains from an engine. opensAt is that of the setup.
-func (d *durable) open(e store.Engine, opensAt *clock.Instant) error {
+// open loads the domains from an engine, and then more. opensAt is that of the setup.
+func (d *durable) open(e store.Engine, opensAt *clock.Instant, more ...store.Loader) error {
 	loaders := []store.Loader{d.revocations}
 	for _, p := range d.persistent() {
 		loaders = append(loaders, p)
 	}
-	switch {
-	case !d.withholds:
-		return d.store.Open(e, loaders...)
-	case opensAt != nil:
+	if opensAt != nil {
 		d.kv.OpensAt = *opensAt
 		loaders = append(loaders, d.lease.Failover(d.store, *opensAt))
-	default:
-		loaders = append(loaders, d.lease.WithholdAfterCrash(d.store))
 	}
-	if err := d.store.Open(e, loaders...); err != nil {
+	if err := d.store.Open(e, append(loaders, more...)...); err != nil || !d.withholds {
 		return err
 	}
 	d.cleanStops, _ = e.(store.CleanStops)
@@ -171,7 +166,10 @@ func (in *instance) openAlone(engine store.Engine) error {
 	}
 	isQUIC := func(l config.Listener) bool { return l.Transport == config.TransportQUIC }
 	in.withholds = in.withholds || slices.ContainsFunc(in.Config.Listeners, isQUIC)
-	return in.open(engine, in.OpensAt)
+	if in.OpensAt != nil {
+		return in.open(engine, in.OpensAt)
+	}
+	return in.open(engine, nil, in.lease.Restart(in.store))
 }
 
 // Repairs returns the salvage functions of all domains.

@@ -1598,7 +1598,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x7a2ddf3f364b2884n;
+var specFingerprint = 0x8d32767b4460e741n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -4822,14 +4822,14 @@ var Lease = class {
     return this.#held.key.owner;
   }
   /**
-   * A number that grows with every grant of the route within one lifetime of the broker. A resource that refuses smaller
+   * A number that grows with every grant of the route, also across broker restarts. A resource that refuses smaller
    * ones than it has seen is safe from holders that do not know yet that they lost the lease.
    */
   get fencingToken() {
     this.#held.look();
     return this.#held.token;
   }
-  /** Identity of the broker process that granted the lease. Fencing tokens are compared within one lifetime. */
+  /** Identity of the broker process that granted the lease. */
   get brokerLifetime() {
     return this.#held.session.lifetime;
   }

@@ -37,7 +37,6 @@ type rig struct {
 	pin            string
 	address        string
 	refusedAtBound chan string
-	options        []broker.Option // for startBroker
 }
 
 func newRig(t *testing.T) *rig {
@@ -170,7 +169,7 @@ func (r *rig) accept(l *listener) net.Conn {
 func (r *rig) startBroker(c clock.Clock, args ...string) *broker.Broker {
 	loaded, err := config.LoadEmbedded(append(args, "--quic", "localhost:0", "--tcp", "127.0.0.1:0", "--tls-cert", r.cert, "--tls-key", r.key), nil)
 	r.must(err)
-	b, err := broker.Start(r.ctx, loaded, append(r.options, broker.WithQUIC(Listen), broker.WithClock(c))...)
+	b, err := broker.Start(r.ctx, loaded, broker.WithQUIC(Listen), broker.WithClock(c))
 	r.must(err)
 	r.Cleanup(b.Close)
 	r.address = b.Addresses()["quic"]

@@ -23,6 +23,7 @@ steps:
     as: s1
     args: {selector: "$R/*"}
   - restart_broker: b1
+  - advance: {s: 31, only: broker} # it grants nothing while an earlier holder may trust its lease
   - event: {of: l1, ev: lease.lost, where: {reason: disconnected}}
   - event: {of: s1, ev: sub.ended, where: {code: sub.lost, reason: disconnected}}
   - event: {of: c1, ev: client.state, where: {state: reconnecting, reason: conn.lost}}

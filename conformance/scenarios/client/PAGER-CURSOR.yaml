@@ -71,6 +71,7 @@ steps:
     of: p5
     ok: {has_next: true}
   - restart_broker: b1
+  - advance: {s: 31, only: broker} # it grants nothing while an earlier holder may trust its lease
   - settle: all
   - repeat: {times: 8, steps: [{advance: {ms: 500}}]}
   - event: {of: c1, ev: client.state, where: {state: ready, sessions: 4}}

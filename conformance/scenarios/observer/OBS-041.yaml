@@ -43,6 +43,7 @@ steps:
   - cut: c1
   - settle: all
   - restart_broker: b1
+  - advance: {s: 31, only: broker} # it grants nothing while an earlier holder may trust its lease
   - peer: again
   - do: lease.acquire
     on: again

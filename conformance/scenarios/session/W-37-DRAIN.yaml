@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: W-37-DRAIN
-title: a drain stops listening, tells negotiated sessions, lets them work and closes all when the grace ends
+title: a drain stops listening, tells negotiated sessions, closes idle ones that have not negotiated, lets the others work and closes all when the grace ends
 proves: [W-37, W-67, C-26, W-62]
 refuses: [W-37]
 codes: [GOAWAY_SHUTDOWN]
@@ -16,7 +16,15 @@ steps:
     on: p1
     args: {route: $R}
     ok: {held: false}
+  # an open transaction keeps a session that has not negotiated
+  - {do: kv.begin, on: p1, args: {route: "kv://$REALM/q/a", mode: read_only}}
+  - {do: kv.begin, on: late, args: {route: "kv://$REALM/q/a", mode: read_only}}
+  - peer: idle
+    negotiate: false
+  - {do: lease.query, on: idle, args: {route: $R}}
   - drain_broker: b1
+  - closed: idle
+    reason: going_away
   - eventually: {steps: [{peer: refused, fails: dial}]}
   # what is negotiated now gets the rest of the grace
   - send: late

@@ -229,7 +229,7 @@ func (x *Lease) Route() string { return x.key.route }
 // OwnerID returns the logical owner.
 func (x *Lease) OwnerID() string { return x.key.owner }
 
-// FencingToken returns a number that grows with every grant of the route within one lifetime of the broker. A resource
+// FencingToken returns a number that grows with every grant of the route, also across broker restarts. A resource
 // that refuses smaller ones than it has seen is safe from holders that do not know yet that they lost the lease.
 func (x *Lease) FencingToken() uint64 {
 	x.look()
@@ -238,8 +238,7 @@ func (x *Lease) FencingToken() uint64 {
 	return x.token
 }
 
-// BrokerLifetime returns the identity of the broker process that granted the lease. Fencing tokens are compared within
-// one lifetime and start anew with the next.
+// BrokerLifetime returns the identity of the broker process that granted the lease.
 func (x *Lease) BrokerLifetime() string { return x.session.lifetime() }
 
 // Deadline returns when the lease is lost unless it is renewed, on the wall clock as it is now. The clock of WithClock

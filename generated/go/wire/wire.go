@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0x7a2ddf3f364b2884
+	SpecFingerprint uint64 = 0x8d32767b4460e741
 	HelloVersion           = 1
 )
 

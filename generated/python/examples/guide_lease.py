@@ -55,14 +55,11 @@ class Store:
     """Remembers the highest token for each route and rejects lower ones."""
 
     def __init__(self) -> None:
-        self.lifetime = ""  # of the broker whose tokens are compared
         self.tokens: dict[str, int] = {}  # highest token by route
 
-    def write(self, running: str | None, lifetime: str, route: str, token: int, apply: Callable[[], None]) -> bool:
-        """Calls apply unless the writer is outdated. running is the running broker's lifetime, if known."""
-        if running and running != self.lifetime:  # a restarted broker counts from 1 again
-            self.lifetime, self.tokens = running, {}
-        if lifetime != self.lifetime or token < self.tokens.get(route, 0):
+    def write(self, route: str, token: int, apply: Callable[[], None]) -> bool:
+        """Calls apply unless the writer is outdated."""
+        if token < self.tokens.get(route, 0):
             return False
         self.tokens[route] = token
         apply()  # nothing is awaited, so check and write are atomic in one event loop
@@ -72,15 +69,12 @@ class Store:
 def fence() -> None:
     store = Store()
 
-    def attempt(running: str, lifetime: str, token: int) -> None:
-        route = "lease://acme/renderers/1"
-        if not store.write(running, lifetime, route, token, lambda: print("stored", lifetime, token)):
+    def attempt(token: int) -> None:
+        if not store.write("lease://acme/renderers/1", token, lambda: print("stored", token)):
             print("fenced")
 
-    attempt("b1", "b1", 9)
-    attempt("b1", "b1", 7)
-    attempt("b2", "b2", 1)
-    attempt("b2", "b1", 9)
+    for token in (9, 7, 10):
+        attempt(token)
 
 
 async def list_held(client: fitzwire.Client) -> None:

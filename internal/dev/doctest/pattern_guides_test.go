@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -33,8 +34,8 @@ var patternExamples = []struct {
 		"charged for tea,cups\nshipped label-tea, label-cups\nthe order is completed\nthe last job is blocked\n"},
 	{"job", "docs/guides/job-order.md", "1 ready, 2 blocked\nduplicate: false\nduplicate: true\ncompleted exports/42.csv\n" +
 		"cancelled 1 delayed\nthe other customer: completed\na payment is dead\n"},
-	{"lease", leaseGuide, "writing with token 1\nwriting with token 2\nwriting with token 3\n" +
-		"stored b1 9\nfenced\nstored b2 1\nfenced\n" +
+	{"lease", leaseGuide, strings.Repeat("writing with token N\n", 3) +
+		"stored 9\nfenced\nstored 10\n" +
 		"lease://acme/renderers/1 ada\nada holds it, with 0 waiting\nlease://acme/renderers/3 is held by ada\n" +
 		"starting over with 0\nlease://acme/renderers/2 is held\nstop working: client_closed\n"},
 	{"message", "docs/guides/queues.md", "delayed\nworking on tea\nworking on gravel\n"},
@@ -58,7 +59,7 @@ var goPatternExamples = map[string]string{
 	"job":        "duplicate: false\nduplicate: true\n",
 	"notice":     "only other members hear it on notice://acme/cache/**\n",
 	"outbox":     "100 stored\n",
-	"lease": "working on a shard\nstored b1 7\nstored b1 9\nfenced\nstored b2 1\nfenced\n" +
+	"lease": "working on a shard\nstored 9\nfenced\nstored 10\n" +
 		"lease://acme/renderers/1 ada\nada holds it, with 0 waiting\nlease://acme/renderers/3 is held by ada\n",
 }
 
@@ -83,6 +84,9 @@ func TestGoPatternExamples(t *testing.T) {
 	}
 }
 
+// fencingToken matches a broker's fencing token in an example's output. It depends on the time.
+var fencingToken = regexp.MustCompile(`token \d{16}\b`)
+
 // testPatternExamples runs each example of a language against an empty broker with a disk.
 func testPatternExamples(t *testing.T, l *languages.Language) {
 	fold := func(text string) string { return strings.ToLower(strings.ReplaceAll(text, "_", "")) }
@@ -95,7 +99,8 @@ func testPatternExamples(t *testing.T, l *languages.Language) {
 			}
 			ctx, stop := context.WithTimeout(t.Context(), toolTimeout)
 			defer stop()
-			if got := runProgram(ctx, t, exampleCommand(l, example.name), env...); fold(got) != fold(example.prints) {
+			got := fencingToken.ReplaceAllString(runProgram(ctx, t, exampleCommand(l, example.name), env...), "token N")
+			if fold(got) != fold(example.prints) {
 				t.Errorf("printed\n%s\nwant\n%s", got, example.prints)
 			}
 		})

@@ -53,16 +53,11 @@ async function awaitLoss(lease: Lease): Promise<void> {
 
 /** Remembers the highest token for each route and rejects lower ones. */
 class Store {
-  #lifetime = ''; // of the broker whose tokens are compared
   #tokens = new Map<string, bigint>(); // highest token by route
 
-  /** Calls apply unless the writer is outdated. running is the running broker's lifetime, if known. */
-  write(running: string | undefined, lifetime: string, route: string, token: bigint, apply: () => void): boolean {
-    if (running && running !== this.#lifetime) {
-      this.#lifetime = running;
-      this.#tokens.clear(); // a restarted broker counts from 1 again
-    }
-    if (lifetime !== this.#lifetime || token < (this.#tokens.get(route) ?? 0n)) return false;
+  /** Calls apply unless the writer is outdated. */
+  write(route: string, token: bigint, apply: () => void): boolean {
+    if (token < (this.#tokens.get(route) ?? 0n)) return false;
     this.#tokens.set(route, token);
     apply(); // synchronous, so check and write are atomic
     return true;
@@ -71,14 +66,9 @@ class Store {
 
 function fence(): void {
   const store = new Store();
-  const write = (running: string, lifetime: string, token: bigint) => {
-    const apply = () => console.log('stored', lifetime, `${token}`);
-    if (!store.write(running, lifetime, 'lease://acme/renderers/1', token, apply)) console.log('fenced');
-  };
-  write('b1', 'b1', 9n);
-  write('b1', 'b1', 7n);
-  write('b2', 'b2', 1n);
-  write('b2', 'b1', 9n);
+  for (const token of [9n, 7n, 10n]) {
+    if (!store.write('lease://acme/renderers/1', token, () => console.log(`stored ${token}`))) console.log('fenced');
+  }
 }
 
 async function list(): Promise<void> {

@@ -28,7 +28,7 @@ func TestCheckHandles(t *testing.T) {
 		want    string // part of the error; empty: there is none
 		handles []handle
 	}{
-		{"one after the other", "", []handle{held(3, "a", 2, 3*s, 4*s), held(2, "a", 1, 1*s, 2*s), held(2, "b", 1, 6*s, 7*s)}},
+		{"one after the other", "", []handle{held(3, "a", 2, 3*s, 4*s), held(2, "a", 1, 1*s, 2*s), held(2, "b", 3, 6*s, 7*s)}},
 		{"two live handles", "two live handles for 1s", []handle{held(3, "a", 1, 1*s, 3*s), held(4, "a", 2, 2*s, 4*s)}},
 		{"one that outlives the next", "two live handles for 1s",
 			[]handle{held(3, "a", 1, 1*s, 9*s), held(4, "a", 2, 2*s, 3*s), held(3, "a", 3, 4*s, 5*s)}},
@@ -36,7 +36,8 @@ func TestCheckHandles(t *testing.T) {
 		{"a smaller fencing token", "fencing token 1 after 2",
 			[]handle{held(3, "a", 2, 1*s, 2*s), held(4, "b", 1, 3*s, 4*s), held(3, "a", 1, 5*s, 6*s)}},
 		{"a restart, and nobody is cut off", "two live handles for 1s", []handle{held(3, "a", 1, 1*s, 7*s), held(4, "b", 1, 6*s, 8*s)}},
-		{"a restart, and the holder is cut off", "", []handle{held(2, "a", 1, 1*s, 14*s), held(3, "b", 1, 6*s, 15*s)}},
+		{"a restart, and the holder is cut off", "two live handles for 8s", []handle{held(2, "a", 1, 1*s, 14*s), held(3, "b", 2, 6*s, 15*s)}},
+		{"a smaller fencing token after a restart", "fencing token 1 after 2", []handle{held(3, "a", 2, 1*s, 2*s), held(4, "b", 1, 3*s, 4*s)}},
 		{"beyond the local deadline", "held 1s beyond the local deadline", []handle{held(2, "a", 1, 1*s, 15*s)}},
 		{"cut off, and no restart", "two live handles for 1s", []handle{held(2, "a", 1, 1*s, 14*s), held(3, "a", 2, 13*s, 15*s)}},
 		{"a later lease of who was cut off", "two live handles for 1s", []handle{held(2, "a", 1, 6*s, 8*s), held(3, "b", 1, 7*s, 15*s)}},

@@ -34,9 +34,8 @@ func (g gap) concerns(h handle) bool { return g.at > 0 && h.worker == g.worker &
 // deadline is when the last lease ends locally that was renewed before the gap (L-95).
 func (g gap) deadline() time.Duration { return g.at + ttl - ttl/fitz.DefaultLostMarginFraction }
 
-// checkHandles returns an error for everything that must not happen to the holders of a route: within one lifetime of the broker two live
-// handles, or a fencing token that does not grow; across a restart a holder that still believes in its lease and is not cut off, or is and
-// believes in it beyond its local deadline.
+// checkHandles returns an error for everything that must not happen to the holders of a route, also across a restart: two live
+// handles, a fencing token that does not grow, or a holder that is cut off and believes in its lease beyond its local deadline.
 func checkHandles(handles []handle, cut gap) error {
 	slices.SortFunc(handles, func(a, b handle) int { return cmp.Compare(a.From, b.From) })
 	earlier := map[string][]handle{}
@@ -46,11 +45,10 @@ func checkHandles(handles []handle, cut gap) error {
 			errs = append(errs, fmt.Errorf("%s: held %v beyond the local deadline", h.Route, h.Until-cut.deadline()))
 		}
 		for _, e := range earlier[h.Route] {
-			same := e.Lifetime == h.Lifetime
-			if same && e.Fence >= h.Fence {
+			if e.Fence >= h.Fence {
 				errs = append(errs, fmt.Errorf("%s: fencing token %d after %d", h.Route, h.Fence, e.Fence))
 			}
-			if e.Until >= h.From && (same || !cut.concerns(e)) {
+			if e.Until >= h.From {
 				errs = append(errs, fmt.Errorf("%s: two live handles for %v", h.Route, min(e.Until, h.Until)-h.From))
 			}
 		}

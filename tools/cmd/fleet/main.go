@@ -31,8 +31,8 @@
 //   - every client is ready, every route is held and every observer agrees with a listing, also after half of the
 //     workers have closed and their rivals have taken over;
 //   - the broker retains no client state once the last client has closed;
-//   - within one broker lifetime no route had two live handles and its fencing tokens only grew. Across a restart,
-//     only black-holed holders still trusted their leases, and not beyond their local deadline.
+//   - no route had two live handles and its fencing tokens only grew, also across a restart. Black-holed holders did
+//     not trust their leases beyond their local deadline.
 //
 // # Workers
 //

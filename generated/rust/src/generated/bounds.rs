@@ -479,6 +479,9 @@ pub const LEASE_LIST_EXAMINED_MAX: u64 = 10000;
 /// Ms, per page.
 pub const LEASE_LIST_SLICE_MS: u64 = 5;
 
+/// Ms, per write of a single broker that a grant waits for.
+pub const LEASE_STORE_WAIT_MS: u64 = 2000;
+
 /// Retained snapshots, per session.
 pub const LEASE_SNAPSHOTS_PER_SESSION_MAX: u64 = 64;
 

@@ -480,6 +480,9 @@ export const leaseListExaminedMax = 10000;
 /** Ms, per page. */
 export const leaseListSliceMs = 5;
 
+/** Ms, per write of a single broker that a grant waits for. */
+export const leaseStoreWaitMs = 2000;
+
 /** Retained snapshots, per session. */
 export const leaseSnapshotsPerSessionMax = 64;
 

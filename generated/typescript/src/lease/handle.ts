@@ -154,7 +154,7 @@ export class Lease implements AsyncDisposable {
   }
 
   /**
-   * A number that grows with every grant of the route within one lifetime of the broker. A resource that refuses smaller
+   * A number that grows with every grant of the route, also across broker restarts. A resource that refuses smaller
    * ones than it has seen is safe from holders that do not know yet that they lost the lease.
    */
   get fencingToken(): bigint {
@@ -162,7 +162,7 @@ export class Lease implements AsyncDisposable {
     return this.#held.token;
   }
 
-  /** Identity of the broker process that granted the lease. Fencing tokens are compared within one lifetime. */
+  /** Identity of the broker process that granted the lease. */
   get brokerLifetime(): string {
     return this.#held.session.lifetime;
   }

@@ -89,19 +89,13 @@ internal static class Leases
     private sealed class Store
     {
         private readonly Dictionary<string, ulong> tokens = []; // highest token by route
-        private string current = ""; // lifetime of the broker whose tokens are compared
 
-        /// <summary>Calls apply unless the writer is outdated. running is the broker's lifetime, if known.</summary>
-        public bool Write(string? running, string lifetime, string route, ulong token, Action apply)
+        /// <summary>Calls apply unless the writer is outdated.</summary>
+        public bool Write(string route, ulong token, Action apply)
         {
             lock (tokens) // check and write are atomic
             {
-                if (!string.IsNullOrEmpty(running) && running != current)
-                {
-                    current = running;
-                    tokens.Clear(); // a restarted broker counts from 1 again
-                }
-                if (lifetime != current || token < tokens.GetValueOrDefault(route)) return false;
+                if (token < tokens.GetValueOrDefault(route)) return false;
                 tokens[route] = token;
                 apply();
                 return true;
@@ -112,11 +106,11 @@ internal static class Leases
     private static void Fence()
     {
         var store = new Store();
-        (string, string, ulong)[] writes = [("b1", "b1", 9), ("b1", "b1", 7), ("b2", "b2", 1), ("b2", "b1", 9)];
-        foreach ((string running, string lifetime, ulong token) in writes)
+        ulong[] writes = [9, 7, 10];
+        foreach (ulong token in writes)
         {
-            void Apply() => Console.WriteLine($"stored {lifetime} {token}");
-            if (!store.Write(running, lifetime, "lease://acme/renderers/1", token, Apply)) Console.WriteLine("fenced");
+            void Apply() => Console.WriteLine($"stored {token}");
+            if (!store.Write("lease://acme/renderers/1", token, Apply)) Console.WriteLine("fenced");
         }
     }
 

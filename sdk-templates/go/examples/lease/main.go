@@ -73,42 +73,30 @@ func takeAny(ctx context.Context, client *fitz.Client, work func(context.Context
 
 // Store remembers the highest token for each route and rejects lower ones.
 type Store struct {
-	mu       sync.Mutex
-	lifetime string            // of the broker whose tokens are compared
-	tokens   map[string]uint64 // highest token by route
-
-	Running func() string // lifetime of the running broker; empty while it is not known
+	mu     sync.Mutex
+	tokens map[string]uint64 // highest token by route
 }
 
 // ErrFenced is returned to an outdated holder.
 var ErrFenced = errors.New("fenced: not the latest holder")
 
 // Write calls apply unless the writer is outdated. Check and write are atomic.
-func (s *Store) Write(lifetime, route string, token uint64, apply func() error) error {
+func (s *Store) Write(route string, token uint64, apply func() error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if running := s.Running(); running != "" && running != s.lifetime { // a restarted broker counts from 1 again
-		s.lifetime, s.tokens = running, map[string]uint64{}
-	}
-	if lifetime != s.lifetime || token < s.tokens[route] {
+	if token < s.tokens[route] {
 		return ErrFenced
 	}
 	s.tokens[route] = token
 	return apply()
 }
 
-// fence writes to a Store before and after a broker restart. A service would take the running broker's lifetime from
-// its client's status, and the writer's lifetime and token from its lease.
+// fence writes to a Store. A service would take the token from its lease.
 func fence() {
-	var running string
-	store := &Store{Running: func() string { return running }}
-	for _, write := range []struct {
-		running, lifetime string
-		token             uint64
-	}{{"b1", "b1", 7}, {"b1", "b1", 9}, {"b1", "b1", 7}, {"b2", "b2", 1}, {"b2", "b1", 9}} {
-		running = write.running
-		err := store.Write(write.lifetime, "lease://acme/renderers/1", write.token, func() error {
-			fmt.Println("stored", write.lifetime, write.token)
+	store := &Store{tokens: map[string]uint64{}}
+	for _, token := range []uint64{9, 7, 10} {
+		err := store.Write("lease://acme/renderers/1", token, func() error {
+			fmt.Println("stored", token)
 			return nil
 		})
 		if errors.Is(err, ErrFenced) {

@@ -85,18 +85,13 @@ async fn await_loss(lease: &Lease) {
 /// Remembers the highest token for each route and rejects lower ones.
 #[derive(Default)]
 struct Store {
-    lifetime: String,             // of the broker whose tokens are compared
     tokens: HashMap<String, u64>, // highest token by route
 }
 
 impl Store {
-    /// Calls `apply` unless the writer is outdated. `running` is the running broker's lifetime, if known.
-    fn write(&mut self, running: Option<&str>, lifetime: &str, route: &str, token: u64, apply: impl FnOnce()) -> bool {
-        if let Some(running) = running.filter(|running| *running != self.lifetime) {
-            self.lifetime = running.into();
-            self.tokens.clear(); // a restarted broker counts from 1 again
-        }
-        if lifetime != self.lifetime || self.tokens.get(route).is_some_and(|highest| token < *highest) {
+    /// Calls `apply` unless the writer is outdated.
+    fn write(&mut self, route: &str, token: u64, apply: impl FnOnce()) -> bool {
+        if self.tokens.get(route).is_some_and(|highest| token < *highest) {
             return false;
         }
         self.tokens.insert(route.into(), token);
@@ -107,9 +102,8 @@ impl Store {
 
 fn fence() {
     let mut store = Store::default();
-    for (running, lifetime, token) in [("b1", "b1", 9), ("b1", "b1", 7), ("b2", "b2", 1), ("b2", "b1", 9)] {
-        let apply = || println!("stored {lifetime} {token}");
-        if !store.write(Some(running), lifetime, "lease://acme/renderers/1", token, apply) {
+    for token in [9, 7, 10] {
+        if !store.write("lease://acme/renderers/1", token, || println!("stored {token}")) {
             println!("fenced");
         }
     }

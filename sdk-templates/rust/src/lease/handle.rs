@@ -193,14 +193,14 @@ impl Lease {
         &self.0.held.key.owner
     }
 
-    /// A number that grows with every grant of the route within one lifetime of the broker. A resource that refuses
+    /// A number that grows with every grant of the route, also across broker restarts. A resource that refuses
     /// smaller ones than it has seen is safe from holders that do not know yet that they lost the lease.
     #[must_use]
     pub fn fencing_token(&self) -> u64 {
         self.0.held.token()
     }
 
-    /// Identity of the broker process that granted the lease. Fencing tokens are compared within one lifetime.
+    /// Identity of the broker process that granted the lease.
     #[must_use]
     pub fn broker_lifetime(&self) -> &str {
         &self.0.held.session.lifetime

@@ -491,6 +491,9 @@ internal static class Bounds
     /// <summary>Ms, per page.</summary>
     public const int LeaseListSliceMs = 5;
 
+    /// <summary>Ms, per write of a single broker that a grant waits for.</summary>
+    public const int LeaseStoreWaitMs = 2000;
+
     /// <summary>Retained snapshots, per session.</summary>
     public const int LeaseSnapshotsPerSessionMax = 64;
 

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x7a2ddf3f364b2884;
+    public const ulong SpecFingerprint = 0x8d32767b4460e741;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

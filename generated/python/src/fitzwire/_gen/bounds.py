@@ -484,6 +484,9 @@ LEASE_LIST_EXAMINED_MAX: Final = 10000
 LEASE_LIST_SLICE_MS: Final = 5
 """Ms, per page."""
 
+LEASE_STORE_WAIT_MS: Final = 2000
+"""Ms, per write of a single broker that a grant waits for."""
+
 LEASE_SNAPSHOTS_PER_SESSION_MAX: Final = 64
 """Retained snapshots, per session."""
 

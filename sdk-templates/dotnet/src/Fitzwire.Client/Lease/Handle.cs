@@ -33,13 +33,13 @@ public class Lease : IAsyncDisposable
     public virtual string OwnerId => Held.Key.Owner;
 
     /// <summary>
-    /// A number that grows with every grant of the route within one lifetime of the broker. A resource that refuses
+    /// A number that grows with every grant of the route, also across broker restarts. A resource that refuses
     /// smaller ones than it has seen is safe from holders that do not know yet that they lost the lease.
     /// </summary>
     public virtual ulong FencingToken => Look(held => held.Token);
 
     /// <summary>
-    /// Identity of the broker process that granted the lease. Fencing tokens are compared within one lifetime.
+    /// Identity of the broker process that granted the lease.
     /// </summary>
     public virtual string BrokerLifetime => Held.Session.Lifetime;
 

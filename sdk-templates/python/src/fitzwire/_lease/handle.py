@@ -184,7 +184,7 @@ class Lease(TenureHandle[LeaseLost]):
 
     @property
     def fencing_token(self) -> int:
-        """A number that grows with every grant of the route within one lifetime of the broker.
+        """A number that grows with every grant of the route, also across broker restarts.
 
         A resource that refuses smaller ones than it has seen is safe from holders that do not know yet that they lost
         the lease.
@@ -194,7 +194,7 @@ class Lease(TenureHandle[LeaseLost]):
 
     @property
     def broker_lifetime(self) -> str:
-        """Identity of the broker process that granted the lease. Fencing tokens are compared within one lifetime."""
+        """Identity of the broker process that granted the lease."""
         return self._held.session.lifetime
 
     async def extend(self, ttl: Seconds | timedelta) -> None:

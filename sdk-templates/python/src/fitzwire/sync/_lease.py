@@ -33,7 +33,7 @@ class Lease(TenureHandle[fitzwire.Lease, LeaseLost]):
 
     @property
     def fencing_token(self) -> int:
-        """A number that grows with every grant of the route within one lifetime of the broker."""
+        """A number that grows with every grant of the route, also across broker restarts."""
         return self._loop.get(lambda: self._inner.fencing_token)
 
     @property

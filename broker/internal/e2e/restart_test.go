@@ -1,0 +1,226 @@
+package e2e_test
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/broker"
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/internal/rawclient"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+func newRestarts(t *testing.T) *succession {
+	s := &succession{T: t, single: true, data: store.Memory(1 << 30)}
+	s.lead(successionStart)
+	return s
+}
+
+// copyOfData returns the rows as a backup would hold them.
+func (s *succession) copyOfData() store.Engine {
+	var rows store.Batch
+	err := s.data.Scan([]byte{1}, []byte{0xff}, false, func(key, value []byte) bool {
+		rows.Set(slices.Clone(key), slices.Clone(value))
+		return true
+	})
+	copied := store.Memory(1 << 30)
+	if err != nil || copied.Apply([]store.Batch{rows}, true) != nil {
+		s.Fatal("the data was not copied:", err)
+	}
+	return copied
+}
+
+// drain begins an orderly stop, and returns once the broker waits for its clients.
+func (s *succession) drain() (stopped <-chan struct{}) {
+	witness, done, b := s.connect(true), make(chan struct{}), s.Broker
+	witness.Sync(1)
+	go func() {
+		defer close(done)
+		b.Shutdown(s.Context())
+	}()
+	witness.Expect(0, wire.TypeGoaway)
+	_ = witness.Conn.Close()
+	return done
+}
+
+// look lets the draining broker look at its sessions once.
+func (s *succession) look() {
+	s.settle()
+	s.clock.Advance(100 * time.Millisecond)
+}
+
+// L-49: no sequence of restarts, crashes, restores and clocks that go back lowers a token. A restore relies on the clock.
+func TestFencingTokensNeverFall(t *testing.T) {
+	for seed := range uint64(8) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		s := newRestarts(t)
+		backups, latest, last := []store.Engine{s.copyOfData()}, successionStart, uint64(0)
+		for step := range 12 {
+			s.advance(2 * time.Second) // the horizon has passed
+			c := s.connect(true)
+			for range random.IntN(4) {
+				token := s.hold(c, 1)
+				if token <= last || token >= 1<<53 {
+					t.Fatalf("seed %d, step %d: the token %d follows %d", seed, step, token, last)
+				}
+				last = token
+				s.advance(time.Second)
+			}
+			backups = append(backups, s.copyOfData())
+			if s.clock.Wall().After(latest) {
+				latest = s.clock.Wall()
+			}
+			latest = latest.Add(time.Second) // the time that has really passed
+			wall := latest.Add(-time.Duration(random.IntN(2)) * time.Duration(random.Int64N(int64(24*time.Hour))))
+			switch random.IntN(3) {
+			case 0:
+				s.hangUp()
+				s.Close()
+				s.lead(wall)
+			case 1:
+				s.crash(wall)
+			default:
+				s.data = backups[random.IntN(len(backups))]
+				s.crash(latest)
+				s.advance(2 * time.Second)
+				if token := s.hold(s.connect(true), 1); token > last {
+					last = token
+				} else {
+					t.Fatalf("seed %d, step %d: after a restore the token %d follows %d", seed, step, token, last)
+				}
+			}
+		}
+		s.hangUp()
+		s.Close()
+	}
+}
+
+// L-49: a clock that is centuries ahead does not use the tokens up.
+func TestFencingTokensStayExactInJSON(t *testing.T) {
+	s := newRestarts(t)
+	s.crash(time.Date(2261, 1, 1, 0, 0, 0, 0, time.UTC))
+	if token := s.hold(s.connect(true), 1); token >= 1<<53 {
+		t.Errorf("token %d", token)
+	}
+}
+
+// L-03: after a crash a single broker grants nothing while a holder may trust its lease, and at once if there was none.
+func TestCrashGivesNoLeaseTwoHolders(t *testing.T) {
+	s := newRestarts(t)
+	s.crash(successionStart)
+	s.hold(s.connect(true), 3)
+	s.crash(successionStart)
+	s.advance(3*time.Second - takeover)
+	s.expectWithheld()
+	s.advance(60 * time.Millisecond)
+	s.hold(s.connect(true), 3)
+}
+
+// W-37: a client that gets no GOAWAY does not keep the broker for the grace period, nor the next one from granting.
+func TestRestartIsQuickWithAClientThatHasNotNegotiated(t *testing.T) {
+	s := newRestarts(t)
+	holder, waiter := s.connect(false), s.connect(false)
+	s.hold(holder, 60)
+	waiter.Request(1, wire.TypeQueueReserve, reserveFrom(jobQueue, 30))
+	stopped := s.drain()
+	s.look()
+	for _, c := range []*rawclient.Client{holder, waiter} {
+		c.ExpectClose(wire.CloseGoingAway)
+		_ = c.Conn.Close()
+	}
+	<-stopped
+	s.lead(successionStart)
+	s.hold(s.connect(false), 60)
+}
+
+// W-37: such a client may finish what it has begun. If the broker is killed meanwhile, leases whose holders have left do not wait.
+func TestDrainWaitsForUnfinishedWorkAndClearsHorizonsMeanwhile(t *testing.T) {
+	s := newRestarts(t)
+	holder, writer, consumer, worker, caller := s.connect(false), s.connect(false), s.connect(false), s.connect(false), s.connect(false)
+	s.hold(holder, 60)
+	requestOnce(writer, wire.TypeKVBegin, &wire.KVBeginRequest{Route: "kv://r/a/k", Mode: wire.KVTxModeReadWrite})
+	enqueueCopies(t, consumer, 1, wire.QueueEnqueueRequest{Route: jobQueue})
+	requestOnce(consumer, wire.TypeQueueReserve, reserveFrom(jobQueue, 0))
+	serveCalls(worker, "rpc://a", 1)
+	caller.Request(0, wire.TypeRPCCall, &wire.RPCCallRequest{Route: "rpc://a"})
+	worker.Expect(0, wire.TypeRPCInvoke)
+
+	stopped := s.drain()
+	s.look()
+	holder.ExpectClose(wire.CloseGoingAway)
+	_ = holder.Conn.Close()
+	eventually(t, "the lease is still held", func() bool { return s.Load().Leases == 0 })
+	s.look()
+	s.settle()
+	s.expectHorizon(0)
+	for _, c := range []*rawclient.Client{writer, consumer, worker, caller} {
+		requestOnce(c, wire.TypeLeaseQuery, &wire.LeaseQueryRequest{Route: route})
+	}
+	s.hangUp()
+	<-stopped
+}
+
+// troubledDisk holds up every write once it hangs, until its context ends.
+type troubledDisk struct {
+	store.Engine
+	hangs, full atomic.Bool
+	writes      atomic.Int64 // since it hangs
+	ctx         context.Context
+}
+
+func (d *troubledDisk) Apply(batches []store.Batch, flush bool) error {
+	if d.hangs.Load() && len(batches) > 0 {
+		d.writes.Add(1)
+		<-d.ctx.Done()
+	}
+	return d.Engine.Apply(batches, flush)
+}
+
+func (d *troubledDisk) Exhausted() bool { return d.full.Load() }
+
+// L-03: a grant waits for its horizon, but not on a full disk, and only once on one that hangs.
+func TestLeasesKeepWorkingOnAFullOrHungDisk(t *testing.T) {
+	disk := &troubledDisk{Engine: store.Memory(1 << 30), ctx: t.Context()}
+	s := &succession{T: t, clock: clock.NewManual(successionStart)}
+	s.Broker = startWith(t, "", []broker.Option{
+		broker.WithClock(s.clock), broker.WithDisk(func() (store.Engine, error) { return disk, nil }),
+	})
+	t.Cleanup(s.hangUp)
+	c := s.connect(false)
+	disk.full.Store(true)
+	disk.hangs.Store(true)
+	s.hold(c, 1)
+	if s.settle(); disk.writes.Load() > 0 {
+		t.Fatal("a write waits for space on the full disk")
+	}
+
+	s.advance(time.Second)
+	disk.full.Store(false)
+	before, granted := s.clock.Now(), make(chan struct{})
+	go func() {
+		defer close(granted)
+		c.Request(1, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route, OwnerID: "holder", TTL: 10})
+		_, _ = c.Read()
+	}()
+	eventually(t, "nothing is written once there is space", func() bool { return disk.writes.Load() > 0 })
+	eventually(t, "the grant waits for ever", func() bool {
+		select {
+		case <-granted:
+			return true
+		default:
+			s.clock.Advance(500 * time.Millisecond)
+			return false
+		}
+	})
+	if waited := s.clock.Now().Sub(before); waited < bounds.LeaseStoreWaitMs*time.Millisecond {
+		t.Errorf("the grant has waited only %v for its horizon", waited)
+	}
+	c.Request(2, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route + "2", OwnerID: "holder", TTL: 20})
+	expectGrant(t, c, 2, wire.LeaseGrantKindAcquired)
+}
