@@ -73,7 +73,8 @@ internal static partial class Commands
         held.LostToken.Register(() =>
         {
             if (held.Lost is { } lost) call.Emit("kv.lost", Driver.Describe(lost));
-            if (held.Lost?.InnerException is ConnectionClosedException) _ = held.DisposeAsync().AsTask();
+            bool isClosing = held.Lost?.InnerException is ConnectionClosedException or AuthException;
+            if (isClosing) _ = held.DisposeAsync().AsTask();
         });
         return new() { ["version"] = Text(held.Version) };
     }

@@ -1,14 +1,16 @@
 using System.Globalization;
-using System.Net.Sockets;
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Fitzwire.Testing;
 using Fitzwire.Wire;
 
 namespace Fitzwire.Tests;
 
-public class BrokerTests
+public partial class BrokerTests
 {
+    /// <summary>A fencing token above all that a broker grants.</summary>
+    private const ulong NeverGranted = 1UL << 53;
+
     private static readonly string[] Names = ["lease://a/b/1", "lease://a/b/2", "lease://a/c/1"];
     private static readonly string[] Selectors = ["lease://a/b/*", "lease://**", "lease://a/c/1"];
 
@@ -91,7 +93,8 @@ public class BrokerTests
             string selector = Selectors[chance.Next(Selectors.Length)];
             string owner = $"w{chance.Next(2)}";
             ulong ttl = (ulong)(1 + chance.Next(chance.One(2) ? 3 : 30));
-            ulong token = chance.One(8) ? 1 : _tokens.GetValueOrDefault($"{route} {owner}", 7UL);
+            ulong oldest = _tokens.Values.Append(NeverGranted).Min();
+            ulong token = chance.One(8) ? oldest : _tokens.GetValueOrDefault($"{route} {owner}", NeverGranted);
             switch (chance.Next(12))
             {
                 case < 4:
@@ -173,25 +176,26 @@ public class BrokerTests
             }
             await actor.ReopenAsync();
         }
-        return [.. peers.Select(peer => string.Join('\n', peer.Log))];
+        return WithRankedTokens([.. peers.Select(peer => string.Join('\n', peer.Log))]);
     }
+
+    /// <summary>Replaces each fencing token by its rank, because brokers start at different tokens.</summary>
+    private static string[] WithRankedTokens(string[] logs)
+    {
+        List<ulong> tokens = [.. logs.SelectMany(log => FencingToken().Matches(log)).Select(Parse).Distinct().Order()];
+        return [.. logs.Select(log => FencingToken().Replace(log, token => $"#{tokens.IndexOf(Parse(token))}"))];
+
+        static ulong Parse(Match token) => ulong.Parse(token.Value, CultureInfo.InvariantCulture);
+    }
+
+    [GeneratedRegex("""(?<=Token( = |":))[0-9]+""")]
+    private static partial Regex FencingToken();
 
     private static async Task<string[]> PlayRealAsync(int seed)
     {
         using var broker = new RealBroker("fitzd-test");
-        using var control = new TcpClient("127.0.0.1", broker.Port("control")) { NoDelay = true };
-        using var answers = new StreamReader(control.GetStream());
-        var began = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
-        var side = new Side(Network.Dial(null), broker.Port("tcp"), PassAsync, began);
+        var side = new Side(Network.Dial(null), broker.Port("tcp"), broker.AdvanceAsync, RealBroker.Began);
         return await new Loop().Do(() => PlayAsync(side, new(seed)));
-
-        async Task PassAsync(TimeSpan time)
-        {
-            var advance = new JsonObject { ["do"] = "advance", ["ms"] = time.TotalMilliseconds };
-            byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(advance), (byte)'\n'];
-            await control.GetStream().WriteAsync(line);
-            Assert.Equal("", JsonNode.Parse((await answers.ReadLineAsync())!)!.Text("error"));
-        }
     }
 
     [Fact]

@@ -64,7 +64,7 @@ public class LeaseTests
         private readonly CancellationTokenSource _end = new();
         // Until the client has seen their end.
         private readonly HashSet<(Lease Lease, CancellationToken Lost)> _handles = [];
-        private readonly HashSet<string> _tokens = [];
+        private readonly HashSet<ulong> _tokens = [];
         private double _slowest = 50;
         private Lease? _rival;
 
@@ -104,8 +104,7 @@ public class LeaseTests
 
         /// <summary>Notes a new handle. No other one may have its token.</summary>
         private void Granted(Lease lease) =>
-            Assert.True(
-                _tokens.Add($"{lease.BrokerLifetime} {lease.FencingToken}"), "two handles with one fencing token");
+            Assert.True(_tokens.Add(lease.FencingToken), "two handles with one fencing token");
 
         private bool LooksHeld => _handles.Any(handle => !handle.Lost.IsCancellationRequested);
 

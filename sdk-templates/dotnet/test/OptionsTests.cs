@@ -11,25 +11,6 @@ public sealed class OptionsTests : IDisposable
 
     public void Dispose() => File.Delete(_file);
 
-    /// <summary>Notes the token of each session, and lets the next one begin with another file.</summary>
-    private sealed class Noted(Transport inner, Action<string> note) : Transport
-    {
-        public override ValueTask SendAsync(IReadOnlyList<byte[]> messages)
-        {
-            foreach (WireRecord record in messages.SelectMany(one => WireRecord.Split(one, Bounds.RecordsPerFrameMax)))
-            {
-                if (record.Type == Messages.Connect.Type) note(Messages.Connect.Decode(record.Value).Token);
-            }
-            return inner.SendAsync(messages);
-        }
-
-        public override ValueTask<ReadOnlyMemory<byte>> ReceiveAsync() => inner.ReceiveAsync();
-
-        public override ValueTask LeaveAsync() => inner.LeaveAsync();
-
-        public override void Close() => inner.Close();
-    }
-
     [Fact]
     public async Task ATokenFileIsReadForEachSession()
     {
@@ -37,9 +18,10 @@ public sealed class OptionsTests : IDisposable
         var broker = new TestBroker();
         var tokens = new List<string>();
         FitzClientOptions options = broker.Serve(new() { TokenFile = _file });
-        Dial dial = options.Dial!;
-        options.Dial = async (address, maxFrame, cancellationToken) =>
-            new Noted(await dial(address, maxFrame, cancellationToken), tokens.Add);
+        Noted.Dial(options, options.Dial!, record =>
+        {
+            if (record.Type == Messages.Connect.Type) tokens.Add(Messages.Connect.Decode(record.Value).Token);
+        });
         await using FitzClient client = await FitzClient.ConnectAsync(options);
         await File.WriteAllTextAsync(_file, "two");
         broker.Cut();

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Net.Sockets;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Fitzwire.Testing;
 
@@ -11,6 +13,7 @@ internal sealed class RealBroker : IDisposable
     private static readonly ConcurrentDictionary<string, string> Built = [];
 
     private readonly BrokerProcess _process;
+    private StreamReader? _control;
 
     /// <summary>Builds fitzd from its source, or fitzd-test, whose clock is moved by hand, and starts it.</summary>
     public RealBroker(string name, params string[] more)
@@ -33,7 +36,20 @@ internal sealed class RealBroker : IDisposable
     /// <summary>The path of fitzd, which is built once for all tests that start it themselves.</summary>
     public static string Binary => Build("fitzd");
 
+    /// <summary>The time of day at which the clock of fitzd-test starts.</summary>
+    public static DateTimeOffset Began { get; } = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
     public JsonNode Addresses { get; }
+
+    /// <summary>Moves the clock of fitzd-test.</summary>
+    public async Task AdvanceAsync(TimeSpan time)
+    {
+        _control ??= new(new TcpClient("127.0.0.1", Port("control")) { NoDelay = true }.GetStream());
+        var advance = new JsonObject { ["do"] = "advance", ["ms"] = time.TotalMilliseconds };
+        byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(advance), (byte)'\n'];
+        await _control.BaseStream.WriteAsync(line);
+        Assert.Equal("", JsonNode.Parse((await _control.ReadLineAsync())!)!.Text("error"));
+    }
 
     /// <summary>Returns the path of a broker, whose build all tests share.</summary>
     private static string Build(string name) =>
@@ -63,5 +79,9 @@ internal sealed class RealBroker : IDisposable
         return output;
     }
 
-    public void Dispose() => _process.Dispose();
+    public void Dispose()
+    {
+        _control?.Dispose();
+        _process.Dispose();
+    }
 }

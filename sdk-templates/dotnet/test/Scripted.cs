@@ -28,6 +28,9 @@ internal sealed class Scripted(ManualTime time) : Transport
     /// <summary>Whether new connections fail.</summary>
     public bool IsDown { get; set; }
 
+    /// <summary>The code with which new connections are rejected. It is also the reason.</summary>
+    public string? Rejects { get; set; }
+
     /// <summary>Whether PING is answered, so that a session outlasts a long wait.</summary>
     public bool Pongs { get; set; }
 
@@ -113,6 +116,12 @@ internal sealed class Scripted(ManualTime time) : Transport
 
     private void Greet()
     {
+        if (Rejects is { } code)
+        {
+            var rejection = new Goaway { GraceMs = 0, Code = Failures.NumberOf(code)!.Value, Reason = code };
+            _received.Writer.TryWrite(Messages.Goaway.Record(rejection));
+            return;
+        }
         const Capability All = Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory
             | Capability.KvScanExclusive | Capability.Jobs | Capability.OneRequest | Capability.Commits
             | Capability.Levels | Capability.Workers | Capability.SessionMetadata;

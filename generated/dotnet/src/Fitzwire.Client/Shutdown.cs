@@ -145,6 +145,7 @@ internal sealed class Shutdown(Engine engine)
             if (engine.Latest is { } last) await last.LeaveAsync(closed);
             await transfers;
             await engine.Running;
+            engine.State<Publisher>().FlushLog();
             engine.SetStatus(ConnState.Closed, closed);
             engine.Telemetry.Close();
             // The process may exit next. With a manual clock, a blocked logger would hold this up forever.
@@ -157,8 +158,17 @@ internal sealed class Shutdown(Engine engine)
     private FitzException RejectNewWork()
     {
         FitzException closed = engine.RejectCalls();
-        foreach (Observer observer in _leases.Observers.ToArray()) observer.Close();
-        foreach (Worker worker in _workers.ToArray()) worker.Close();
+        Exception? failure = engine.Access.Reason;
+        foreach (Observer observer in _leases.Observers.ToArray())
+        {
+            if (failure is null) observer.Close();
+            else observer.Finish(failure);
+        }
+        foreach (Worker worker in _workers.ToArray())
+        {
+            if (failure is null) worker.Close();
+            else worker.Fail(failure);
+        }
         _consumers.IsDraining = true;
         foreach (Consumer consumer in _consumers.Running) consumer.Cancel();
         return closed;

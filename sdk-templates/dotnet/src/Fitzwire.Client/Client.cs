@@ -51,7 +51,9 @@ public sealed record ClientStats
 /// </summary>
 /// <remarks>
 /// Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs
-/// to a session ends with it: leases are lost, and their subscriptions end.
+/// to a session ends with it: leases are lost, and their subscriptions end. If the broker rejects a fixed
+/// <see cref="FitzClientOptions.Token"/> as expired, the client closes, and its calls and workers fail with that
+/// <see cref="AuthException"/>.
 /// </remarks>
 public partial class FitzClient : IAsyncDisposable, IDisposable
 {
@@ -88,6 +90,7 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
         _queue = new(engine);
         _stream = new(engine);
         _schedule = new(engine);
+        engine.Access.Token.OnCancelled(engine.Loop, () => _ = _shutdown.CloseAsync());
     }
 
     internal Engine Engine => _engine ?? throw new NotSupportedException("a client without a connection");
@@ -130,9 +133,9 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// <summary>Opens a client and waits for its first session. It stays connected until it is closed.</summary>
     /// <remarks>
     /// One attempt is made, so that a mistake shows at once; <see cref="FitzClientOptions.WaitForBroker"/> makes more.
-    /// Afterwards the client connects again without end. Throws <see cref="ConfigException"/> for a bad address, option
-    /// or file, <see cref="AuthException"/> when the broker refuses the token, and
-    /// <see cref="ConnectionRefusedException"/> when there is no session.
+    /// Afterwards the client reconnects until it is closed or its fixed JWT has expired. Throws
+    /// <see cref="ConfigException"/> for a bad address, option or file, <see cref="AuthException"/> when the broker
+    /// rejects the JWT, and <see cref="ConnectionRefusedException"/> when there is no session.
     /// </remarks>
     public static async Task<FitzClient> ConnectAsync(
         FitzClientOptions options, CancellationToken cancellationToken = default)
@@ -284,6 +287,9 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
         Engine.Loop.CallAsync(() => _shutdown!.DrainAsync(cancellationToken));
 
+    /// <inheritdoc cref="RpcSessions.Failed"/>
+    internal Task<Exception>? RpcWorkerFailed => _engine?.State<RpcSessions>().Failed.Task;
+
     /// <inheritdoc cref="Shutdown.StopWithHostAsync"/>
     internal async Task StopWithHostAsync(CancellationToken cancellationToken)
     {
@@ -299,8 +305,8 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// </summary>
     /// <remarks>
     /// If a consumer has stopped with an error, it drains the others and throws that error. If the client is closed
-    /// first, it throws <see cref="ConnectionClosedException"/>. It logs a warning if no consumer or worker is running
-    /// when it begins.
+    /// first, it throws <see cref="ConnectionClosedException"/>, or <see cref="AuthException"/> if its fixed JWT has
+    /// expired. It logs a warning if no consumer or worker is running when it begins.
     /// </remarks>
     /// <param name="cancellationToken">Starts the drain like a signal, for example a host's stopping token.</param>
     public virtual Task RunUntilSignalAsync(CancellationToken cancellationToken = default) =>

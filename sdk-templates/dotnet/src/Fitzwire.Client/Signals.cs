@@ -48,7 +48,7 @@ internal static class Signals
             + "a second signal closes"));
         await shutdown.DrainAsync(CancellationToken.None);
         if (failed.IsCompleted) throw await failed;
-        if (closedEarly is not null) throw closedEarly;
+        if ((engine.Access.Reason ?? closedEarly) is { } reason) throw reason;
 
         void Received(PosixSignalContext signal)
         {

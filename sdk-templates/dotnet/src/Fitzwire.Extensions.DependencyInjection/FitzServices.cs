@@ -17,6 +17,8 @@ public static class FitzServices
     /// When the host's services have stopped, functions of <c>Lease.RunAsync</c> that still run are cancelled. They
     /// keep their leases and can use the client until they return, or the host's shutdown timeout is over. So does
     /// a lease or held key whose <c>LostToken</c> has been read, until it is released or for the close timeout.
+    /// When a fixed JWT has expired, the client closes and the health check fails. If the client has a hosted consumer
+    /// or an RPC worker, the host stops, and its <c>RunAsync</c> or <c>StopAsync</c> throws the error.
     /// </remarks>
     public static IServiceCollection AddFitz(
         this IServiceCollection services, Action<FitzClientOptions>? configure = null)
@@ -28,7 +30,7 @@ public static class FitzServices
         if (services.Any(one => !one.IsKeyedService && one.ImplementationType == typeof(Connecting))) return services;
         services.AddSingleton(
             provider => new FitzClient(provider.GetRequiredService<IOptions<FitzClientOptions>>().Value));
-        services.AddHostedService<Connecting>();
+        services.AddHostedService<Connecting>().AddHostedService<RpcWorkerWatch>();
         services.AddHealthChecks().AddCheck<Health>("fitz");
         return services;
     }
@@ -68,7 +70,10 @@ public static class FitzServices
             HealthStatus health = status.State is ConnState.Ready or ConnState.Draining
                 ? HealthStatus.Healthy
                 : context.Registration.FailureStatus;
-            return Task.FromResult(new HealthCheckResult(health, status.State.ToString(), status.Reason));
+            string description = status.Reason is AuthException rejected
+                ? $"{status.State}: the broker rejected the JWT: {rejected.Text}"
+                : status.State.ToString();
+            return Task.FromResult(new HealthCheckResult(health, description, status.Reason));
         }
     }
 }

@@ -40,7 +40,7 @@ internal sealed class PrefixWatch(
         {
             return await PersistAsync(PollAsync).ConfigureAwait(Loop.IsCurrent);
         }
-        catch (ConnectionClosedException error)
+        catch (FitzException error) when (error.IsClose)
         {
             throw Failures.SubscriptionLost(route, SubscriptionLostReason.ClientClosed, 0, error);
         }

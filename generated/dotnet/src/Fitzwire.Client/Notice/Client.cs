@@ -54,7 +54,8 @@ public partial class NoticeClient
     /// </summary>
     /// <remarks>
     /// The body is copied at once. Notices are sent in the order of their calls, and never twice. That of a call which
-    /// fails or is cancelled is not sent.
+    /// fails or is cancelled is not sent. A notice that the broker rejects is logged. If a permission was missing, the
+    /// next publish to that route throws <see cref="UnauthorizedException"/>, unless a flush has reported it.
     /// </remarks>
     public virtual Task PublishAsync(
         string route, ReadOnlyMemory<byte> body, CancellationToken cancellationToken = default) =>

@@ -4,10 +4,12 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>The publishes of a client that wait, and what the next flush reports (N-12, N-13).</summary>
+/// <summary>The publishes of a client that wait, and how their rejections are reported (N-12, N-13, N-19).</summary>
 internal sealed class Publisher(Engine engine) : Service
 {
     private readonly HashSet<Task> _waiting = [];
+    private readonly Reporter _reporter = new(engine);
+    private readonly Dictionary<string, FitzException> _denied = []; // by route, for its next publish
     private List<NoticeRefusal> _refusals = [];
     private Window? _window; // of the last publish
     private long _reported; // of the losses, by a flush
@@ -22,7 +24,11 @@ internal sealed class Publisher(Engine engine) : Service
     public override void Ended(Session session, Exception reason)
     {
         if (session.Window.HasUnconfirmedPublishes) _losses++;
+        if (session == engine.Latest) _denied.Clear();
     }
+
+    /// <summary>Logs the rejections that the log's rate limit has held back.</summary>
+    public void FlushLog() => _reporter.Flush();
 
     public async Task PublishAsync(NoticePublishRequest request, CancellationToken cancellationToken)
     {
@@ -30,6 +36,7 @@ internal sealed class Publisher(Engine engine) : Service
         byte[]? message = null;
         Func<byte[]> make = () => message ?? new WireRecord(Operations.NoticePublish.Type, Encode(request)).Encode();
         message = make();
+        if (_denied.Remove(request.Route, out FitzException? denial)) throw denial;
         Task sent = engine.WaitQueue.SendAsync(message.Length, () => TrySend(make), null, cancellationToken);
         if (engine.SendQueue.MustWait(message.Length)) message = null; // it waits unencoded
         _waiting.Add(sent);
@@ -81,16 +88,23 @@ internal sealed class Publisher(Engine engine) : Service
         }
         List<NoticeRefusal> refusals = _refusals;
         _refusals = [];
+        _denied.Clear();
         return refusals;
     }
 
-    /// <summary>Counts the error frame of a PUBLISH (N-11).</summary>
+    /// <summary>Counts and logs the error frame of a PUBLISH (N-11).</summary>
     public override void Received(Session session, ushort type, ReadOnlyMemory<byte> value)
     {
         Refusal refusal = Refusals.Read(value) ?? throw Failures.Violation("the refusal of a notice");
-        string code = Failures.Refused(Operations.NoticePublish.Type, Operations.NoticePublish.Domain, refusal).Code;
+        FitzException error = Failures.Refused(Operations.NoticePublish.Type, Operations.NoticePublish.Domain, refusal);
+        string code = error.Code;
         string scheme = $"{Routes.Notice.Scheme}://";
         string route = refusal.Message.Split($": {scheme}", 2) is [_, var path] ? scheme + path : "";
+        _reporter.Add(new(FitzTelemetry.NoticeRejectedEvent, route, Error: error), "the broker rejected a notice");
+        if (code == ErrorCodes.NoticeUnauthorized && route != "" && _denied.Count < Bounds.SdkRefusalsMax)
+        {
+            _denied[route] = error;
+        }
         int at = _refusals.FindIndex(other => other.Route == route && other.Code == code);
         if (at < 0) at = Math.Min(_refusals.Count, Bounds.SdkRefusalsMax);
         if (at == _refusals.Count) _refusals.Add(new(at < Bounds.SdkRefusalsMax ? route : "", code, 1));

@@ -32,7 +32,8 @@ public class QueueConsumer : IAsyncDisposable
 
     /// <summary>
     /// Waits until the consumer and its handlers have ended. It throws the error that has ended the consumer, or
-    /// <see cref="ConnectionClosedException"/> when the client was closed; then it waits for no handler.
+    /// <see cref="ConnectionClosedException"/> when the client was closed, or <see cref="AuthException"/> when the
+    /// client's fixed JWT has expired. After the client's end it waits for no handler.
     /// </summary>
     public virtual Task WaitAsync(CancellationToken cancellationToken = default) =>
         _consumer?.Engine.Loop.CallAsync(() => _consumer.WaitAsync(cancellationToken)) ?? Task.CompletedTask;

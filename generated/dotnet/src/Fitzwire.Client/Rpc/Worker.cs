@@ -82,7 +82,8 @@ public class RpcWorker : IAsyncDisposable
 
     /// <summary>
     /// Ends the worker in order: it gets no new calls, and those that it has are finished. When the caller cancels, the
-    /// handlers go on until <see cref="Close"/>. A handler that awaits it waits for itself.
+    /// handlers go on until <see cref="Close"/>. A handler that awaits it waits for itself. It throws
+    /// <see cref="AuthException"/> if the worker has stopped because its client's fixed JWT has expired.
     /// </summary>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
         _worker?.Engine.Loop.CallAsync(() => _worker.DrainAsync(cancellationToken)) ?? Task.CompletedTask;
@@ -93,11 +94,11 @@ public class RpcWorker : IAsyncDisposable
     /// </summary>
     public virtual void Close() => _worker?.Engine.Loop.Do(_worker.Close);
 
-    /// <summary>Is <see cref="DrainAsync"/> without a limit.</summary>
+    /// <summary>Is <see cref="DrainAsync"/> without a limit, and without the exception of an earlier end.</summary>
     public virtual ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
-        return new(DrainAsync());
+        return new(DrainAsync().Quietly());
     }
 }
 
@@ -111,6 +112,7 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
     private RpcSession? _rpc; // of that session
     private Deferred? _idle;
     private bool _closed;
+    private Exception? _failure;
 
     public Engine Engine => engine;
 
@@ -144,7 +146,7 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
         {
             Close();
             cancellationToken.ThrowIfCancellationRequested();
-            if (error is OperationCanceledException) throw Failures.Of(ErrorCodes.ConnClosed, "the client was closed");
+            if (error is OperationCanceledException) throw _failure ?? Engine.ClosedError();
             throw;
         }
         _ = KeepAsync().Quietly(); // it ends by being cancelled
@@ -223,6 +225,7 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
     {
         Stop();
         await engine.Clock.OrCancelled(_drained.Task, cancellationToken);
+        if (_failure is not null) throw _failure;
         if (_session is null) return;
         Task confirmed = _session.Window.ConfirmAsync(engine.Options.RequestTimeout); // the process may end now
         await engine.Clock.OrCancelled(confirmed, cancellationToken);
@@ -241,6 +244,14 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
         _closed = true;
         Stop();
         foreach (Invocation invocation in Running) invocation.Cancel();
+    }
+
+    /// <summary>Closes the worker with an error that its waiters get.</summary>
+    public void Fail(Exception error)
+    {
+        _failure = Failures.Named(FitzTelemetry.RpcServeOperation, pattern, error);
+        engine.State<RpcSessions>().Failed.TrySetResult(_failure);
+        Close();
     }
 
     /// <summary>Ends a worker that has stopped, when no handler runs and no call can be on its way.</summary>

@@ -262,7 +262,7 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
             return await (_follows ? Engine.PersistAsync(Once, cancellationToken) : Once())
                 .ConfigureAwait(Loop.IsCurrent);
         }
-        catch (ConnectionClosedException error) when (_follows)
+        catch (FitzException error) when (_follows && error.IsClose)
         {
             throw Failures.SubscriptionLost(_selector, SubscriptionLostReason.ClientClosed, 0, error);
         }

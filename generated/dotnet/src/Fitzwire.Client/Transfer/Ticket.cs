@@ -4,7 +4,7 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>Authorizes the session for transfers through the main session, which may have outlived its JWT.</summary>
+/// <summary>Authorizes the session for transfers through the main session, without a further JWT.</summary>
 internal static class Ticket
 {
     /// <summary>Opens the session for transfers, with a ticket if the main session issues them (T-53).</summary>

@@ -89,10 +89,10 @@ internal sealed partial class Telemetry
     public Task Warned { get; private set; } = Task.CompletedTask;
 
     /// <summary>
-    /// Logs a warning, to standard error if there is no logger. It is called on the loop and never waits. Warnings have
-    /// their own queue, so that a burst of other reports cannot displace them.
+    /// Logs a warning or an error, to standard error if there is no logger. It is called on the loop and never waits.
+    /// These records have their own queue, so that a burst of other reports cannot displace them.
     /// </summary>
-    public void Warn(FitzEvent happened, string text)
+    public void Warn(FitzEvent happened, string text, LogLevel level = LogLevel.Warning)
     {
         if (Volatile.Read(ref _unwritten) >= Bounds.SdkEventsMax) return;
         Interlocked.Increment(ref _unwritten);
@@ -104,7 +104,7 @@ internal sealed partial class Telemetry
             Activity.Current = null;
             string route = Printable(happened.Route ?? "");
             if (happened.HeldKey is { } key) text += $": {Printable(key)}";
-            if (_logger is not null) LogWarning(_logger, happened.Error, happened.Name, route, text);
+            if (_logger is not null) LogText(_logger, level, happened.Error, happened.Name, route, text);
             else WriteError($"{happened.Name} {route} {text}", happened.Error);
         }
     }
@@ -168,8 +168,9 @@ internal sealed partial class Telemetry
     private static partial void LogHeldKey(
         ILogger logger, LogLevel level, Exception? error, string name, string? route, string key);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Name} {Route} {Text}")]
-    private static partial void LogWarning(ILogger logger, Exception? error, string name, string route, string text);
+    [LoggerMessage(Message = "{Name} {Route} {Text}")]
+    private static partial void LogText(
+        ILogger logger, LogLevel level, Exception? error, string name, string route, string text);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Name} {Route} message {MessageId} attempt {Attempt}")]
     private static partial void LogFailure(

@@ -96,6 +96,9 @@ internal sealed class Engine
     /// <summary>Why no new call begins any more. Null: the client accepts calls.</summary>
     public FitzException? Closed { get; private set; }
 
+    /// <summary>Ends when the broker has rejected a fixed JWT as expired. The client must then close .</summary>
+    public Life Access { get; } = new();
+
     /// <summary>Completed when no session is kept or dialled any more, which follows the end of the life.</summary>
     public Task Running { get; private set; } = Task.CompletedTask;
 
@@ -145,7 +148,7 @@ internal sealed class Engine
             {
                 await RunAsync(await BeginAsync(_ => true));
             }
-            catch (Exception) when (Life.IsOver)
+            catch (Exception) when (Life.IsOver || Access.IsOver)
             {
             }
         }
@@ -153,6 +156,7 @@ internal sealed class Engine
 
     private async Task<Session> BeginAsync(Func<FitzException, bool> goesOn)
     {
+        var outage = new OutageLog(this, _targets.Servers);
         Session session;
         try
         {
@@ -161,7 +165,8 @@ internal sealed class Engine
         catch (FitzException error) when (goesOn(error))
         {
             SetStatus(ConnState.Connecting, error);
-            session = await RedialAsync(error, 0);
+            AttemptFailed(outage, error);
+            session = await RedialAsync(outage, error, 0);
         }
         Use(session);
         return session;
@@ -177,6 +182,7 @@ internal sealed class Engine
             Exception reason = await StayAsync(session);
             Retire(session);
             if (Life.IsOver) return;
+            var outage = new OutageLog(this, _targets.Servers);
             SetStatus(ConnState.Reconnecting, reason);
             await session.LeaveAsync(reason);
             Event(new(FitzTelemetry.ConnectionLostEvent, Error: reason));
@@ -185,9 +191,9 @@ internal sealed class Engine
             previousLifetime = session.Lifetime;
             try
             {
-                session = await RedialAsync(reason, failures);
+                session = await RedialAsync(outage, reason, failures);
             }
-            catch (Exception) when (Life.IsOver)
+            catch (Exception) when (Life.IsOver || Access.IsOver)
             {
                 return;
             }
@@ -223,7 +229,7 @@ internal sealed class Engine
     }
 
     /// <summary>Opens a session after a failure, however many attempts it takes.</summary>
-    private async Task<Session> RedialAsync(Exception reason, int failures)
+    private async Task<Session> RedialAsync(OutageLog outage, Exception reason, int failures)
     {
         for (; ; failures++)
         {
@@ -236,15 +242,35 @@ internal sealed class Engine
             await Clock.Delay(Units.Min(delay, cap > Defaults.RedialMin ? cap : Defaults.RedialMin), Life.Token);
             try
             {
-                return await DialAsync();
+                Session session = await DialAsync();
+                outage.Restored();
+                return session;
             }
             catch (FitzException error) when (!Life.IsOver)
             {
                 reason = error;
                 Event(new(FitzTelemetry.ConnectFailedEvent, Count: failures + 1, Error: error));
                 SetStatus(Status.Latest.State, reason);
+                AttemptFailed(outage, error);
             }
         }
+    }
+
+    /// <summary>Logs a failed attempt to connect. If no later one can succeed, it ends the access and throws.</summary>
+    private void AttemptFailed(OutageLog outage, FitzException error)
+    {
+        if (Closed is not null || Life.IsOver) return; // the program has ended the attempts
+        bool isExpired = error is AuthException { InnerException: FitzException { Code: ErrorCodes.TokenExpired } };
+        if (!isExpired || Options.TokenSource is not null) // a token file is a source too
+        {
+            outage.Failed(error);
+            return;
+        }
+        outage.Expired(error);
+        // Each call that fails with it adds its own operation and route.
+        Closed = error.With(info => info with { Operation = null, Route = null, HasClosedClient = true });
+        Access.End(Closed);
+        throw error;
     }
 
     /// <summary>Tells the broker which sessions are this client's (N-18).</summary>

@@ -23,8 +23,10 @@ public sealed class FitzClientOptions
     public string? Url { get; set; }
 
     /// <summary>
-    /// Token of every session. Tokens are in no exception, log or status of the SDK. Send them over TLS only, unless
-    /// broker and client are on one machine.
+    /// A fixed JWT for every session. When it expires, the broker ends the session and the client closes with an
+    /// <see cref="AuthException"/>. A long-running program needs <see cref="TokenFile"/> or <see cref="TokenSource"/>.
+    /// JWTs are in no exception, log or status of the SDK. Send them over TLS only, unless broker and client are on one
+    /// machine.
     /// </summary>
     public string? Token { get; set; }
 
@@ -36,7 +38,8 @@ public sealed class FitzClientOptions
 
     /// <summary>
     /// Returns the token of the next session, in place of <see cref="Token"/>. It is asked before an attempt to
-    /// connect, never twice at a time, and its token is cancelled after the connect timeout.
+    /// connect and before the session's JWT expires, never twice at a time. Its cancellation token is cancelled after
+    /// the connect timeout.
     /// </summary>
     public Func<CancellationToken, Task<string>>? TokenSource { get; set; }
 
@@ -58,7 +61,7 @@ public sealed class FitzClientOptions
     public FitzTlsOptions? Tls { get; set; }
 
     /// <summary>
-    /// Logs what happens in the background. Without one, problems of consumers and outboxes go to standard error.
+    /// Logs what happens in the background. Without one, warnings and errors go to standard error.
     /// </summary>
     public ILogger? Logger { get; set; }
 

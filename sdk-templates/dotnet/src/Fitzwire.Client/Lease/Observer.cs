@@ -295,7 +295,7 @@ internal sealed class Observer
     }
 
     /// <summary>Ends the observer.</summary>
-    private void Finish(Exception reason)
+    public void Finish(Exception reason)
     {
         if (_life.IsOver) return;
         bool closed = reason is ConnectionClosedException;

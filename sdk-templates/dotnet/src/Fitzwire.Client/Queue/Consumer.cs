@@ -325,7 +325,7 @@ internal sealed class Consumer
     /// <summary>Stops the consumer with an error that its waiters get.</summary>
     public void Fail(FitzException error)
     {
-        if (_failure is null && (_stuck || !_serving.IsOver) && error.Code != ErrorCodes.ConnClosed)
+        if (_failure is null && (_stuck || !_serving.IsOver) && !error.IsClose)
         {
             _failure = Failures.Named(FitzTelemetry.QueueReceiveOperation, Selector, error);
             var failed = new FitzEvent(FitzTelemetry.QueueConsumerFailedEvent, Selector, Error: _failure);

@@ -39,7 +39,7 @@ internal static class ReceivedBodies
             {
                 await reservation.FetchLargeBodyAsync(cancellationToken);
             }
-            catch (FitzException error) when (error.Code != ErrorCodes.ConnClosed)
+            catch (FitzException error) when (!error.IsClose)
             {
                 QueueSettlement outcome = reservation.Settlement(Verdict.Unfetched(error));
                 session.Insist(Operations.QueueSettle, new() { Route = reservation.Route, Settlements = [outcome] });

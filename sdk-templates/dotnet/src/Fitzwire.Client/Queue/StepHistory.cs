@@ -90,7 +90,7 @@ internal sealed class StepHistory(Job job, Reporter reporter)
     public void RequestFailed(string name, Operation operation, Exception error)
     {
         bool isCutShort = job.Working.IsCancellationRequested
-            && error is OperationCanceledException or FitzException { Code: ErrorCodes.ConnClosed };
+            && error is OperationCanceledException or FitzException { IsClose: true };
         if (!IsTransient(error) && !isCutShort) return;
         _interrupted[name] = Failures.Named(operation.Name, job.Reservation.Route, error);
     }

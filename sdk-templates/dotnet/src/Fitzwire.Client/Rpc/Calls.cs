@@ -10,6 +10,9 @@ internal sealed class RpcSessions : Service
     /// <summary>Until their last handler has ended.</summary>
     public HashSet<Worker> Workers { get; } = [];
 
+    /// <summary>Completed with the first error that has stopped a worker.</summary>
+    public Deferred<Exception> Failed { get; } = new();
+
     public override IEnumerable<ushort> PushTypes =>
         [Messages.RpcInvoke.Type, Messages.RpcResponse.Type, Messages.RpcLifecycle.Type];
 

@@ -96,12 +96,13 @@ public sealed class TestBroker
     });
 
     /// <summary>
-    /// Ends the broker and starts another one in its place, which knows nothing of leases or clients before.
+    /// Ends the broker and starts another one in its place, which knows nothing of leases or clients before. Its
+    /// fencing tokens continue to rise.
     /// </summary>
     public void Restart() => Loop.Do(() =>
     {
         _lifetime = RandomHex(16);
-        _domains = new(_clock);
+        _domains = new(_clock) { LastToken = _domains.LastToken };
         Cut(_ => true, "the broker was restarted");
     });
 

@@ -21,7 +21,6 @@ internal sealed partial class TestDomains
     private readonly List<Waiter> _waiters = [];
     private readonly List<Registration> _registrations = [];
     private ulong _revision;
-    private ulong _tokens;
     private ulong _subscriptions;
     private ulong _snapshots;
 
@@ -43,6 +42,9 @@ internal sealed partial class TestDomains
         ServeNotices();
         ServeCalls();
     }
+
+    /// <summary>The highest fencing token so far.</summary>
+    public ulong LastToken { get; set; }
 
     /// <summary>A request that is to be answered: once, or a second time behind a wait in line.</summary>
     private sealed record Asked<TReply>(ITestSession Session, ulong Label, ushort Type, Codec<TReply> Codec)
@@ -188,7 +190,7 @@ internal sealed partial class TestDomains
         (Holding? held, _) = Settle(request.Route);
         if (held is null)
         {
-            Grant(call.Session, request, ++_tokens, [call]);
+            Grant(call.Session, request, ++LastToken, [call]);
         }
         else if (held.Is(call.Session, request.OwnerId))
         {
@@ -213,7 +215,7 @@ internal sealed partial class TestDomains
 
     private Waiter Wait(ITestSession session, LeaseAcquireRequest request, TimeSpan wait)
     {
-        var waiter = new Waiter(session, request, ++_tokens, _clock.Now + wait);
+        var waiter = new Waiter(session, request, ++LastToken, _clock.Now + wait);
         waiter.Timer = _clock.After(wait, () => TimeOut(waiter));
         _waiters.Add(waiter);
         return waiter;
