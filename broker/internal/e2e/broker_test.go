@@ -243,12 +243,17 @@ func TestLeaseVectors(t *testing.T) {
 			}
 		}
 		exchange(lv["LV-10"][0], withNumber(lv["LV-10"][1], 1))
-		exchange(lv["LV-01"][0], withNumber(lv["LV-03"][0], 1))
+		c.Raw(c.Framed(lv["LV-01"][0]))
+		grant := c.Next()
+		token := binary.BigEndian.Uint64(grant[len(grant)-8:])
+		if want := withNumber(lv["LV-03"][0], token); !bytes.Equal(grant, want) {
+			t.Fatalf("got %x\nwant %x", grant, want)
+		}
 		c.Expect(0, wire.TypeLeaseNotify)
 		renew := bytes.Clone(lv["LV-06"][0])
-		binary.BigEndian.PutUint64(renew[len(renew)-16:], 1)
-		exchange(renew, withNumber(lv["LV-07"][0], 1))
-		exchange(withNumber(lv["LV-08"][0], 1), rawclient.Record(wire.TypeLeaseRelease, []byte{0}))
+		binary.BigEndian.PutUint64(renew[len(renew)-16:], token)
+		exchange(renew, withNumber(lv["LV-07"][0], token))
+		exchange(withNumber(lv["LV-08"][0], token), rawclient.Record(wire.TypeLeaseRelease, []byte{0}))
 	})
 }
 

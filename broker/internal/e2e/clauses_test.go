@@ -40,6 +40,8 @@ func TestPipelinedRequestsKeepTheirOrder(t *testing.T) {
 	const n = 200
 	each(t, func(t *testing.T, _ *broker.Broker, dial func() *rawclient.Client) {
 		c := dial()
+		c.Request(0, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: "lease://r/a/first", OwnerID: "w1", TTL: 30})
+		first := expectGrant(t, c, 0, wire.LeaseGrantKindAcquired).FencingToken
 		go func() {
 			var records [][]byte
 			for i := range n {
@@ -52,11 +54,11 @@ func TestPipelinedRequestsKeepTheirOrder(t *testing.T) {
 			}
 			c.Send(records...)
 			c.Send(rawclient.Encode(t, wire.TypeLeaseQuery, &wire.LeaseQueryRequest{Route: "lease://r/a/7"}),
-				rawclient.Encode(t, wire.TypeLeaseRelease, &wire.LeaseReleaseRequest{Route: "lease://r/a/7", OwnerID: "w1", FencingToken: 8}),
+				rawclient.Encode(t, wire.TypeLeaseRelease, &wire.LeaseReleaseRequest{Route: "lease://r/a/7", OwnerID: "w1", FencingToken: first + 8}),
 				rawclient.Encode(t, wire.TypeLeaseQuery, &wire.LeaseQueryRequest{Route: "lease://r/a/7"}))
 		}()
 		for i := range n {
-			if reply := expectGrant(t, c, 0, wire.LeaseGrantKindAcquired); reply.FencingToken != uint64(i+1) {
+			if reply := expectGrant(t, c, 0, wire.LeaseGrantKindAcquired); reply.FencingToken != first+uint64(i+1) {
 				t.Fatalf("reply %d has token %d", i, reply.FencingToken)
 			}
 		}

@@ -182,6 +182,8 @@ func TestStreamPermissions(t *testing.T) {
 func TestRequestsBehindAWaitingOne(t *testing.T) {
 	b := startSlow(t)
 	c := b.negotiated(t)
+	c.Request(0, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route + "0", TTL: 60}) // only the first lease waits for the disk
+	expectGrant(t, c, 0, wire.LeaseGrantKindAcquired)
 	release := holdUp(t, &b.writes)
 	sendCommit(t, c, streamRoute, true, "a", "b")
 	c.Request(0, wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: streamRoute})
