@@ -40,7 +40,7 @@ printAdmin();
 if (process.argv.includes('--tests')) {
   const entryPoints = ['test/*.test.ts', 'test/trace.ts', 'test/pictures.ts'];
   const external = ['playwright-core', 'axe-core'];
-  buildSync({ entryPoints, bundle: true, format: 'esm', platform: 'node', target: 'node20', external, outdir: 'dist' });
+  buildSync({ entryPoints, bundle: true, format: 'esm', platform: 'node', target: 'node26', external, outdir: 'dist' });
 } else if (!process.argv.includes('--compare')) {
   writeFileSync(bundle, script());
 } else if (script() !== readFileSync(bundle, 'utf8')) {

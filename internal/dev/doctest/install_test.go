@@ -30,14 +30,10 @@ type project struct{ heading, create, file, run string }
 
 var projects = map[string]project{
 	languages.Go: {"Go", "go mod init quick", "main.go", "go run ."},
-	"typescript": {
-		"TypeScript", `echo '{"type": "module"}' > package.json`, "main.ts",
-		"npm install typescript @types/node\n" +
-			"npx tsc --strict --target es2022 --module nodenext --lib esnext --types node main.ts\nnode main.js",
-	},
-	"python": {"Python", "python3 -m venv ../venv\n. ../venv/bin/activate", "main.py", "python main.py"},
-	"rust":   {"Rust", "cargo init --vcs none", "src/main.rs", "cargo run"},
-	"dotnet": {".NET", "echo '" + consoleProject + "' > quick.csproj", "Program.cs", "dotnet run"},
+	"typescript": {"TypeScript", `echo '{"type": "module"}' > package.json`, "main.ts", "node main.ts"},
+	"python":     {"Python", "python3 -m venv ../venv\n. ../venv/bin/activate", "main.py", "python main.py"},
+	"rust":       {"Rust", "cargo init --vcs none", "src/main.rs", "cargo run"},
+	"dotnet":     {".NET", "echo '" + consoleProject + "' > quick.csproj", "Program.cs", "dotnet run"},
 }
 
 // The install commands of the manual work outside the checkout, with a git URL of the last commit. TestRelease

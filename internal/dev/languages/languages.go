@@ -69,7 +69,7 @@ var Table = []Language{
 		Example: []string{"go", "run", "./sdk-templates/go/examples/$name"},
 	},
 	{
-		Name: "typescript", Tools: []Tool{{"node", "20"}, {"npm", ""}}, Printed: "src/gen",
+		Name: "typescript", Tools: []Tool{{"node", "26"}, {"npm", ""}}, Printed: "src/gen",
 		Install: Install{[]string{"npm", "ci"}, "package-lock.json", "node_modules/.package-lock.json"},
 		Build:   [][]string{{"npm", "run", "build"}, {"npx", "tsc", "-p", "tsconfig.tools.json"}},
 		Test:    []string{"npm", "test"},
@@ -246,7 +246,7 @@ func (l *Language) Check(ctx context.Context) error {
 	return nil
 }
 
-// String is the tool with its version: node 20 or newer.
+// String is the tool with its version: node 26 or newer.
 func (t Tool) String() string {
 	if t.Least == "" {
 		return t.Name

@@ -1,4 +1,5 @@
-// Node 20 has no exec, so a program runs as a child, and this process passes its signals and exit status through.
+// A program runs as a child, and this process passes its signals and exit status through. process.execve does not
+// exist on Windows, and would leave nobody to watch npm's shell.
 
 const { spawn } = require('node:child_process');
 const { constants } = require('node:os');

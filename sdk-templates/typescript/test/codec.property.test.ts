@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CodecError, splitRecords } from '../src/base/codec.js';
 import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import { messages } from '../src/gen/messages.js';
@@ -8,10 +8,11 @@ import { decodeRefusal } from '../src/gen/session.js';
 import { allVectors } from './vectors.js';
 
 /** Runs a property for FITZ_FUZZ_SECONDS. */
-function check<T>(property: fc.IProperty<T>): void {
+async function check<T>(property: fc.Property<T>): Promise<void> {
   const seconds = Number(process.env.FITZ_FUZZ_SECONDS ?? 1);
   const seed = Number(process.env.FITZ_TEST_SEED ?? Date.now());
-  fc.assert(property, { seed, numRuns: Number.POSITIVE_INFINITY, interruptAfterTimeLimit: seconds * 1000 });
+  const plugins = [fc.interruptAfterTimeLimit(seconds * 1000)];
+  await fc.assert(property, { seed, numRuns: Number.POSITIVE_INFINITY, plugins });
 }
 
 /** Returns what a function returns, undefined when it throws CodecError. */
@@ -55,13 +56,13 @@ function like(sample: unknown): fc.Arbitrary<unknown> {
   return fc.record(Object.fromEntries(parts), { noNullPrototype: true });
 }
 
-test('what is written is read again', () => {
+test('what is written is read again', async () => {
   let written = 0;
   const values = samples.map(({ message, values }) => {
     assert(values.length > 0, `no golden vector shows ${message.name}`);
     return fc.tuple(fc.constant(message), fc.oneof(...values.map(like)));
   });
-  check(
+  await check(
     fc.property(fc.oneof(...values), ([{ codec }, value]) => {
       const bytes = attempt(() => codec.encode(value));
       if (bytes === undefined) return; // the value is beyond a bound
@@ -83,7 +84,7 @@ function readAll(bytes: Uint8Array): void {
   }
 }
 
-test('bytes that are random, changed or cut off throw nothing but CodecError', () => {
+test('bytes that are random, changed or cut off throw nothing but CodecError', async () => {
   const changed = fc
     .tuple(fc.constantFrom(...small), fc.nat(300), fc.array(fc.tuple(fc.nat(300), fc.nat(255)), { maxLength: 4 }))
     .map(([vector, size, changes]) => {
@@ -91,7 +92,7 @@ test('bytes that are random, changed or cut off throw nothing but CodecError', (
       for (const [at, byte] of changes) bytes[at] = byte;
       return bytes;
     });
-  check(
+  await check(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 300 }), changed), (bytes) => {
       readAll(bytes);
       for (const { value } of attempt(() => splitRecords(bytes, recordsPerFrameMax)) ?? []) readAll(value);

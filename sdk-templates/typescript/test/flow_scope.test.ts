@@ -235,7 +235,7 @@ test('a cancelled handler aborts its step, stores no failure, and does not compl
   const consumer = await consume((job) => job.flow((flow) => flow.step('ship', ship).catch(() => {})).catch(() => {}));
   await began.promise;
   await consumer.close();
-  assert.deepEqual([(await outcomes.next()).value[0].outcome, await steps()], [QueueOutcome.release, []]);
+  assert.deepEqual([(await outcomes.next()).value?.[0].outcome, await steps()], [QueueOutcome.release, []]);
 });
 
 for (const ending of ['returns', 'throws']) {

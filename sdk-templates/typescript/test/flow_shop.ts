@@ -42,7 +42,7 @@ export async function shop(t: TestContext) {
   /** Runs a handler, and returns its first outcome once the broker has it. */
   const handle = async (handler: QueueHandler): Promise<QueueSettlement> => {
     const consumer = await consume(handler);
-    const [settlement] = (await outcomes.next()).value;
+    const settlement = (await outcomes.next()).value?.[0];
     await consumer.drain();
     return settlement;
   };

@@ -54,7 +54,7 @@ async function shop(t: TestContext, logs = false, options: ConsumeOptions = {}) 
   const run = async (handler: QueueHandler, deliveries = 1): Promise<QueueSettlement> => {
     const consumer = await consume(handler);
     for (let i = 1; i < deliveries; i++) await outcomes.next();
-    const [settlement] = (await outcomes.next()).value;
+    const settlement = (await outcomes.next()).value?.[0];
     await consumer.drain();
     return settlement;
   };

@@ -63,8 +63,8 @@ async function shop(t: TestContext) {
   const id = await jobs.send(route, '', { keepFinishedMs: minuteMs });
   const consume = (handler: QueueHandler, options: ConsumeOptions = {}) =>
     queue(client).consume(route, handler, { reservationMs: 3_600_000, ...options });
-  const outcome = async (): Promise<QueueSettlement> => (await outcomes.next()).value[0];
-  const failure = async (): Promise<string> => ((await reports.next()).value[0] as FitzError).code;
+  const outcome = async (): Promise<QueueSettlement> => (await outcomes.next()).value?.[0];
+  const failure = async (): Promise<string> => ((await reports.next()).value as [FitzError])[0].code;
   const record = () => jobs.wait(route, id, minuteMs);
   return { client, wire, clock, route, id, consume, outcome, failure, record };
 }

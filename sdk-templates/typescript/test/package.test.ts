@@ -91,6 +91,7 @@ test('the package, installed into an empty folder, does what its README and its 
   await worker.interrupt();
   assert(outputs.some((output) => output.includes('the worker handles a job')));
   assert.match(outputs[0] ?? '', /^completed, total 6/);
+  assert.match(run(project, process.execPath, ['readme-0.ts'], env), /^completed, total 6/); // without a compiler
 
   const first = readFileSync(join(here, 'test/packaged.ts'), 'utf8');
   const expectReport = (file: string, address: string): void => {

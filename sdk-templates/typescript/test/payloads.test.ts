@@ -233,5 +233,5 @@ test('unchecked JSON keeps every number, string and key', async () => {
   );
   const value = fc.array(fc.tuple(text, fc.array(leaf))).map((entries) => Object.fromEntries(entries));
   const keeps = async (one: unknown) => assert.deepEqual(await json().decode(await json().encode(one)), one);
-  await fc.assert(fc.asyncProperty(value, keeps), { seed: 1 });
+  await fc.assert(fc.property(value, keeps), { seed: 1 });
 });

@@ -75,7 +75,7 @@ func (p brokerPacker) npmLauncher(chosen []target) (file, error) {
 		platforms[npmBroker+t.npmSuffix()] = version
 	}
 	return p.npmPackage(npmLauncherFile, files, npmManifest{
-		Name: npmBroker, Description: brokerSummary, Engines: map[string]string{"node": ">=20.19"},
+		Name: npmBroker, Description: brokerSummary, Engines: map[string]string{"node": ">=26"},
 		Main: "index.cjs", Types: "index.d.cts", OptionalDependencies: platforms,
 		// Of several commands, npx runs the one that has the package's name without its scope.
 		Bin: map[string]string{"broker": "fitzd.cjs", "fitzd": "fitzd.cjs", "fitz": "fitz.cjs"},
