@@ -234,6 +234,7 @@ export class Connection {
     const target = `${tls ? 'wss' : 'ws'}://${url.hostname}:${port}${url.pathname}`;
     while (this.client === undefined) {
       try {
+        // The token comes from a source, so that the client outlasts its expiry and the form can ask for another.
         this.client = await connect(target, { signal, dial: this.#dial, token: () => this.#token(signal) });
       } catch (error) {
         signal.throwIfAborted();

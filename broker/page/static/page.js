@@ -1320,6 +1320,14 @@ function readable(thrown) {
   const text = bare ? void 0 : String(thrown);
   return text === void 0 || /\[object \w+\]/.test(text) ? outline(thrown, depthMax) : text;
 }
+function reasonOf(error) {
+  try {
+    if (!(error instanceof Error)) return readable(error);
+    return error.name === "Error" && error.message ? readable(error.message) : String(error);
+  } catch {
+    return "the handler threw a value that cannot be converted to a string";
+  }
+}
 function outline(value, depth) {
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value === "function") return "function";
@@ -1628,9 +1636,12 @@ var reconcileMinMs = 5e3;
 var reconcileMaxMs = 6e4;
 var reconcileJitter = 0.2;
 var tokenBackoff = { firstMs: 1e3, capMs: 3e4, factor: 2 };
+var outageLogAfterMs = 1e4;
+var outageLogIntervalMs = 6e4;
 var gapBackoff = { firstMs: 250, capMs: 5e3, factor: 2 };
 var gapBackoffResetMs = 6e4;
 var contentionBackoff = { firstMs: 2, capMs: 100, factor: 2 };
+var queueLogIntervalMs = 1e4;
 var redialFraction = 4;
 var redialMinMs = 100;
 var observerPage = 500;
@@ -1844,22 +1855,22 @@ var FirstUse = class {
   join(failed) {
     const waiter = { failed };
     this.#waiters.add(waiter);
-    this.#start();
+    this.#start(false);
     return () => {
       this.#waiters.delete(waiter);
       if (this.#waiters.size === 0) this.#stopTimer?.();
     };
   }
-  #start() {
+  #start(retry2) {
     if (this.attempt !== void 0) return;
     this.#stopTimer?.();
-    this.attempt = Promise.resolve(this.#failures).then(this.#open).catch((error) => this.#failed(error));
+    this.attempt = Promise.resolve(this.#failures).then((failures) => this.#open(failures, retry2)).catch((error) => this.#failed(error));
   }
   #failed(error) {
     this.attempt = void 0;
     const delayMs = this.#delayMs(this.#failures);
     this.#failures++;
-    if (this.#waiters.size > 0) this.#stopTimer = this.#clock.setTimer(delayMs, () => this.#start());
+    if (this.#waiters.size > 0) this.#stopTimer = this.#clock.setTimer(delayMs, () => this.#start(true));
     for (const { failed } of [...this.#waiters]) failed?.(error);
   }
 };
@@ -1930,6 +1941,86 @@ function quote(text) {
 function printable(text) {
   return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
+
+// ../../generated/typescript/src/core/log.ts
+function log(level, text, details) {
+  const { server, route, job, count: count2, error, omitted } = details;
+  const fields = [];
+  if (server !== void 0) fields.push(`server=${quote(server)}`);
+  if (route !== void 0) fields.push(`route=${quote(route)}`);
+  if (job !== void 0) fields.push(`id=${job.id} attempt=${job.attempt}`);
+  if (count2 !== void 0) fields.push(`count=${count2}`);
+  if (error !== void 0) fields.push(`error=${quote(reasonOf(error))}`);
+  if (omitted) fields.push(`omitted=${omitted}`);
+  console[level](`fitz: ${text}: ${fields.join(" ")}`);
+}
+var LimitedLog = class {
+  #clock;
+  #kinds = /* @__PURE__ */ new Map();
+  constructor(clock2) {
+    this.#clock = clock2;
+  }
+  warn(text, details) {
+    const [now, kind] = [this.#clock.now(), this.#kinds.get(text)];
+    if (kind !== void 0 && now < kind.nextAt) {
+      kind.omitted++;
+      return;
+    }
+    this.#kinds.set(text, { route: details.route, nextAt: now + queueLogIntervalMs, omitted: 0 });
+    log("warn", text, { ...details, omitted: kind?.omitted });
+  }
+  /** Logs how many records were omitted since the last one of each kind. */
+  flush() {
+    for (const [text, { route, omitted }] of this.#kinds) if (omitted > 0) log("warn", text, { route, omitted });
+    this.#kinds.clear();
+  }
+};
+
+// ../../generated/typescript/src/core/outage.ts
+var Outage = class {
+  #engine;
+  #dueAt;
+  // of the next warning
+  #failures = 0;
+  #rejection;
+  // the text of the latest one
+  #reported = false;
+  constructor(engine) {
+    this.#engine = engine;
+    this.#dueAt = engine.clock.now() + outageLogAfterMs;
+  }
+  /** Notes a failed attempt that will be repeated, and reports a new rejection or a long outage. */
+  failed(error) {
+    this.#failures++;
+    const now = this.#engine.clock.now();
+    const rejection = codeOf(error) === "auth.rejected" ? error.text : this.#rejection;
+    if (rejection !== this.#rejection) {
+      this.#rejection = rejection;
+      this.#report("error", "the broker rejected the JWT; retrying", { name: "fitz.auth.rejected", error });
+    } else if (now >= this.#dueAt) {
+      const event = { name: "fitz.connection_outage", error, count: this.#failures };
+      this.#report("warn", "no connection to the broker; retrying", event);
+    } else {
+      return;
+    }
+    this.#reported = true;
+    this.#dueAt = now + outageLogIntervalMs;
+  }
+  /** Reports the rejection after which the client closes (A-05). */
+  expired(error) {
+    const text = "the JWT has expired and cannot be renewed; the client is closed";
+    this.#report("error", text, { name: "fitz.auth.rejected", error });
+  }
+  /** Reports the next session, if the outage was reported. */
+  ended() {
+    if (this.#reported) this.#report("warn", "connected to the broker again", { name: "fitz.connection_restored" });
+  }
+  #report(level, text, event) {
+    const engine = this.#engine;
+    engine.event(event);
+    if (!replacesLog(engine.hooks)) log(level, text, { ...event, server: engine.server });
+  }
+};
 
 // ../../generated/typescript/src/gen/registry.ts
 var classes = {};
@@ -3049,6 +3140,9 @@ var Engine = class {
   // of the latest session
   #closed;
   // why no new call begins any more
+  #expired;
+  #outage;
+  // while attempts to connect are repeated
   #running;
   #firstUse;
   // until a lazy client has its first session
@@ -3094,12 +3188,15 @@ var Engine = class {
   async start() {
     const { signal, waitForBroker } = this.options;
     const stop = onAbort(signal, () => this.#life.abort(signal?.reason));
+    const outage = this.#beginOutage();
     try {
       let session;
       try {
         session = await this.#dial();
       } catch (error) {
-        if (!waitForBroker || codeOf(error) === "config.invalid") throw error;
+        if (!waitForBroker || codeOf(error) === "config.invalid" || this.life.aborted) throw error;
+        if (this.#closeIfExpired(error)) throw error;
+        outage.failed(error);
         session = await this.#redial(error, 0);
       }
       if (this.life.aborted) {
@@ -3121,8 +3218,9 @@ var Engine = class {
     const open2 = this.#openFirst.bind(this);
     this.#firstUse = new FirstUse(this.clock, open2, (failures) => this.#redialDelay(this.#status.reason, failures));
   }
-  /** Makes one attempt at the first session of a lazy client. */
-  async #openFirst(failures) {
+  /** Makes one attempt at the first session of a lazy client. It is a retry if no new call has asked for it. */
+  async #openFirst(failures, retry2) {
+    const outage = this.#beginOutage();
     let session;
     try {
       if (this.life.aborted) return;
@@ -3130,6 +3228,7 @@ var Engine = class {
     } catch (error) {
       if (this.life.aborted) return;
       this.#dialFailed(error, failures);
+      if (!this.#closeIfExpired(error) && (retry2 || this.options.waitForBroker)) outage.failed(error);
       throw error;
     }
     if (this.closing !== void 0) return session.leave(this.#closed);
@@ -3156,6 +3255,7 @@ var Engine = class {
       const reason = await this.#stay(session);
       this.retire(session);
       if (this.life.aborted) return;
+      this.#beginOutage();
       this.setStatus({ state: "reconnecting", reason });
       await session.leave(reason);
       this.event({ name: "fitz.connection_lost", error: reason });
@@ -3187,6 +3287,8 @@ var Engine = class {
     const sessions = this.#status.sessions + 1;
     this.setStatus({ state: "ready", sessions, brokerLifetime: session.lifetime });
     this.event({ name: "fitz.connected", count: sessions });
+    this.#outage?.ended();
+    this.#outage = void 0;
     for (const service of this.services.values()) service.opened?.(session, restarted);
     this.#wake();
   }
@@ -3196,7 +3298,7 @@ var Engine = class {
     this.#waiting.clear();
     this.window?.wake();
   }
-  /** Opens a session after a failure, however many attempts it takes. */
+  /** Opens a session after a failure, however many attempts it takes. It rejects if the client closes. */
   async #redial(reason, failures) {
     for (; ; failures++) {
       const delay = this.#redialDelay(reason, failures);
@@ -3208,8 +3310,25 @@ var Engine = class {
         if (this.life.aborted) throw error;
         reason = error;
         this.#dialFailed(error, failures);
+        if (this.#closeIfExpired(error)) throw error;
+        this.#outage?.failed(error);
       }
     }
+  }
+  /** Returns the current outage, which begins now unless there is one. */
+  #beginOutage() {
+    this.#outage ??= new Outage(this);
+    return this.#outage;
+  }
+  /** Closes the client if the broker has rejected a fixed JWT as expired, and reports whether it did (A-05). */
+  #closeIfExpired(error) {
+    if (typeof this.options.token !== "string" || !(error instanceof FitzError)) return false;
+    if (codeOf(error.cause) !== "token.expired") return false;
+    this.#expired = error;
+    this.#closed ??= this.#latest ? failure("conn.closed", `the client was closed: ${error.text}`, error) : error;
+    this.#outage?.expired(error);
+    void this.wiring.close(this);
+    return true;
   }
   #redialDelay(reason, failures) {
     const refused2 = codeOf(reason) === "auth.rejected";
@@ -3354,6 +3473,10 @@ var Engine = class {
   /** Why no new call begins any more. */
   get closed() {
     return this.#closed;
+  }
+  /** The rejection of a fixed JWT that has closed the client. */
+  get expired() {
+    return this.#expired;
   }
   /** The latest session, also after its end. */
   get latest() {
@@ -5609,7 +5732,7 @@ var InventoryObserver = class {
   }
   /** Ends the observer at once. The last inventory can still be read. */
   close() {
-    this.#life.abort(failure("conn.closed", "the observer was closed"));
+    this.#life.abort(this.#engine.expired ?? failure("conn.closed", "the observer was closed"));
   }
   async [Symbol.asyncDispose]() {
     this.close();
@@ -5916,7 +6039,7 @@ async function closeOnce(engine) {
   const stopped = engine.stop(closed);
   await Promise.all([session?.leave(closed), linkOf(engine)?.close()]);
   await stopped;
-  engine.setStatus({ state: "closed", reason: closed });
+  engine.setStatus({ state: "closed", reason: engine.expired ?? closed });
 }
 function refuse(engine) {
   engine.refuse();
@@ -6813,7 +6936,7 @@ var Client = class {
   /** Clients are made by `connect` and `lazyClient`. @internal */
   constructor(platform2, url, options, runUntilSignal) {
     const barrier = { op: noticeUnsubscribe, value: noticeUnsubscribe.request.encode({ subscriptionId: 0n }) };
-    this.#engine = new Engine(platform2, url, options, { leave, barrier });
+    this.#engine = new Engine(platform2, url, options, { leave, close, barrier });
     this.engine.service(LeaseService);
     this.lease = new LeaseClient(this.engine);
     this.#runUntilSignal = runUntilSignal;
@@ -6901,8 +7024,8 @@ var Client = class {
   }
   /**
    * Waits for SIGTERM, Ctrl-C or Ctrl-Break, and then drains the client. A second signal closes it at once. If a consumer
-   * stops with an error, or the client is closed, it drains the rest and rejects with that error. In a browser it rejects
-   * with `config.invalid`.
+   * stops with an error, or the client is closed, it drains the rest and rejects with that error, which is
+   * `auth.rejected` if a JWT that was given as a string has expired. In a browser it rejects with `config.invalid`.
    */
   async runUntilSignal() {
     if (this.#runUntilSignal === void 0) throw invalid("a browser has no signals: call drain");
@@ -11239,18 +11362,28 @@ var Publisher = class {
   #line = /* @__PURE__ */ new Set();
   #refusals = [];
   // since the last flush
+  #denied = /* @__PURE__ */ new Map();
+  // by route, for its next publish (N-19)
+  #log;
   #reported = 0;
   // losses of the window, by a flush
   constructor(engine) {
     this.#engine = engine;
     this.#window = windowOf(engine);
+    this.#log = new LimitedLog(engine.clock);
+    onAbort(engine.life, () => this.#log.flush());
   }
-  /** Sends a PUBLISH behind all that wait. */
-  async publish(message2, signal) {
+  /** Sends a PUBLISH behind all that wait, unless the broker has denied an earlier one to its route. */
+  async publish(route, message2, signal) {
     signal?.throwIfAborted();
     const window = this.#window;
     const attempt = () => {
       const session = window.vacant();
+      const denial = this.#denied.get(route);
+      if (denial !== void 0) {
+        this.#denied.delete(route);
+        throw denial;
+      }
       if (session !== void 0) window.charge(session, message2, true);
       return session !== void 0;
     };
@@ -11272,21 +11405,34 @@ var Publisher = class {
     });
     await atMost(clock2, limits2.requestTimeoutMs, confirming, signal);
     if (!done) throw failure("request.timeout", "no reply in time");
-    if (this.#window.losses === reported) return this.#refusals.splice(0);
+    if (this.#window.losses === reported) {
+      this.#denied.clear();
+      return this.#refusals.splice(0);
+    }
     this.#reported = this.#window.losses;
     throw failure("conn.lost", "the session ended before the broker confirmed all notices");
   }
-  /** Counts the error frame of a PUBLISH (N-11, N-13). */
+  /** Forgets the denied routes, because the next session may have other permissions. */
+  ended() {
+    this.#denied.clear();
+  }
+  /** Counts and reports the error frame of a PUBLISH (N-11, N-13, N-19). */
   received(_session, _type, value) {
     const refusal = decodeRefusal(value);
     if (refusal === void 0) throw violation("the refusal of a notice");
-    const { code: code2, text } = refused(noticePublish, refusal);
+    const error = refused(noticePublish, refusal);
+    const { code: code2, text } = error;
     const at = text.indexOf(`: ${noticeRoutes.scheme}://`);
     const route = at < 0 ? "" : text.slice(at + ": ".length);
     const all = this.#refusals;
     const entry = all.find((other) => other.route === route && other.code === code2) ?? all[sdkRefusalsMax];
     if (entry !== void 0) entry.count++;
     else all.push({ route: all.length < sdkRefusalsMax ? route : "", code: code2, count: 1 });
+    const denied = code2 === "notice.unauthorized" && route !== "";
+    if (denied && this.#denied.size < sdkRefusalsMax) this.#denied.set(route, error);
+    const engine = this.#engine;
+    engine.event({ name: "fitz.notice.rejected", route, error });
+    if (!replacesLog(engine.hooks)) this.#log.warn("the broker rejected a notice", { route, error });
     return true;
   }
 };
@@ -11328,13 +11474,16 @@ var NoticeClient = class extends NoticeMethods {
    * Hands a notice to the session. It does not wait for the broker, unless that is far behind; `flush` reports whether
    * it took the notice. The body is copied at once, a text as UTF-8. Notices are sent in the order of their calls; that
    * of a call which rejects was not sent.
+   *
+   * A notice that the broker rejects is logged. If a permission was missing, the next publish to that route rejects with
+   * `notice.unauthorized`, unless `flush` has returned the rejection. The one after it is sent again.
    */
   publish(route, body, options = {}) {
     checkOptions(options, ["signal"], this.#engine);
     return this.#engine.operation(noticePublish, route, (info) => {
       this.#engine.count(info, 1);
       const value = encodeNotice(route, bytesOf(body));
-      return this.#publisher.publish(encodeRecord(noticePublish.type, value), options.signal);
+      return this.#publisher.publish(route, encodeRecord(noticePublish.type, value), options.signal);
     });
   }
   /**

@@ -125,8 +125,8 @@ export class World {
   }
 
   /** Returns a token that the broker accepts. */
-  mint(family: string, permission: string): string {
-    const args = ['token', 'mint', '--family', family, '--permission', permission];
+  mint(family: string, permission: string, ...flags: string[]): string {
+    const args = ['token', 'mint', '--family', family, '--permission', permission, ...flags];
     return execFileSync('../../bin/fitz', args, { env: this.#environment, encoding: 'utf8' }).trim();
   }
 

@@ -238,6 +238,31 @@ test('the form asks for both tokens, which stay in memory', async (t) => {
   await page.getByRole('form', { name: 'Admin token' }).waitFor();
 });
 
+test('the page asks for another client token when its token has expired, and continues with it', async (t) => {
+  const world = await start(t, {
+    FITZ_AUTH: 'token',
+    FITZ_JWT_HMAC_SECRET: 'a secret that is longer than thirty-two bytes',
+    FITZ_FAMILY_MAP: 'dev=1',
+    FITZ_ADMIN_TOKEN: 'the-token-of-the-admin',
+  });
+  await hold(await world.client({ token: world.mint('dev', 'lease://**') }), 'lease://acme/a/dev');
+  const page = await world.open(browser, '#/leases');
+  const enter = async (name: string, token: () => string): Promise<void> => {
+    await page.getByRole('form', { name }).waitFor();
+    await page.keyboard.insertText(token());
+    await page.keyboard.press('Enter');
+  };
+  await enter('Admin token', () => 'the-token-of-the-admin');
+  await enter('Client token', () => world.mint('dev', 'lease://**', '--ttl=8s'));
+  await eventually(routes(page), ['lease://acme/a/dev']);
+
+  await eventually(text(page, '#token-mistake'), /refuses this token.*expired/);
+  await eventually(text(page, '#connection'), /needs a token/);
+  await enter('Client token', () => world.mint('dev', 'lease://**'));
+  await eventually(text(page, '#connection'), /connected/);
+  await eventually(routes(page), ['lease://acme/a/dev']);
+});
+
 test('without a WebSocket listener the page explains what it cannot show', async (t) => {
   const world = await start(t, { FITZ_HTTP: 'off' });
   const page = await world.open(browser, '#/queues');

@@ -17,8 +17,8 @@ export * from './exports.js';
  * between them.
  *
  * One attempt is made, so that a mistake shows at once; `waitForBroker` makes more. Afterwards the client connects again
- * without end. Rejects with `config.invalid` for a bad url or option, `auth.rejected` when the broker refuses the token, and
- * `conn.refused` when there is no session.
+ * until it is closed, or a JWT that was given as a string has expired. Rejects with `config.invalid` for a bad url or
+ * option, `auth.rejected` when the broker refuses the token, and `conn.refused` when there is no session.
  */
 export async function connect(url: string, options: ConnectOptions = {}): Promise<Client> {
   const client = new Client(platform, url, options);

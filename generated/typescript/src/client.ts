@@ -54,6 +54,9 @@ type SignalHandler = (engine: Engine) => Promise<void>;
  *
  * Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs to a
  * session ends with it: leases are lost, subscriptions of leases end.
+ *
+ * A rejected JWT and a long outage are logged. If the JWT was given as a string and has expired, the client closes, and
+ * calls fail with `conn.closed`, whose cause is the `auth.rejected`.
  */
 export class Client implements AsyncDisposable {
   /** The operations on leases. */
@@ -68,7 +71,7 @@ export class Client implements AsyncDisposable {
   /** Clients are made by `connect` and `lazyClient`. @internal */
   constructor(platform: Platform, url: string | undefined, options: ConnectOptions, runUntilSignal?: SignalHandler) {
     const barrier = { op: noticeUnsubscribe, value: noticeUnsubscribe.request.encode({ subscriptionId: 0n }) };
-    this.#engine = new Engine(platform, url, options, { leave, barrier });
+    this.#engine = new Engine(platform, url, options, { leave, close, barrier });
     // The first service, so that leases are lost before any handler hears that their session has ended.
     this.engine.service(LeaseService);
     this.lease = new LeaseClient(this.engine);
@@ -166,8 +169,8 @@ export class Client implements AsyncDisposable {
 
   /**
    * Waits for SIGTERM, Ctrl-C or Ctrl-Break, and then drains the client. A second signal closes it at once. If a consumer
-   * stops with an error, or the client is closed, it drains the rest and rejects with that error. In a browser it rejects
-   * with `config.invalid`.
+   * stops with an error, or the client is closed, it drains the rest and rejects with that error, which is
+   * `auth.rejected` if a JWT that was given as a string has expired. In a browser it rejects with `config.invalid`.
    */
   async runUntilSignal(): Promise<void> {
     if (this.#runUntilSignal === undefined) throw invalid('a browser has no signals: call drain');

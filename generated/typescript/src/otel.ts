@@ -22,11 +22,11 @@ import {
 } from '@opentelemetry/api';
 import { codeOf } from './base/failures.js';
 import { type Hooks, keepingLog, type OperationInfo, type ProcessInfo } from './base/telemetry.js';
+import { reasonOf } from './base/thrown.js';
 import { checkOptions } from './core/unknown.js';
 import { buckets, counters, histograms, spanRules } from './gen/conventions.js';
 import { specVersion } from './gen/defaults.js';
 import { Attribute, Metric, telemetrySystem } from './gen/telemetry.js';
-import { reasonOf } from './queue/reporter.js';
 
 /** The name of the tracer and the meter. */
 const scope = '@fitzwire/client';

@@ -35,6 +35,7 @@ export async function runUntilSignal(engine: Engine): Promise<void> {
     stops.push(engine.clock.setTimer(slowDrainMs, () => logSlowDrain(engine)));
     await drain(engine, undefined);
     failed.throwIfAborted();
+    if (engine.expired !== undefined) throw engine.expired;
     if (!signalled) throw engine.closed;
   } finally {
     for (const name of signals) process.off(name, onSignal);

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { hostname, uptime } from 'node:os';
-import * as zlib from 'node:zlib';
+import { crc32 } from 'node:zlib';
 import { onListening, platformClock } from './base/clock.js';
 import { invalid } from './base/failures.js';
 import { Client } from './client.js';
@@ -14,7 +14,6 @@ import { checkOptions } from './core/unknown.js';
 import { tokenBytesMax } from './gen/bounds.js';
 import { tlsEnvs, tokenFileEnv, urlEnv } from './gen/defaults.js';
 import { reportAtExit, runUntilSignal } from './signals.js';
-import { crc32 } from './transfer/crc.js';
 
 export type { TlsOptions } from './core/tls_options.js';
 export * from './exports.js';
@@ -43,8 +42,8 @@ export interface NodeConnectOptions extends ConnectOptions {
  * address. `fitzs://sha256:HEX@host:port` trusts the broker whose public key has that hash, in place of a CA.
  *
  * One attempt is made, so that a mistake shows at once; `waitForBroker` makes more. Afterwards the client connects again
- * without end. Rejects with `config.invalid` for a bad url, option or file, `auth.rejected` when the broker refuses the
- * token, and `conn.refused` when there is no session.
+ * until it is closed, or a JWT that was given as a string has expired. Rejects with `config.invalid` for a bad url,
+ * option or file, `auth.rejected` when the broker refuses the token, and `conn.refused` when there is no session.
  */
 export async function connect(url?: string, options: NodeConnectOptions = {}): Promise<Client> {
   const client = newClient(url, options);
@@ -76,7 +75,7 @@ function newClient(url: string | undefined, options: NodeConnectOptions): Client
     check: checkSocket,
     lookup: nodeLookup(tls),
     clock,
-    crc32: zlib.crc32 ?? crc32, // Node 21 and early versions of 22 lack it
+    crc32,
     host: `${hostname()}-${process.pid}`,
     url: process.env[urlEnv],
     tls: tls !== undefined || tlsEnvs.split(' ').some((name) => process.env[name]),

@@ -114,7 +114,7 @@ async function closeOnce(engine: Engine): Promise<void> {
   const stopped = engine.stop(closed);
   await Promise.all([session?.leave(closed), linkOf(engine)?.close()]);
   await stopped;
-  engine.setStatus({ state: 'closed', reason: closed });
+  engine.setStatus({ state: 'closed', reason: engine.expired ?? closed });
 }
 
 /** Lets nothing new begin, and closes the observers and workers. */

@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { connect as open, type Socket } from 'node:net';
-import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import type { Dial } from '@fitzwire/client';
 import { ManualClock, type Refusal, TestBroker } from '@fitzwire/client/testing';
@@ -20,6 +18,7 @@ import {
   leaseSubscribe,
   leaseUnsubscribe,
 } from '../src/gen/lease.js';
+import { Control } from './control_port.js';
 import { type RealBroker, startBroker } from './fitzd.js';
 import { RawSession } from './raw.js';
 import { Chance, schedules } from './schedule.js';
@@ -43,27 +42,6 @@ function portOf(address: string): number {
   return Number(address.split(':').at(-1));
 }
 
-/** The control port of fitzd-test (broker/internal/control). */
-class Control {
-  readonly #socket: Socket;
-  readonly #answers: AsyncIterator<string>;
-
-  constructor(port: number) {
-    this.#socket = open(port, '127.0.0.1');
-    this.#answers = createInterface({ input: this.#socket })[Symbol.asyncIterator]();
-  }
-
-  async advance(ms: number): Promise<void> {
-    this.#socket.write(`${JSON.stringify({ do: 'advance', ms })}\n`);
-    const { value } = await this.#answers.next();
-    assert.equal(JSON.parse(value).error, undefined);
-  }
-
-  close(): void {
-    this.#socket.destroy();
-  }
-}
-
 function real({ addresses }: RealBroker, control: Control): Side {
   const dial: Dial = nodeDial(undefined);
   const began = Date.parse('2030-01-01T00:00:00Z');
@@ -79,14 +57,16 @@ class Peer {
   readonly #side: Side;
   readonly #incarnations: Map<bigint, string>; // names, for all peers
   readonly #name: string;
+  readonly #firstToken: bigint; // of its broker
   readonly #tokens: Map<string, bigint> = new Map(); // by route and owner
   #session!: RawSession;
   #cursor: LeaseCursor | undefined;
   #waiting: bigint[] = [];
   #closed!: Promise<void>;
 
-  constructor(side: Side, incarnations: Map<bigint, string>, name: string) {
+  constructor(side: Side, incarnations: Map<bigint, string>, name: string, firstToken: bigint) {
     this.#side = side;
+    this.#firstToken = firstToken;
     this.#incarnations = incarnations;
     this.#name = name;
   }
@@ -109,6 +89,7 @@ class Peer {
     const plain = (key: string, field: unknown): unknown => {
       if (key === 'holderIncarnation') return this.#incarnations.get(field as bigint);
       if (key === 'acquiredAt') return Date.parse(field as LeaseItem['acquiredAt']) - this.#side.began;
+      if (key === 'fencingToken' && field) return `first + ${(field as bigint) - this.#firstToken}`;
       if (key === 'snapshotId') return undefined;
       return typeof field === 'bigint' ? String(field) : field;
     };
@@ -131,7 +112,7 @@ class Peer {
     const ownerId = `w${chance.below(2)}`;
     const key = `${route} ${ownerId}`;
     const ttl = BigInt(1 + chance.below(chance.one(2) ? 3 : 30));
-    const fencingToken = chance.one(8) ? 1n : (this.#tokens.get(key) ?? 7n);
+    const fencingToken = chance.one(8) ? this.#firstToken + 1n : (this.#tokens.get(key) ?? this.#firstToken + 7n);
     switch (chance.below(12)) {
       case 0:
       case 1:
@@ -192,10 +173,21 @@ class Peer {
  */
 const tickMs = 10;
 
+/** Draws a broker's first fencing token. That of a real broker depends on the time. */
+async function firstTokenOf(side: Pick<Side, 'open'>): Promise<bigint> {
+  const session = await side.open();
+  const lease = { route: 'lease://a/first/token', ownerId: 'w' };
+  const { fencingToken } = (await session.request(leaseAcquire, { ...lease, ttl: 1n, wait: 0 })) as LeaseAcquireReply;
+  await session.request(leaseRelease, { ...lease, fencingToken });
+  session.close();
+  return fencingToken;
+}
+
 /** Runs a history, and returns what each session has seen of it. */
 async function play(side: Side, chance: Chance): Promise<string[][]> {
   const incarnations = new Map<bigint, string>();
-  const peers = ['x', 'y', 'z'].map((name) => new Peer(side, incarnations, name));
+  const firstToken = await firstTokenOf(side);
+  const peers = ['x', 'y', 'z'].map((name) => new Peer(side, incarnations, name, firstToken));
   for (const peer of peers) await peer.open();
   for (let i = 0; i < 150; i++) {
     const actor = peers[chance.below(peers.length)] as Peer;
@@ -226,4 +218,12 @@ test('the broker in memory answers as the real one does', async () => {
     control.close();
     assert.deepEqual(actual, expected);
   });
+});
+
+test('the fencing tokens of the broker in memory rise across a restart', async () => {
+  const broker = new TestBroker({ clock: new ManualClock() });
+  const side = { open: () => RawSession.open(broker.dial) };
+  const before = await firstTokenOf(side);
+  broker.restart();
+  assert((await firstTokenOf(side)) > before);
 });

@@ -1,10 +1,7 @@
 // The second session never becomes the program's problem: its slots, its ticket, and bodies that do not arrive.
 
 import assert from 'node:assert/strict';
-import { createHmac, randomUUID } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { randomUUID } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { after, type TestContext, test } from 'node:test';
 import { type Client, type ConnectOptions, connect, type Dial, type FitzError, type FitzEvent } from '@fitzwire/client';
@@ -15,27 +12,16 @@ import { ManualClock, runFlow } from '@fitzwire/client/testing';
 import { Deferred } from '../src/base/clock.js';
 import { nodeDial } from '../src/core/node_transport.js';
 import { attachmentBlockBytes } from '../src/gen/bounds.js';
-import { startBroker } from './fitzd.js';
+import { jwtWith, startTokenBroker } from './jwt.js';
 
-const [folder, secret] = [mkdtempSync(join(tmpdir(), 'second-')), '0123456789abcdef'.repeat(4)];
-writeFileSync(join(folder, 'secret'), secret);
-const broker = await startBroker('fitzd', '--auth=token', `--hmac-secret-file=${folder}/secret`, '--family=dev=1');
-after(async () => {
-  await broker.stop();
-  rmSync(folder, { recursive: true });
-});
+const broker = await startTokenBroker('fitzd');
+after(() => broker.stop());
 
 const large = new Uint8Array(2 * attachmentBlockBytes + 17);
 const route = (scheme: string): string => `${scheme}://second/test/${randomUUID()}`;
 
 function jwt(): string {
   return jwtWith(['kv://**#*', 'queue://**#*', 'rpc://**#*']);
-}
-
-function jwtWith(permissions: string[]): string {
-  const claims = { aud: 'fitz', exp: 2 ** 32, iss: '', sub: 'dev', tid: 'dev', permissions };
-  const signed = [{ alg: 'HS256' }, claims].map((one) => Buffer.from(JSON.stringify(one)).toString('base64url'));
-  return [...signed, createHmac('sha256', secret).update(signed.join('.')).digest('base64url')].join('.');
 }
 
 /** One connection of a client. */

@@ -85,8 +85,8 @@ export function lookFirst(signal: AbortSignal, look: () => void): void {
 }
 
 /**
- * Calls fn with a signal that aborts when one of these does, until fn has ended. AbortSignal.any is not used: Node 20 keeps
- * its listeners as long as the signal that lives longest.
+ * Calls fn with a signal that aborts when one of these does, until fn has ended. AbortSignal.any is not used: its signal
+ * cannot be detached when fn has ended, and so stays with a source that lives as long as the client.
  */
 export async function underBoth<T>(
   a: AbortSignal,

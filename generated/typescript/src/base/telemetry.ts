@@ -57,8 +57,9 @@ export interface Hooks {
   begin?(operation: OperationInfo): ((error?: unknown) => void) | undefined;
   /**
    * Called for what happens in the background, after the client has acted on it. Without this hook, a queue handler
-   * that fails is logged with `console.error`, and other trouble of consumers, outboxes and stream readers with
-   * `console.warn`. Abandoned messages and unknown options are logged in either case.
+   * that fails and a rejected JWT are logged with `console.error`. A long outage, a rejected notice and other trouble of
+   * consumers, outboxes and stream readers are logged with `console.warn`. Abandoned messages and unknown options are
+   * logged in either case.
    */
   event?(event: FitzEvent): void;
   /**

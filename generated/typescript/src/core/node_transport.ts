@@ -38,7 +38,7 @@ function framed(socket: NetSocket, receiver: Receiver, maxFrame: number): Transp
   });
   socket.on('close', () => receiver.closed(cause));
   const take = messagesOf(maxFrame);
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     try {
       for (const message of take(chunk)) {
         if (socket.destroyed) return;

@@ -39,6 +39,9 @@ export interface ConnectOptions {
   /**
    * Token of every session, or where it comes from. A source is asked before an attempt to connect, never twice at a
    * time. Tokens are in no error, event or status. Send them over TLS only, unless broker and client are on one machine.
+   *
+   * A source renews the JWT of an open session before it expires. A string cannot be renewed: once it has expired, the
+   * broker ends the session, and the client closes with `auth.rejected`.
    */
   readonly token?: string | TokenSource;
   /** Logical owner of the leases, which everybody with read access can see. */

@@ -2,8 +2,7 @@
 
 // Finds an error that a handler or a step's function has wrapped.
 
-import { fieldOf } from '../base/thrown.js';
-import { reasonOf } from './reporter.js';
+import { fieldOf, reasonOf } from '../base/thrown.js';
 
 /** Returns an error and all that it wraps, the outermost first. */
 export function chainOf(error: unknown): unknown[] {

@@ -127,7 +127,7 @@ export class QueueConsumer implements AsyncDisposable {
   /** Makes the consumer one of the client's consumers, for as long as it can hold a message. */
   #enlist(): void {
     const engine = this.#engine;
-    const stop = (): void => this.#stop(failure('conn.closed', 'the client was closed'));
+    const stop = (): void => this.#stop(engine.expired ?? failure('conn.closed', 'the client was closed'));
     const serving: Serving = {
       sessionChanged: () => this.#sessionChanged(),
       recall: (ids, paused) => this.#recall(ids, paused),
@@ -357,7 +357,7 @@ export class QueueConsumer implements AsyncDisposable {
   /**
    * Waits until the consumer has ended, after `drain` or `close`: its handlers have returned, and the broker has their
    * outcomes. It rejects with the error that has ended the consumer, or with `conn.closed` when the end of the client
-   * has; a closed client waits for no handler.
+   * has, or with `auth.rejected` when the client's JWT has expired for good. A closed client waits for no handler.
    */
   async wait(options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options, this.#engine);

@@ -5,6 +5,7 @@
 import { atMost, Deferred } from '../base/clock.js';
 import { cutText } from '../base/codec.js';
 import { invalid, textOf } from '../base/failures.js';
+import { reasonOf } from '../base/thrown.js';
 import { checkNumber } from '../core/options.js';
 import { queueErrorTypeBytesMax, queueReasonBytesMax, queueRetryDelayMsMax } from '../gen/bounds.js';
 import { flowStepAttempts, flowStepBackoff, queueTimeoutGraceMs } from '../gen/defaults.js';
@@ -12,7 +13,6 @@ import { chainOf } from './causes.js';
 import type { FinalError } from './flow_errors.js';
 import type { NewFailure } from './flow_failures.js';
 import type { FlowRun } from './flow_run.js';
-import { reasonOf } from './reporter.js';
 
 export interface TryOptions {
   readonly attempts?: number | undefined;

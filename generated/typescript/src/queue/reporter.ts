@@ -4,9 +4,9 @@
 
 import { printable, quote } from '../base/logging.js';
 import { type FitzEvent, replacesLog } from '../base/telemetry.js';
-import { fieldOf, readable } from '../base/thrown.js';
+import { fieldOf, reasonOf } from '../base/thrown.js';
 import type { Engine } from '../core/engine.js';
-import { queueLogIntervalMs } from '../gen/defaults.js';
+import { LimitedLog, log } from '../core/log.js';
 import type { QueueMessage } from './message.js';
 
 /** How many errors of a chain of causes are logged. A chain can be a cycle. */
@@ -37,27 +37,20 @@ type Warning = FitzEvent & { readonly name: Topic; readonly route: string };
 /** Makes events for one consumer or outbox, or logs them at a limited rate if the program has no hook for events. */
 export class Reporter {
   readonly #engine: Engine;
-  readonly #kinds: Map<Topic, { readonly route: string; readonly nextAt: number; omitted: number }> = new Map();
+  readonly #log: LimitedLog;
   readonly #reportedOnce: Set<Topic> = new Set();
 
   constructor(engine: Engine) {
     this.#engine = engine;
+    this.#log = new LimitedLog(engine.clock);
   }
 
   report(warning: Warning, message?: QueueMessage, topic: Topic = warning.name): void {
     const engine = this.#engine;
-    const { name, route } = warning;
     engine.event(warning);
     // A loss is always logged: the process may exit before a hook runs.
-    if (name === 'fitz.outbox.abandoned') return log(topic, warning, 0);
-    if (replacesLog(engine.hooks)) return;
-    const [now, kind] = [engine.clock.now(), this.#kinds.get(topic)];
-    if (kind !== undefined && now < kind.nextAt) {
-      kind.omitted++;
-      return;
-    }
-    this.#kinds.set(topic, { route, nextAt: now + queueLogIntervalMs, omitted: 0 });
-    log(topic, warning, kind?.omitted ?? 0, message);
+    if (warning.name === 'fitz.outbox.abandoned') return log('warn', texts[topic], warning);
+    if (!replacesLog(engine.hooks)) this.#log.warn(texts[topic], { ...warning, job: message });
   }
 
   /** Reports the first warning of its topic, and no later one. */
@@ -69,23 +62,8 @@ export class Reporter {
 
   /** Logs how many records were omitted since the last one of each kind. */
   flush(): void {
-    for (const [topic, { route, omitted }] of this.#kinds) if (omitted > 0) log(topic, { route }, omitted);
-    this.#kinds.clear();
+    this.#log.flush();
   }
-}
-
-function log(
-  topic: Topic,
-  { route, count, error }: Omit<Warning, 'name'>,
-  omitted: number,
-  message?: QueueMessage,
-): void {
-  const fields = [`route=${quote(route)}`];
-  if (message !== undefined) fields.push(`id=${message.id} attempt=${message.attempt}`);
-  if (count !== undefined) fields.push(`count=${count}`);
-  if (error !== undefined) fields.push(`error=${quote(reasonOf(error))}`);
-  if (omitted > 0) fields.push(`omitted=${omitted}`);
-  console.warn(`fitz: ${texts[topic]}: ${fields.join(' ')}`);
 }
 
 /** Makes an event of a handler's failure, or logs it if the program has no hook for events. */
@@ -99,16 +77,6 @@ export function reportHandler(engine: Engine, { route, id, attempt }: QueueMessa
     cause = fieldOf(cause, 'cause');
   }
   console.error(lines.join('\n'));
-}
-
-/** Returns the text of whatever a handler threw: an error's message, after its name if that says more than "Error". */
-export function reasonOf(error: unknown): string {
-  try {
-    if (!(error instanceof Error)) return readable(error);
-    return error.name === 'Error' && error.message ? readable(error.message) : String(error);
-  } catch {
-    return 'the handler threw a value that cannot be converted to a string';
-  }
 }
 
 /** Returns an error on one line, and below it the frames of its stack, indented. */

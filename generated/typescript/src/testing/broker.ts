@@ -106,10 +106,10 @@ export class TestBroker {
     if (!on) this.#hole = undefined;
   }
 
-  /** Ends the broker and starts another one in its place, which knows nothing of leases or clients before. */
+  /** Ends the broker and starts another one, which knows no earlier lease or client. Fencing tokens keep rising. */
   restart(): void {
     this.#lifetime = randomHex(16);
-    this.#leases = new Leases(this.#clock);
+    this.#leases = new Leases(this.#clock, this.#leases);
     for (const link of [...this.#links]) link.cut(new Error('the broker was restarted'));
   }
 

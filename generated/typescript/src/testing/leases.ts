@@ -127,12 +127,14 @@ export class Leases {
   #registrations: Registration[] = [];
   readonly #listings: Map<bigint, Listing> = new Map();
   #revision = 0n;
-  #tokens = 0n;
+  #tokens: bigint; // the latest fencing token
   #subscriptions = 0n;
   #snapshots = 0n;
 
-  constructor(clock: Clock) {
+  /** Its fencing tokens are above those of the previous lifetime. */
+  constructor(clock: Clock, previous?: Leases) {
     this.#clock = clock;
+    this.#tokens = previous === undefined ? 0n : previous.#tokens;
     this.#on(leaseAcquire, (call, request) => this.#acquire(call, request));
     this.#on(leaseRenew, (call, request) => this.#renew(call, request));
     this.#on(leaseRelease, (call, request) => this.#release(call, request));

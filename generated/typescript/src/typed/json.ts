@@ -62,7 +62,7 @@ export function readJson(text: string): unknown {
     const [position = ''] = / at position \d+(?=$| \(line)/.exec((error as Error).message) ?? [];
     throw new SyntaxError(text === '' ? 'the body is empty' : `the body is not valid JSON${position}`);
   }
-  // A reviver gets a number's source only from Node 21 on, so a second reading supplies the digits.
+  // Not every browser gives a reviver a number's source, so a second reading supplies the digits.
   const quoted = /\d{16}/.test(text) ? quoteLargeIntegers(text) : text;
   return quoted.length === text.length ? value : withIntegers(value, JSON.parse(quoted), []);
 }

@@ -26,6 +26,16 @@ export function readable(thrown: unknown): string {
   return text === undefined || /\[object \w+\]/.test(text) ? outline(thrown, depthMax) : text;
 }
 
+/** Returns the text of whatever a handler threw: an error's message, after its name if that says more than "Error". */
+export function reasonOf(error: unknown): string {
+  try {
+    if (!(error instanceof Error)) return readable(error);
+    return error.name === 'Error' && error.message ? readable(error.message) : String(error);
+  } catch {
+    return 'the handler threw a value that cannot be converted to a string';
+  }
+}
+
 /** Returns a value much as a literal would show it, after the name of its class. */
 function outline(value: unknown, depth: number): string {
   if (typeof value === 'string') return JSON.stringify(value);

@@ -20,6 +20,7 @@ import { endpointOf, parseAddresses, type Target } from './address.js';
 import { type Place, race } from './dial.js';
 import { FirstUse, type Waiter } from './first_use.js';
 import { type ConnectOptions, checkServiceName, checkToken, type Limits, limitsOf } from './options.js';
+import { Outage } from './outage.js';
 import type { Platform } from './platform.js';
 import type { Service, ServiceType } from './service.js';
 import { encode, type Follow, type Request, Session } from './session.js';
@@ -46,6 +47,8 @@ function restOf<Q, A>(session: Session, op: Operation<Q, A>, request: Q, ms: num
 export interface Wiring {
   /** Finishes what is running in a session that the broker will close. The engine leaves the session afterwards. */
   readonly leave: (engine: Engine, session: Session, graceMs: number, reason: FitzError) => Promise<void>;
+  /** Closes a client that can never have a session again. */
+  readonly close: (engine: Engine) => Promise<void>;
   /** A request without effect, whose reply confirms all that was sent before it (N-10). */
   readonly barrier: Pick<Request, 'op' | 'value'>;
 }
@@ -87,6 +90,8 @@ export class Engine {
   #latest: Session | undefined; // also while it takes no new calls
   #reached: Place | undefined; // of the latest session
   #closed: FitzError | undefined; // why no new call begins any more
+  #expired: FitzError | undefined;
+  #outage: Outage | undefined; // while attempts to connect are repeated
   #running: Promise<void> | undefined;
   #firstUse: FirstUse | undefined; // until a lazy client has its first session
   #queued = 0; // requests that wait to be sent
@@ -130,12 +135,15 @@ export class Engine {
   async start(): Promise<void> {
     const { signal, waitForBroker } = this.options;
     const stop = onAbort(signal, () => this.#life.abort(signal?.reason));
+    const outage = this.#beginOutage();
     try {
       let session: Session;
       try {
         session = await this.#dial();
       } catch (error) {
-        if (!waitForBroker || codeOf(error) === 'config.invalid') throw error;
+        if (!waitForBroker || codeOf(error) === 'config.invalid' || this.life.aborted) throw error;
+        if (this.#closeIfExpired(error)) throw error;
+        outage.failed(error);
         session = await this.#redial(error, 0);
       }
       if (this.life.aborted) {
@@ -159,8 +167,9 @@ export class Engine {
     this.#firstUse = new FirstUse(this.clock, open, (failures) => this.#redialDelay(this.#status.reason, failures));
   }
 
-  /** Makes one attempt at the first session of a lazy client. */
-  async #openFirst(failures: number): Promise<void> {
+  /** Makes one attempt at the first session of a lazy client. It is a retry if no new call has asked for it. */
+  async #openFirst(failures: number, retry: boolean): Promise<void> {
+    const outage = this.#beginOutage();
     let session: Session;
     try {
       if (this.life.aborted) return;
@@ -168,6 +177,8 @@ export class Engine {
     } catch (error) {
       if (this.life.aborted) return;
       this.#dialFailed(error, failures);
+      // The error of any other attempt goes to the calls that wait for it.
+      if (!this.#closeIfExpired(error) && (retry || this.options.waitForBroker)) outage.failed(error);
       throw error;
     }
     if (this.closing !== undefined) return session.leave(this.#closed);
@@ -197,6 +208,7 @@ export class Engine {
       const reason = await this.#stay(session);
       this.retire(session);
       if (this.life.aborted) return;
+      this.#beginOutage();
       this.setStatus({ state: 'reconnecting', reason });
       await session.leave(reason);
       this.event({ name: 'fitz.connection_lost', error: reason });
@@ -231,6 +243,8 @@ export class Engine {
     const sessions = this.#status.sessions + 1;
     this.setStatus({ state: 'ready', sessions, brokerLifetime: session.lifetime });
     this.event({ name: 'fitz.connected', count: sessions });
+    this.#outage?.ended();
+    this.#outage = undefined;
     for (const service of this.services.values()) service.opened?.(session, restarted);
     this.#wake();
   }
@@ -242,7 +256,7 @@ export class Engine {
     this.window?.wake();
   }
 
-  /** Opens a session after a failure, however many attempts it takes. */
+  /** Opens a session after a failure, however many attempts it takes. It rejects if the client closes. */
   async #redial(reason: unknown, failures: number): Promise<Session> {
     for (; ; failures++) {
       const delay = this.#redialDelay(reason, failures);
@@ -254,8 +268,28 @@ export class Engine {
         if (this.life.aborted) throw error;
         reason = error;
         this.#dialFailed(error, failures);
+        if (this.#closeIfExpired(error)) throw error;
+        this.#outage?.failed(error);
       }
     }
+  }
+
+  /** Returns the current outage, which begins now unless there is one. */
+  #beginOutage(): Outage {
+    this.#outage ??= new Outage(this);
+    return this.#outage;
+  }
+
+  /** Closes the client if the broker has rejected a fixed JWT as expired, and reports whether it did (A-05). */
+  #closeIfExpired(error: unknown): boolean {
+    if (typeof this.options.token !== 'string' || !(error instanceof FitzError)) return false;
+    if (codeOf(error.cause) !== 'token.expired') return false;
+    this.#expired = error;
+    // The calls of a lazy client fail like `connect` until it has had a session.
+    this.#closed ??= this.#latest ? failure('conn.closed', `the client was closed: ${error.text}`, error) : error;
+    this.#outage?.expired(error);
+    void this.wiring.close(this);
+    return true;
   }
 
   #redialDelay(reason: unknown, failures: number): number {
@@ -420,6 +454,11 @@ export class Engine {
   /** Why no new call begins any more. */
   get closed(): FitzError | undefined {
     return this.#closed;
+  }
+
+  /** The rejection of a fixed JWT that has closed the client. */
+  get expired(): FitzError | undefined {
+    return this.#expired;
   }
 
   /** The latest session, also after its end. */

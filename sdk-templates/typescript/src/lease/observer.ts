@@ -522,7 +522,7 @@ export class InventoryObserver implements AsyncDisposable {
 
   /** Ends the observer at once. The last inventory can still be read. */
   close(): void {
-    this.#life.abort(failure('conn.closed', 'the observer was closed'));
+    this.#life.abort(this.#engine.expired ?? failure('conn.closed', 'the observer was closed'));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

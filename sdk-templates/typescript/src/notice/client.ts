@@ -59,13 +59,16 @@ export class NoticeClient extends NoticeMethods {
    * Hands a notice to the session. It does not wait for the broker, unless that is far behind; `flush` reports whether
    * it took the notice. The body is copied at once, a text as UTF-8. Notices are sent in the order of their calls; that
    * of a call which rejects was not sent.
+   *
+   * A notice that the broker rejects is logged. If a permission was missing, the next publish to that route rejects with
+   * `notice.unauthorized`, unless `flush` has returned the rejection. The one after it is sent again.
    */
   publish(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<void> {
     checkOptions(options, ['signal'], this.#engine);
     return this.#engine.operation(noticePublish, route, (info) => {
       this.#engine.count(info, 1);
       const value = encodeNotice(route, bytesOf(body));
-      return this.#publisher.publish(encodeRecord(noticePublish.type, value), options.signal);
+      return this.#publisher.publish(route, encodeRecord(noticePublish.type, value), options.signal);
     });
   }
 

@@ -1,6 +1,7 @@
 import { Deferred, lookFirst } from '../base/clock.js';
 import { codeOf, failure } from '../base/failures.js';
 import { quote } from '../base/logging.js';
+import { reasonOf } from '../base/thrown.js';
 import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { handleTraced } from '../durable/propagation.js';
@@ -19,7 +20,7 @@ import { uploadResult } from './large_values.js';
 import type { Handling, QueueMessage } from './message.js';
 import type { Outcomes } from './outcomes.js';
 import { never, Renewal, type Reserved, timerSlackMs } from './renewal.js';
-import { type Reporter, reasonOf, reportHandler, type Topic } from './reporter.js';
+import { type Reporter, reportHandler, type Topic } from './reporter.js';
 import type { ReservationTime } from './reservation.js';
 import {
   reservationEnded,

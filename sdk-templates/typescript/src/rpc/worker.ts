@@ -128,7 +128,8 @@ export class RpcWorker implements AsyncDisposable {
   }
 
   async #drain(): Promise<void> {
-    this.#serving.abort(failure('conn.closed', 'the client was closed')); // nothing else ends a serve that is under way
+    // Nothing else ends a serve that is in flight.
+    this.#serving.abort(this.#engine.expired ?? failure('conn.closed', 'the client was closed'));
     await this.retire();
     this.#engine.service(RpcService).workers.delete(this);
   }
