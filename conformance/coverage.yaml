@@ -61,8 +61,10 @@ inside:
     reason: "a row of misuse, or of what is missing; cursors and families that are used well are under L-63, L-68 and A-20"
   - clauses: [A-39]
     reason: "about the admin listener of fitzd, which the suite does not ask of a broker; tests of the broker and of the page prove it"
-  - clauses: [A-64, A-65, A-66, A-67, A-70, A-71, A-72, A-73, A-75, A-76, A-77, A-78]
+  - clauses: [A-64, A-65, A-66, A-67, A-70, A-71, A-72, A-73, A-74, A-75, A-76, A-77, A-78]
     reason: "revocations and roles belong to the admin interface and the audit to the log, and scenarios speak only to the listeners of clients"
+  - clauses: [A-09]
+    reason: "about the configuration of fitzd, which the suite does not ask of a broker; tests of the broker prove it"
   - clauses: [A-50, A-51, A-52]
     reason: "about the principals file of fitzd, which the suite does not ask of a broker; tests of the broker prove it"
   - clauses: [A-18, A-19, A-23, A-36, A-41, W-39, R-36]

@@ -28,7 +28,7 @@ func requestLines(log, identity string) (lines []string) {
 func TestAuditNamesWhatRemovesDataOrOutlivesItsMaker(t *testing.T) {
 	w, _ := withRoles(t, "--audit")
 	c := w.signIn(w.jwt("ops", "contractor", "id-1", time.Hour,
-		"stream://**", "queue://r/**", "queue://s/**#send", "schedule://r/**", "kv://**"))
+		"stream://**", "queue://r/**", "queue://s/**#send", "schedule://r/**", "kv://**", "kv://fitz-connect/**"))
 	var want []string
 	ask := func(typ wire.MessageType, request rawclient.Encoder, lines ...string) {
 		c.Request(1, typ, request)

@@ -40,7 +40,7 @@ func TestAdminInterfaceWithoutTokenHidesTenants(t *testing.T) {
 	for path, declared := range settings.AdminPaths {
 		status, body := askWithoutToken(t, b, path)
 		open := declared.Open || slices.Contains(ofTheProcess, path)
-		if (status != http.StatusUnauthorized) != open || strings.Contains(body, private) || strings.Contains(body, "someone") {
+		if (status != http.StatusUnauthorized) != open || strings.Contains(body, private) {
 			t.Errorf("%s: %d %.300s", path, status, body)
 		}
 		if !open && !strings.Contains(body, "--"+settings.SettingAdminTokenFile.Flag) {

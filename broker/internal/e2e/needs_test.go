@@ -149,7 +149,7 @@ func checkAllows(t *testing.T, action string, c checkedCase, permissions []strin
 		}
 		grants = append(grants, g)
 	}
-	answer, err := auth.Config{}.Check(grants, q)
+	answer, err := auth.Config{OpenConnectors: true}.Check(grants, q)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +160,8 @@ func checkAllows(t *testing.T, action string, c checkedCase, permissions []strin
 //
 //fitz:tier bulky
 func TestTokenCheckAgreesWithTheBroker(t *testing.T) {
-	b, written := startGuarded(t, "dev=1"), casesOfHandlers(t)
+	// The target kv://** stands for the route of an example, so it must not count as the connectors' realm.
+	b, written := startGuarded(t, "dev=1", "--protect-connectors=false"), casesOfHandlers(t)
 	owner := dialWith(t, b, "stream://**", "queue://**")
 	if isDenied(owner, rawclient.Encode(t, wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: flowQueue})) {
 		t.Fatal("the parent is denied")

@@ -147,7 +147,7 @@ func TestPageIsNoWayAroundPrincipals(t *testing.T) {
 	table := &secured{tb: t, dir: t.TempDir()}
 	table.write(tableFile, []byte("principals: []"))
 	table.write("secret", []byte(tokenSecret))
-	b := start(t, "--auth", "peer", "--principals-file", table.path(tableFile), "--hmac-secret-file", table.path("secret"))
+	b := start(t, "--admin-open-reads", "--principals-file", table.path(tableFile), "--hmac-secret-file", table.path("secret"))
 	if got := pageHandshake(t, b).StatusCode; got != http.StatusServiceUnavailable {
 		t.Errorf("the page's session is answered with %d", got)
 	}

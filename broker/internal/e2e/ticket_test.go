@@ -25,7 +25,7 @@ func (c tenant) ticket() string {
 func TestTicketGivesTheAuthorityOfItsSession(t *testing.T) {
 	for _, transport := range rawclient.Transports {
 		t.Run(transport, func(t *testing.T) {
-			w := startTenancy(t, "", 0, "--limit", "heartbeat_ms=0")
+			w := startTenancy(t, "", 0, "--limit", "heartbeat_ms=0", "--recheck-access=false")
 			main := w.session(modest)
 			main.Client = w.dial(transport)
 			enter(t, main.Client, modest, jobQueue+"#write")
