@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use crate::base::clock::Finally;
-use crate::base::error::{Error, closed};
+use crate::base::error::{Error, closed, locked_out};
 use crate::core::engine::Engine;
 use crate::core::scopes::{Scopes, Shutdown};
 use crate::core::session::Session;
@@ -27,7 +27,10 @@ pub(crate) fn supervise(engine: &Arc<Engine>, first: Arc<Session>) {
         tokio::select! {
             biased;
             () = running.closing.wait() => {}
-            () = running.keep(first, leave) => {}
+            rejection = running.keep(first, leave) => {
+                running.closed.set(locked_out(rejection));
+                running.closing.set(());
+            }
         }
         close(&running).await;
     };
@@ -61,7 +64,8 @@ pub(crate) async fn drain(engine: &Engine) {
         worker.done.wait().await;
     }
     consumers.running.closed().await;
-    scopes.cancel(Shutdown::Drain); // after the handlers, which may hold leases; before the outboxes it may fill
+    // After the handlers, which may hold leases; before the outboxes that the work may fill.
+    scopes.cancel(Shutdown::Drain, &engine.close_reason());
     scopes.wait_in_drain(engine).await;
     engine.state::<Outboxes>().empty().await;
     refuse(engine);
@@ -89,7 +93,7 @@ async fn close(engine: &Engine) {
     let (clock, timeout) = (engine.clock(), engine.options.close_timeout);
     let ends = clock.now().saturating_add(timeout);
     let closed = refuse(engine);
-    engine.state::<Scopes>().cancel(Shutdown::Close);
+    engine.state::<Scopes>().cancel(Shutdown::Close, &closed);
     let latest = engine.latest();
     if let Some(session) = &latest {
         let confirmed = clock.at_most(timeout / 2, session.shut_window());

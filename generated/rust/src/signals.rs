@@ -61,7 +61,8 @@ impl Client {
     /// # Errors
     ///
     /// If a consumer of this client has stopped with an error, it drains the rest and returns that error.
-    /// `conn.closed` if something else closes the client, and `config.invalid` if the signals cannot be caught.
+    /// `auth.rejected` if the client's [fixed JWT](crate::ConnectOptions::token) has expired, `conn.closed` if
+    /// something else closes the client, and `config.invalid` if the signals cannot be caught.
     pub async fn run_until_signal(&self) -> Result<(), Error> {
         let engine = self.open.engine();
         let mut signals = Signals::catch().map_err(|error| invalid("cannot catch signals").because_io(error))?;
@@ -90,7 +91,7 @@ impl Client {
             _ = engine.ended.wait() => {} // a closed client does not wait for handlers that block
         }
         self.close().await;
-        consumers.failed.get().map_or(result, Err)
+        consumers.failed.get().or_else(|| engine.close_reason().lockout()).map_or(result, Err)
     }
 }
 

@@ -130,7 +130,7 @@ var Table = []Language{
 		},
 	},
 	{
-		Name: "rust", Tools: []Tool{{"cargo", "1.88"}}, Printed: "src/generated",
+		Name: "rust", Tools: []Tool{{"cargo", "1.100"}}, Printed: "src/generated",
 		Build: [][]string{
 			// One command has one set of features, which is that of Test, so the SDK is compiled once.
 			{"cargo", "build", "--locked", "--workspace", "--all-features", "--bins", "--example", "balance", "--example", "guides"},

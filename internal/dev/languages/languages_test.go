@@ -165,4 +165,7 @@ func TestVersion(t *testing.T) {
 	if got := version("v20.20.2\n"); !slices.Equal(got, []int{20, 20, 2}) {
 		t.Error(got)
 	}
+	if got := version("cargo 1.99.0 (3acc79c0c 2026-11-05)"); slices.Compare(got, version("1.100")) >= 0 {
+		t.Errorf("%v is not older than 1.100", got)
+	}
 }

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::Result;
 
 const MINUTE: Duration = Duration::from_secs(60);
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY: Duration = Duration::from_hours(24);
 
 #[derive(Serialize, Deserialize)]
 struct Order {

@@ -201,6 +201,16 @@ impl Error {
         self.passes() && !matches!(self.code(), Code::ProtocolViolation | Code::ConnUnsupported)
     }
 
+    /// Whether the broker has rejected a JWT because it has expired.
+    pub(crate) fn is_expired_token(&self) -> bool {
+        self.code() == Code::AuthRejected && self.0.cause.as_ref().is_some_and(|it| it.code() == Code::TokenExpired)
+    }
+
+    /// Returns the rejection behind a `conn.closed`, if the client was closed by [one](locked_out).
+    pub(crate) fn lockout(&self) -> Option<Self> {
+        self.0.cause.clone().filter(|cause| self.code() == Code::ConnClosed && cause.code() == Code::AuthRejected)
+    }
+
     /// Whether a request failed because its session had ended before it was sent, so that another one can have it.
     pub(crate) fn is_unsent(&self) -> bool {
         self.code() == Code::HandleStale
@@ -241,6 +251,11 @@ pub(crate) fn failure(code: Code, text: impl Display) -> Error {
 
 pub(crate) fn closed() -> Error {
     failure(Code::ConnClosed, "the client was closed")
+}
+
+/// Makes the `conn.closed` of a client whose fixed JWT has expired.
+pub(crate) fn locked_out(rejection: Error) -> Error {
+    failure(Code::ConnClosed, format!("the client was closed: {rejection}")).because(rejection)
 }
 
 /// Makes `config.invalid` of what is wrong with an argument.

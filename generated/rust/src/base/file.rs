@@ -27,7 +27,7 @@ pub(crate) fn read_text_file(name: &Path) -> Result<String, String> {
 }
 
 fn from_utf16(content: &[u8], unit: fn([u8; 2]) -> u16) -> String {
-    let units: Vec<u16> = content.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
+    let units: Vec<u16> = content.as_chunks().0.iter().copied().map(unit).collect();
     String::from_utf16_lossy(&units)
 }
 

@@ -11,7 +11,7 @@ use super::list::{LeaseChange, ListOptions, Listing, Pager};
 use super::observer::{InventoryObserver, ObserveOptions};
 use super::service::Leases;
 use crate::base::channel::{Queue, Updates};
-use crate::base::error::{Error, closed, invalid, subscription_lost};
+use crate::base::error::{Error, invalid, subscription_lost};
 use crate::base::operation::Request;
 use crate::base::telemetry::event;
 use crate::core::engine::Open;
@@ -208,7 +208,7 @@ async fn acquire_unless(
             };
             tokio::select! {
                 biased;
-                () = shutdown => Err(closed()),
+                () = shutdown => Err(engine.close_reason()),
                 held = granted => Ok(Lease::new(held?, client.0.clone())),
             }
         })

@@ -40,8 +40,8 @@ impl Traces {
     }
 
     pub fn of_panic(message: Option<&str>, location: Option<&str>) -> Self {
-        let at = location.map(|location| format!(" at {location}")).unwrap_or_default();
-        let message = message.map(|message| format!(":\n{message}")).unwrap_or_default();
+        let at = location.map_or_default(|location| format!(" at {location}"));
+        let message = message.map_or_default(|message| format!(":\n{message}"));
         Self { causes: None, trace: Some(cut_middle(format!("panicked{at}{message}"))) }
     }
 }

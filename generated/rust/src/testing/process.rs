@@ -70,7 +70,7 @@ impl BrokerProcess {
             Some(path) => unix_url(&path),
             None => format!("{SCHEME}://{}", address(&addresses, "tcp")?),
         };
-        broker.websocket_url = address(&addresses, "http").map(|http| format!("ws://{http}/ws")).unwrap_or_default();
+        broker.websocket_url = address(&addresses, "http").map_or_default(|http| format!("ws://{http}/ws"));
         Ok(broker)
     }
 

@@ -76,7 +76,7 @@ async fn report(index: usize, client: Client) {
         if ready {
             println!("{}", json!({ "event": "ready", "client": index, "at": now() }));
         } else if before {
-            let reason = status.reason.map(|reason| reason.to_string()).unwrap_or_default();
+            let reason = status.reason.map_or_default(|reason| reason.to_string());
             let reason = format!("{}: {reason}", status.state);
             println!("{}", json!({ "event": "lost", "client": index, "at": now(), "reason": reason }));
         }

@@ -54,7 +54,7 @@ fn values(attributes: &[KeyValue]) -> Value {
 struct Recorder;
 
 impl SpanExporter for Recorder {
-    async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
+    fn export(&self, batch: Vec<SpanData>) -> impl Future<Output = OTelSdkResult> + Send {
         lock(&SPANS).extend(batch.iter().map(|span| {
             json!({
                 "name": span.name,
@@ -66,7 +66,7 @@ impl SpanExporter for Recorder {
                 "attributes": values(&span.attributes),
             })
         }));
-        Ok(())
+        std::future::ready(Ok(()))
     }
 }
 

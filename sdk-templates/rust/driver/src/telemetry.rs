@@ -48,9 +48,10 @@ impl<S: Subscriber> Layer<S> for Events {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         let mut fields = BTreeMap::new();
         event.record(&mut |field: &Field, value: &dyn Debug| drop(fields.insert(field.name(), format!("{value:?}"))));
-        if *event.metadata().level() == Level::WARN {
+        let level = event.metadata().level();
+        if *level <= Level::WARN {
             let line: String = fields.iter().map(|(name, value)| format!(" {name}={value}")).collect();
-            eprintln!("WARN{line}");
+            eprintln!("{level}{line}");
         }
         let Some(call) = fields.get("owner").and_then(|owner| lock(&CLIENTS).get(owner).cloned()) else { return };
         let mut written = json!({ "name": fields["event"].trim_matches('"') });

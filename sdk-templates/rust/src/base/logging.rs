@@ -1,5 +1,5 @@
-//! The warnings of consumers, outboxes, leases and held keys. They go to the `tracing` subscriber, or to standard error
-//! if there is none (Q-39).
+//! The log records of connections, notices, consumers, outboxes, leases and held keys. They go to the `tracing`
+//! subscriber, or to standard error if there is none (Q-39).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -8,6 +8,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::time::Duration;
 
+use tracing::Level;
 use tracing::subscriber::NoSubscriber;
 
 use super::clock::Clock;
@@ -86,6 +87,12 @@ pub(crate) const FAILURE_HELD: Kind = Kind(name::QUEUE_STEP_OVERDUE, Some("step 
 pub(crate) const STEP_UNREACHED: Kind = Kind(name::QUEUE_STEP_UNREACHED, Some("flow has skipped a stored step"));
 pub(crate) const REFRESH_FAILED: Kind =
     Kind(name::TOKEN_REFRESH_FAILED, Some("the token was not refreshed, so the broker will end the session"));
+pub(crate) const AUTH_REJECTED: Kind = Kind(name::AUTH_REJECTED, Some("the broker rejected the JWT; retrying"));
+pub(crate) const AUTH_EXPIRED: Kind =
+    Kind(name::AUTH_REJECTED, Some("the JWT has expired and cannot be renewed; the client is closed"));
+pub(crate) const OUTAGE: Kind = Kind(name::CONNECTION_OUTAGE, Some("no connection to the broker; retrying"));
+pub(crate) const RESTORED: Kind = Kind(name::CONNECTION_RESTORED, Some("connected to the broker again"));
+pub(crate) const NOTICE_REJECTED: Kind = Kind(name::NOTICE_REJECTED, Some("the broker rejected a notice"));
 pub(crate) const RESENT: Kind = Kind(name::OUTBOX_RESENT, Some("outbox resends messages that may already be stored"));
 pub(crate) const ABANDONED: Kind = Kind(name::OUTBOX_ABANDONED, Some("outbox abandoned messages"));
 
@@ -133,7 +140,7 @@ impl Warning<'_> {
         let fields = [
             Some(event.to_owned()),
             message.map(|message| format!("{message:?}")),
-            Some(format!("route={:?}", self.route)),
+            (!self.route.is_empty()).then(|| format!("route={:?}", self.route)),
             self.job.map(|(id, attempt)| format!("id={id} attempt={attempt}")),
             (self.count > 0).then(|| format!("count={}", self.count)),
             (suppressed > 0).then(|| format!("suppressed={suppressed}")),
@@ -143,7 +150,7 @@ impl Warning<'_> {
     }
 }
 
-/// The log of one consumer or outbox.
+/// The log of one part of a client, such as a consumer or an outbox.
 pub(crate) struct Log {
     clock: Clock,
     /// The owner id, which tells the clients of a process apart.
@@ -161,7 +168,12 @@ impl Log {
 
     /// Logs a warning without a rate limit.
     pub fn always(&self, warning: Warning<'_>) {
-        self.write(&warning, Some(0));
+        self.write(&warning, Level::WARN, 0);
+    }
+
+    /// Logs a record at the error level, without a rate limit.
+    pub fn error(&self, warning: Warning<'_>) {
+        self.write(&warning, Level::ERROR, 0);
     }
 
     /// Logs only the first warning of a kind.
@@ -178,21 +190,21 @@ impl Log {
         let now = self.clock.now();
         let mut recent = lock(&self.recent);
         let (next, suppressed) = recent.entry(warning.kind.0).or_default();
-        let warns = if now < *next {
+        let (level, suppressed) = if now < *next {
             *suppressed += 1;
-            None
+            (Level::DEBUG, 0)
         } else {
             *next = now + QUEUE_LOG_INTERVAL;
-            Some(std::mem::take(suppressed))
+            (Level::WARN, std::mem::take(suppressed))
         };
         drop(recent);
-        self.write(&warning, warns);
+        self.write(&warning, level, suppressed);
     }
 
-    /// Writes a warning that follows so many suppressed ones, or with None a debug event.
-    fn write(&self, warning: &Warning<'_>, warns: Option<u64>) {
+    /// Writes a record that follows so many suppressed ones. Only a subscriber gets debug events.
+    fn write(&self, warning: &Warning<'_>, level: Level, suppressed: u64) {
         if has_no_subscriber() {
-            if let Some(suppressed) = warns {
+            if level != Level::DEBUG {
                 // A closed standard error must not fail a job.
                 let _ = std::io::stderr().write_all(warning.line(suppressed).as_bytes());
             }
@@ -201,10 +213,12 @@ impl Log {
         let Warning { kind: Kind(event, message), route, count, job, ref error } = *warning;
         let (message, error) = (message.map(tracing::field::display), error.as_ref().map(tracing::field::display));
         let ((id, attempt), owner) = (job.unzip(), self.owner.as_str());
-        let suppressed = warns.filter(|&count| count > 0);
+        let suppressed = (suppressed > 0).then_some(suppressed);
         // A subscriber that panics must not end a task of the client.
         let _ = catch_unwind(AssertUnwindSafe(|| {
-            if warns.is_some() {
+            if level == Level::ERROR {
+                tracing::error!(target: TARGET, message, event, owner, route, count, id, attempt, suppressed, error);
+            } else if level == Level::WARN {
                 tracing::warn!(target: TARGET, message, event, owner, route, count, id, attempt, suppressed, error);
             } else {
                 tracing::debug!(target: TARGET, message, event, owner, route, count, id, attempt, error);

@@ -180,7 +180,7 @@ mod tests {
             (_, true, tls) => (if tls { "wss" } else { "ws" }, address.path.as_str()),
             (_, false, tls) => (if tls { "tls" } else { "tcp" }, ""),
         };
-        let pin = address.pin.as_ref().map(|pin| format!("{PIN_PREFIX}{pin}@")).unwrap_or_default();
+        let pin = address.pin.as_ref().map_or_default(|pin| format!("{PIN_PREFIX}{pin}@"));
         format!("{scheme}://{pin}{}{path}", address.server())
     }
 
@@ -189,7 +189,7 @@ mod tests {
     fn addresses_mean_what_the_vectors_say() {
         let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../conformance/vectors/testdata/addresses.json");
         let vectors: Vec<serde_json::Value> = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();
-        assert!(!vectors.is_empty());
+        assert!(!vectors.is_empty(), "there are no vectors");
         for vector in vectors {
             match Address::parse_list(vector["text"].as_str().unwrap(), vector["tls"] == true) {
                 Ok(list) => assert_eq!(vector["means"], list.iter().map(describe).collect::<serde_json::Value>()),

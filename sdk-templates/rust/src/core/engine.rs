@@ -11,7 +11,8 @@ use tracing::Instrument;
 
 use super::backpressure::overloaded;
 use super::dial::{Credential, Failures, Targets};
-use super::options::ConnectOptions;
+use super::options::{ConnectOptions, Token};
+use super::outage::Outage;
 use super::service::{Service, Services};
 use super::session::{Purpose, Session};
 use super::session_requests::Follow;
@@ -21,7 +22,7 @@ use super::status::ConnStatus;
 use super::window::Barrier;
 use crate::base::channel::{Readers, Updates};
 use crate::base::clock::{Clock, Finally, Once, random};
-use crate::base::error::{Error, failure, hide, invalid, with_causes};
+use crate::base::error::{Error, closed, failure, hide, invalid, with_causes};
 use crate::base::mutex::lock;
 use crate::base::operation::{Backoff, Operation};
 use crate::base::telemetry::event;
@@ -183,9 +184,11 @@ impl Engine {
     /// Opens the first session.
     pub async fn connect(self: &Arc<Self>) -> Result<Arc<Session>, Error> {
         let first = async {
+            let mut outage = Outage::begin(self.clock(), &self.owner);
             match self.dial().await {
                 Err(error) if self.options.wait_for_broker && error.code() != Code::ConfigInvalid => {
-                    Ok(self.redial(error, 0).await)
+                    self.note_failure(&mut outage, &error)?;
+                    self.redial(outage, error, 0).await
                 }
                 result => result,
             }
@@ -195,18 +198,19 @@ impl Engine {
         Ok(session)
     }
 
-    /// Replaces each session that ends, and never returns. After a GOAWAY, `leave` may finish what runs in the session,
-    /// within the broker's grace period (W-67).
+    /// Replaces each session that ends. It returns only with the rejection of a fixed JWT that has expired.
+    /// After a GOAWAY, `leave` may finish what runs in the session, within the broker's grace period (W-67).
     pub async fn keep<F: Future<Output = ()>>(
         self: &Arc<Self>,
         mut session: Arc<Session>,
         leave: fn(Arc<Session>) -> F,
-    ) {
+    ) -> Error {
         let mut failures = 0;
         let mut previous_lifetime = String::new();
         loop {
             let opened = self.clock().now();
             let reason = self.stay(&session, leave).await;
+            let outage = Outage::begin(self.clock(), &self.owner);
             self.retire_session();
             self.set_status(ConnState::Reconnecting, Some(reason.clone()));
             session.leave(&reason).await;
@@ -216,7 +220,10 @@ impl Engine {
                 failures = 0;
             }
             previous_lifetime.clone_from(&session.lifetime);
-            session = self.redial(reason, failures).await;
+            session = match self.redial(outage, reason, failures).await {
+                Ok(session) => session,
+                Err(rejection) => return rejection,
+            };
             self.use_session(&session);
             failures += 1;
         }
@@ -261,8 +268,13 @@ impl Engine {
         self.event_counter().add(name::CONNECTED, sessions);
     }
 
-    /// Opens a session after a failure, however many attempts it takes.
-    async fn redial(self: &Arc<Self>, mut reason: Error, mut failures: u32) -> Arc<Session> {
+    /// Opens a session after a failure, however many attempts it takes, unless a fixed JWT has expired.
+    async fn redial(
+        self: &Arc<Self>,
+        mut outage: Outage,
+        mut reason: Error,
+        mut failures: u32,
+    ) -> Result<Arc<Session>, Error> {
         loop {
             // After a refused token the delay is longer: keys rotate, clocks heal and permissions are granted, but not
             // at once.
@@ -275,14 +287,28 @@ impl Engine {
             let left = self.services.iter().map(Service::time_left).min().unwrap_or(Duration::MAX);
             self.clock().sleep(delay.min((left / REDIAL_FRACTION).max(REDIAL_MIN))).await;
             match self.dial().await {
-                Ok(session) => return session,
+                Ok(session) => {
+                    outage.restored();
+                    return Ok(session);
+                }
                 Err(error) => reason = error,
             }
             failures += 1;
             event(name::CONNECT_FAILED, "", failures.into(), Some(&reason));
+            self.note_failure(&mut outage, &reason)?;
             let state = lock(&self.status).0.state;
             self.set_status(state, Some(reason.clone()));
         }
+    }
+
+    /// Reports a failed attempt to connect, and returns its error if no later attempt can succeed.
+    fn note_failure(&self, outage: &mut Outage, error: &Error) -> Result<(), Error> {
+        if matches!(self.options.token, Token::Text(_)) && error.is_expired_token() {
+            outage.expired(error);
+            return Err(error.clone());
+        }
+        outage.failed(error);
+        Ok(())
     }
 
     /// Opens a session, within the connect timeout.
@@ -397,6 +423,11 @@ impl Engine {
     /// Fails when the client is closed.
     pub fn refused(&self) -> Result<(), Error> {
         self.closed.get().map_or(Ok(()), Err)
+    }
+
+    /// Returns `conn.closed`, with the cause of the close if it has one.
+    pub fn close_reason(&self) -> Error {
+        self.closed.get().unwrap_or_else(closed)
     }
 
     /// Returns the session for new calls, or waits for one, at most for the request timeout behind that wait.
@@ -598,7 +629,7 @@ impl Engine {
             session.end(&closed);
         }
         self.retire_session();
-        self.set_status(ConnState::Closed, Some(closed));
+        self.set_status(ConnState::Closed, Some(closed.lockout().unwrap_or(closed)));
         self.gone.set(());
     }
 

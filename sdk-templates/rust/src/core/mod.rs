@@ -7,6 +7,7 @@ pub(crate) mod engine;
 mod long_poll;
 pub(crate) mod method;
 pub(crate) mod options;
+mod outage;
 #[cfg(windows)]
 mod pipe;
 #[cfg(feature = "quic")]

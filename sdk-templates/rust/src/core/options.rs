@@ -229,6 +229,10 @@ impl ConnectOptions {
 
     /// Token of every session. Tokens are in no error, event or status. Send them over TLS only, unless broker and
     /// client are on one machine.
+    ///
+    /// Such a fixed JWT cannot be renewed. Once the broker rejects it as expired, the client closes, and its calls fail
+    /// with `conn.closed`, whose source is the `auth.rejected`. A program that outlives its JWT needs
+    /// [`token_file`](Self::token_file) or [`token_source`](Self::token_source).
     #[must_use]
     pub fn token(mut self, token: impl Into<String>) -> Self {
         self.token = Token::Text(token.into());
@@ -243,8 +247,9 @@ impl ConnectOptions {
         self
     }
 
-    /// Function that returns the token of the next session. It is asked before each attempt to connect, never twice at
-    /// a time, and dropped after the connect timeout. An error or a panic is a failed attempt.
+    /// Function that returns the token of the next session. It is asked before each attempt to connect and before the
+    /// session's JWT expires, never twice at a time, and dropped after the connect timeout. An error or a panic is a
+    /// failed attempt.
     #[must_use]
     pub fn token_source<F, E>(mut self, source: impl Fn() -> F + Send + Sync + 'static) -> Self
     where
@@ -316,11 +321,10 @@ impl ConnectOptions {
     /// Whether the client connects to a test broker in memory.
     #[cfg_attr(not(feature = "test-util"), allow(clippy::unused_self, reason = "there is no such broker"))]
     pub(crate) fn is_in_memory(&self) -> bool {
-        #[cfg(feature = "test-util")]
-        if self.broker.is_some() {
-            return true;
+        cfg_select! {
+            feature = "test-util" => self.broker.is_some(),
+            _ => false,
         }
-        false
     }
 
     /// Whether the program has set an option of TLS.

@@ -15,7 +15,7 @@ use super::engine::Engine;
 use super::service::Service;
 use super::tenure::Tenure;
 use crate::base::clock::{Finally, Once};
-use crate::base::error::{Error, closed};
+use crate::base::error::Error;
 use crate::base::logging::lease_released_early;
 use crate::base::mutex::lock;
 use crate::generated::defaults::DRAIN_HOLDER_FACTOR;
@@ -115,7 +115,8 @@ impl Scopes {
     pub fn enter(&self, lease: &Arc<Tenure>, finishes: bool) -> Result<Scope<'_>, Error> {
         let mut running = lock(&self.running);
         if self.cancelled.happened() {
-            return Err(closed()); // with the lock, or a shutdown in another thread could miss the work
+            // With the lock, or a shutdown in another thread could miss the work.
+            return Err(lease.engine.close_reason());
         }
         running.insert(address(lease), Work::new(lease, if finishes { Ending::Returns } else { Ending::Dropped }));
         Ok(Scope { scopes: self, lease: Arc::clone(lease) })
@@ -146,14 +147,14 @@ impl Scopes {
     }
 
     /// Gives the work its lost signal. The tenures are still renewed.
-    pub fn cancel(&self, by: Shutdown) {
+    pub fn cancel(&self, by: Shutdown, closed: &Error) {
         let mut running = lock(&self.running);
         self.cancelled.set(());
         for tenure in lock(&self.watched).values().filter(|tenure| !tenure.end.happened()) {
             running.entry(address(tenure)).or_insert_with(|| Work::new(tenure, Ending::Releases));
         }
         for work in running.values().filter(|work| by == Shutdown::Close || work.is_awaited(by)) {
-            work.tenure.cancel(closed());
+            work.tenure.cancel(closed.clone());
         }
         if by == Shutdown::Close {
             self.closing.set(());

@@ -91,7 +91,7 @@ async fn hold(
         biased;
         () = granted.closed() => Err(closed()), // nobody reads it
         taken = holding.take(wait) => taken, // a client that drains waits for the reply (W-57)
-        () = engine.closing.wait() => Err(closed()),
+        () = engine.closing.wait() => Err(engine.close_reason()),
     };
     match taken {
         Ok((version, tenure)) => {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 
 use crate::base::clock::{Finally, random};
-use crate::base::error::{Error, closed, failure};
+use crate::base::error::{Error, failure};
 use crate::base::expiry::expiry;
 use crate::base::logging::{held_key_lost, key_permanent};
 use crate::base::mutex::lock;
@@ -201,7 +201,7 @@ impl Holding {
             Loss::Expired => {
                 lost(&route, &key, "no extension was confirmed before the deadline", lock(&failed).clone())
             }
-            Loss::Closed(_) => lost(&route, &key, "the client was closed", None),
+            Loss::Closed(closed) => lost(&route, &key, "the client was closed", closed.lockout()),
         };
         Ok((version, Tenure::new(&self.engine, None, &self.request.route, sent, ttl, describe)))
     }
@@ -231,7 +231,7 @@ impl Holding {
             biased;
             _ = tenure.ended() => {}
             () = close => {
-                tenure.cancel(closed());
+                tenure.cancel(engine.close_reason());
                 tenure.release();
             }
             () = self.extend_on(tenure) => {}

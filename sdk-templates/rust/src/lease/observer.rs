@@ -348,9 +348,9 @@ impl Drop for InventoryObserver {
     }
 }
 
-/// Returns with what the changes end: nothing when the observer was closed.
+/// Returns with what the changes end: nothing when the program has closed the observer or its client.
 fn ending(reason: &Error) -> Option<Error> {
-    Some(reason.clone()).filter(|reason| reason.code() != Code::ConnClosed)
+    Some(reason.clone()).filter(|reason| reason.code() != Code::ConnClosed || reason.lockout().is_some())
 }
 
 fn too_large() -> Error {

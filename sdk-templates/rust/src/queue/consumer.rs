@@ -115,10 +115,11 @@ impl QueueConsumer {
     /// # Errors
     ///
     /// None after a drain or a close. Else `conn.closed` when the client was closed, or the refusal that has ended it.
+    /// `auth.rejected` when the client's [fixed JWT](crate::ConnectOptions::token) has expired.
     /// `consumer.stuck` with [`stop_when_stuck`](ConsumeOptions::stop_when_stuck), while the handlers still block.
     pub async fn wait(&self) -> Result<(), Error> {
         let result = self.0.done.wait().await.and(self.0.stopped.wait().await);
-        result.map_err(|error| error.named(operation::QUEUE_RECEIVE, &self.0.selector))
+        result.map_err(|error| error.lockout().unwrap_or(error).named(operation::QUEUE_RECEIVE, &self.0.selector))
     }
 
     /// Stops taking messages, releases prefetched ones, and returns when the handlers have returned and the broker has

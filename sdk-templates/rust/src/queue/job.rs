@@ -27,7 +27,7 @@ use super::traces::Traces;
 use super::uploads::WhenFull;
 use super::watchdog::Stall;
 use crate::base::clock::{Finally, caught_panic};
-use crate::base::error::{Error, closed};
+use crate::base::error::Error;
 use crate::base::expiry::expiry;
 use crate::base::logging::{HANDLER_FAILED, INTERRUPTED, REQUEST_FAILED};
 use crate::base::mutex::lock;
@@ -395,7 +395,7 @@ impl Job {
         if committing || !self.conclude(verdict, &[Stage::Open], Stage::Settled, Some(answer)) {
             return Err(already_settled());
         }
-        answered.await.unwrap_or_else(|_| Err(closed()))
+        answered.await.unwrap_or_else(|_| Err(self.engine().close_reason()))
     }
 
     /// Completes the message, also after its handler was cancelled, and returns when that is durable.

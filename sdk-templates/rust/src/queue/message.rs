@@ -358,7 +358,7 @@ impl QueueMessage {
         } else {
             self.retry_verdict(&reason, &RetryOptions::default().undecodable(true))?
         };
-        self.settle(verdict.with(self.holder.job().map(|job| job.traces(error)).unwrap_or_default())).await
+        self.settle(verdict.with(self.holder.job().map_or_default(|job| job.traces(error)))).await
     }
 
     /// Makes the message a dead letter with a reason, and returns once that is durable.

@@ -41,7 +41,7 @@ impl Shared {
         self.engine.spawn(background(task), move || {
             let _ = &running; // a closing client waits for the counts
             if !was_emptied.load(Ordering::Relaxed) {
-                ending.end(closed());
+                ending.end(ending.engine.close_reason());
             }
             ending.engine.state::<Outboxes>().sending.fetch_sub(1, Ordering::Release);
             ending.engine.state::<Outboxes>().emptied.notify_waiters();

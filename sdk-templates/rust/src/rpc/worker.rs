@@ -12,7 +12,7 @@ use super::calls::{Invocation, enlist, withdraw, withdrawn};
 use super::client::{RpcClient, read_failure};
 use super::service::Workers;
 use crate::base::clock::Once;
-use crate::base::error::{Error, closed, coded, failure, invalid, with_causes};
+use crate::base::error::{Error, coded, failure, invalid, with_causes};
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::base::telemetry::event;
@@ -242,7 +242,7 @@ impl RpcClient {
                     done: Once::new(),
                 });
                 let handle = RpcWorker { worker, _client: self.clone() };
-                handle.worker.start()?.await.map_err(|_| closed())??;
+                handle.worker.start()?.await.map_err(|_| engine.close_reason())??;
                 Ok(handle)
             })
             .await
@@ -343,7 +343,7 @@ impl Worker {
         let pending = {
             let mut latest = lock(&self.latest);
             if self.stopped.happened() {
-                return Err(closed());
+                return Err(self.engine.close_reason());
             }
             let pending = enlist(session, self)?;
             *latest = Some((Arc::clone(session), pending.label));

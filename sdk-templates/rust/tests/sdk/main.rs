@@ -3,6 +3,7 @@
 
 #![allow(deprecated, reason = "`TestBroker` and the message's own steps must keep working")]
 
+mod access;
 mod calls;
 mod client;
 mod closing;

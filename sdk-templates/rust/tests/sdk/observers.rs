@@ -120,7 +120,7 @@ fn after_any_faults_an_inventory_equals_a_listing_and_so_do_its_changes() {
         let writer = options(&broker, true, &clock, &chance).connect("").await.expect("there is a broker");
         let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
         // The second form lists so rarely that no listing would hide a loss.
-        let day = Duration::from_secs(86_400);
+        let day = Duration::from_hours(24);
         let interval = if chance.one(2) { Duration::from_secs(5) } else { day };
         let rare =
             ObserveOptions::default().reconcile_max(interval).page_size(1 + chance.below(4) as u32).change_buffer(4);

@@ -37,9 +37,9 @@ static RENEWED: Notify = Notify::const_new();
 struct Collector;
 
 impl SpanExporter for Collector {
-    async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
+    fn export(&self, batch: Vec<SpanData>) -> impl Future<Output = OTelSdkResult> + Send {
         SPANS.lock().unwrap().extend(batch);
-        Ok(())
+        std::future::ready(Ok(()))
     }
 }
 
@@ -96,7 +96,7 @@ fn forget() {
 }
 
 fn value(attributes: &[KeyValue], name: &str) -> String {
-    attributes.iter().find(|one| one.key.as_str() == name).map(|one| one.value.to_string()).unwrap_or_default()
+    attributes.iter().find(|one| one.key.as_str() == name).map_or_default(|one| one.value.to_string())
 }
 
 /// Q-77, P-47.

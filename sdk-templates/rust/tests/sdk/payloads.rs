@@ -28,7 +28,7 @@ fn read(name: &str) -> String {
 
 fn cases(list: &str) -> Vec<Value> {
     let cases = serde_json::from_str::<Value>(&read("cases.json")).unwrap()[list].as_array().unwrap().clone();
-    assert!(!cases.is_empty());
+    assert!(!cases.is_empty(), "there are no cases");
     cases
 }
 

@@ -42,7 +42,7 @@ fn every_pattern_matches_what_the_specification_says() {
         let route = parse_route(grammar(vector), text(vector, "route")).expect("it is a route");
         assert_eq!(pattern.matches(&route), vector["matches"] == true, "{vector}");
     }
-    assert!(!vectors.is_empty());
+    assert!(!vectors.is_empty(), "there are no vectors");
 }
 
 #[test]
@@ -57,5 +57,5 @@ fn every_pattern_contains_what_the_specification_says() {
             .is_err_and(|error| error.to_string().starts_with("depth: "));
         assert_eq!(!deep && grant.contains(&request), vector["contained"] == true, "{vector}");
     }
-    assert!(!vectors.is_empty());
+    assert!(!vectors.is_empty(), "there are no vectors");
 }

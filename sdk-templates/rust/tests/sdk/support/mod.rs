@@ -6,6 +6,7 @@ pub mod child;
 pub mod fitzd;
 pub mod flows;
 pub mod jobs;
+pub mod jwt;
 pub mod older;
 pub mod proxy;
 pub mod read;
