@@ -16,7 +16,7 @@ final class Example {
 
     private Example() {}
 
-    public static void main(String[] args) throws Exception {
+    static void main(String[] args) throws Exception {
         if (args.length < 1 || args.length > 2) {
             System.err.println("usage: Example URL [FILE]");
             System.exit(2);
@@ -39,11 +39,11 @@ final class Example {
     /** Takes as many seconds as the body says. */
     private static String render(Job job) throws Exception {
         long seconds = Long.parseLong(new String(job.body(), StandardCharsets.UTF_8));
-        System.out.println("rendering " + job.delivery.getId());
+        IO.println("rendering " + job.delivery.getId());
         try {
-            Thread.sleep(seconds * 1000);
+            Thread.sleep(Duration.ofSeconds(seconds));
         } catch (InterruptedException e) {
-            System.out.println("interrupted " + job.delivery.getId());
+            IO.println("interrupted " + job.delivery.getId());
             throw e;
         }
         return "rendered in attempt " + job.delivery.getAttempt();
@@ -59,7 +59,7 @@ final class Example {
 
     private static String pay(Job job) {
         String charge = "charge " + UUID.randomUUID();
-        System.out.println("order " + job.delivery.getId() + " has " + charge);
+        IO.println("order " + job.delivery.getId() + " has " + charge);
         return charge;
     }
 
@@ -70,6 +70,6 @@ final class Example {
         String key = UUID.randomUUID().toString(); // with it, a repeated send adds no second job
         String id = Broker.retrying(() -> queues.queueSend(send, key)).getId();
         var job = Broker.retrying(() -> queues.queueWait(new QueueWaitRequest().route(route).id(id).wait("1m")));
-        System.out.println(job.getState() + ": " + job.getResult());
+        IO.println(job.getState() + ": " + job.getResult());
     }
 }

@@ -39,7 +39,7 @@ final class Heartbeat implements Runnable {
                     }
                 }
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             return; // the job has its outcome
         }
         lose();

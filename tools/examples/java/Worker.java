@@ -35,6 +35,7 @@ final class Worker {
     private final Duration reservation;
     private final Duration grace;
     private final Semaphore free;
+    // Platform threads, because handlers that compute would keep a virtual thread's heartbeat from running.
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final Set<Heartbeat> running = ConcurrentHashMap.newKeySet();
     private volatile boolean graceIsOver;
@@ -58,7 +59,7 @@ final class Worker {
             poller.interrupt();
             try {
                 stopped.await(); // the JVM exits when this thread ends
-            } catch (InterruptedException e) {
+            } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
             }
         }));
@@ -66,7 +67,7 @@ final class Worker {
             while (true) {
                 poll(selector, handler);
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             System.err.println("stopping");
         } finally {
             try {
@@ -129,7 +130,7 @@ final class Worker {
             } else if (!heartbeat.isLost()) {
                 fail(job, failure);
             }
-        } catch (Job.Suspended e) {
+        } catch (Job.Suspended _) {
             // The broker has ended the reservation, and redelivers the job when its step is done.
         } catch (ApiException | InterruptedException e) {
             System.err.println("the outcome of job " + job.getId() + " is not confirmed: " + e.getMessage());

@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	generatorVersion = "7.14.0"
+	generatorVersion = "7.27.0"
 	// quickJVM leaves out the optimizing compiler, which costs a short run more than it saves.
 	quickJVM = "-XX:TieredStopAtLevel=1"
 )
@@ -75,7 +75,7 @@ func TestJava(t *testing.T) {
 			sources, err := filepath.Glob(r.absolute(root + "tools/examples/java/*.java"))
 			r.must(err)
 			r.run("javac", append(sources, r.absolute("testdata/Jobs.java"),
-				"-J"+quickJVM, "-Xlint:all,-path", "-Werror", "-cp", j.classes, "-d", "classes")...)
+				"-J"+quickJVM, "--release", "25", "-Xlint:all,-path", "-Werror", "-cp", j.classes, "-d", "classes")...)
 
 			j.shareJobsWithPythonAndGo()
 			worker, lines := j.startWorker("-Dreservation=4", "-Dgrace=0")
