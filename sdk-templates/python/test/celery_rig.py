@@ -3,8 +3,6 @@
 
 from __future__ import annotations
 
-import base64
-import hmac
 import json
 import os
 import signal
@@ -18,6 +16,7 @@ from typing import Any
 from uuid import uuid4
 
 from celery import Celery
+from secured import SECRET
 
 import fitzwire.celery
 import fitzwire.sync
@@ -25,7 +24,6 @@ from fitzwire.celery._link import close_links
 from fitzwire.testing import BrokerProcess
 
 WAIT = 60
-SECRET = "s" * 32
 
 
 class Rig:
@@ -98,18 +96,6 @@ def kill(worker: subprocess.Popen[bytes]) -> None:
 def rig_on(address: str, **settings: Any) -> Generator[Rig]:
     with ExitStack() as cleanup:
         yield Rig(cleanup, address, settings)
-
-
-def jwt(*grants: str, **claims: object) -> str:
-    """Returns a token for `token_broker`, which by default grants everything and does not expire."""
-
-    def encode(data: bytes) -> bytes:
-        return base64.urlsafe_b64encode(data).rstrip(b"=")
-
-    permissions = grants or [f"{scheme}://**#*" for scheme in ("queue", "kv", "notice")]
-    claims = {"aud": "fitz", "exp": 2**32, "iss": "", "sub": "w", "tid": "a", "permissions": permissions, **claims}
-    text = b".".join(encode(json.dumps(part).encode()) for part in ({"alg": "HS256", "typ": "JWT"}, claims))
-    return (text + b"." + encode(hmac.digest(SECRET.encode(), text, "sha256"))).decode()
 
 
 def token_broker(binary: Path, folder: Path, *flags: str) -> BrokerProcess:

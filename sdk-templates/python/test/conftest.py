@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 from fitzd import build, fitzd
+from secured import Secured, secured_broker
 
-collect_ignore = ["test_django.py"]  # it needs Python 3.12, and ./task test:django runs it
+collect_ignore = ["test_django.py"]  # it needs Django, and ./task test:django runs it
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -31,6 +32,12 @@ def broker() -> Iterator[dict[str, str]]:
     """Addresses of a running broker by name: tcp and http."""
     with fitzd() as addresses:
         yield addresses
+
+
+@pytest.fixture
+def secured(tmp_path: Path) -> Iterator[Secured]:
+    with secured_broker(tmp_path) as broker:
+        yield broker
 
 
 @pytest.fixture(scope="session")

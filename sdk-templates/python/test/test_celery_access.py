@@ -20,8 +20,9 @@ import pytest
 from celery import Celery
 from celery.app.trace import trace_task
 from celery.exceptions import SoftTimeLimitExceeded, TimeLimitExceeded
-from celery_rig import WAIT, Rig, jwt, token_broker
+from celery_rig import WAIT, Rig, token_broker
 from kombu import Connection
+from secured import LIFE, Secured, jwt
 
 import fitzwire
 from fitzwire.celery import _link
@@ -299,7 +300,7 @@ def test_a_rejected_token_does_not_block_a_worker_in_its_heartbeat(rig: Rig, mon
 @LONG
 @pytest.mark.parametrize("pool", POOLS)
 def test_a_worker_exits_if_the_broker_ends_its_sessions_during_a_task(binary: Path, tmp_path: Path, pool: str) -> None:
-    with token_broker(binary, tmp_path, "--recheck-access") as broker, ExitStack() as cleanup:
+    with token_broker(binary, tmp_path) as broker, ExitStack() as cleanup:
         rig = Rig(cleanup, broker.url, {"broker_transport_options": {"outage_timeout": 3}}, jwt())
         url = url_with(rig, jwt(exp=(expiry := int(time.time()) + 20)))
         os.mkfifo(pipe := tmp_path / "pipe")
@@ -311,6 +312,32 @@ def test_a_worker_exits_if_the_broker_ends_its_sessions_during_a_task(binary: Pa
         assert worker.wait(WAIT) == 1
         rig.worker("--pool=solo")
         assert chain.get(WAIT) == 2
+
+
+def test_an_idle_worker_exits_when_its_fixed_token_expires(secured: Secured, tmp_path: Path) -> None:
+    with ExitStack() as cleanup:
+        rig = Rig(cleanup, secured.url, {}, jwt())
+        url = url_with(rig, token := secured.short_jwt())
+        worker = rig.worker("--concurrency=1", f"--logfile={tmp_path / 'log'}", broker_url=url, result_backend=url)
+        secured.expire()
+        assert worker.wait(WAIT) == 1
+        log = (tmp_path / "log").read_text()
+        assert log.count("so it shuts down") == 1 and token not in log
+
+
+def test_a_connection_renews_its_token_from_a_file(secured: Secured, tmp_path: Path) -> None:
+    (file := tmp_path / "jwt").write_text(secured.short_jwt())
+    with ExitStack() as cleanup:
+        cleanup.callback(_link.close_links)
+        connection: Any = cleanup.enter_context(Connection(secured.url, transport_options={"token_file": file}))
+        queue = cleanup.enter_context(connection.SimpleQueue("renewed"))
+        for _ in range(4 * LIFE):
+            file.write_text(secured.short_jwt())
+            secured.advance(1)
+            queue.put("while the broker asks for a token")
+            queue.put("after the answer")
+        link = connection.transport.session.link
+        assert link.runner.run(link.client()).status.sessions == 1
 
 
 @LONG

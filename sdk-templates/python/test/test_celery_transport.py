@@ -17,8 +17,9 @@ import pytest
 from celery import Celery
 from celery.exceptions import BackendStoreError
 from celery.exceptions import TimeoutError as ResultTimeout
-from celery_rig import WAIT, Rig, jwt, rig_on, token_broker
+from celery_rig import WAIT, Rig, rig_on, token_broker
 from kombu import Connection, Exchange, Queue
+from secured import jwt
 
 import fitzwire
 from fitzwire._queue import receive

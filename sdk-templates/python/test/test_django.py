@@ -29,6 +29,7 @@ from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
 from django.tasks.signals import task_enqueued
 from django.test import override_settings
 from django.views.debug import SafeExceptionReporterFilter
+from secured import LIFE, Secured
 
 import fitzwire
 import fitzwire.sync
@@ -430,3 +431,33 @@ def test_mistakes_are_named(tasks: Any) -> None:
     settings = {"default": {"BACKEND": "fitzwire.django.FitzBackend"}}
     with override_settings(TASKS=settings), pytest.raises(CommandError, match="does not list"):
         call_command("fitz_worker", queue=["typo"])
+
+
+def test_a_worker_exits_when_its_fixed_jwt_expires(tasks: Any, secured: Secured, monkeypatch: Any) -> None:
+    monkeypatch.setenv("FITZ_URL", secured.url)
+    monkeypatch.setenv("SHOP_JWT", secured.short_jwt())
+    with worker(stderr=STDOUT) as process:
+        next_line(process, "Worker")
+        secured.expire()
+        assert "auth.rejected:" in next_line(process, "CommandError")
+        assert process.wait() == 1
+
+
+def test_a_backend_renews_its_jwt_from_a_source(tasks: Any, secured: Secured) -> None:
+    tokens = [secured.short_jwt()]
+    asked = threading.Event()
+
+    def source() -> str:
+        asked.set()
+        return tokens[-1]
+
+    backend = FitzBackend("default", {"OPTIONS": {"URL": secured.url, "CONNECT": {"token": source}}})
+    with backend.settings.client as client:
+        for _ in range(4):
+            backend.enqueue(tasks.repeat, ["a"], {})
+            asked.clear()
+            tokens.append(secured.short_jwt(LIFE - 1))
+            secured.advance(LIFE - 1)
+            assert asked.wait(120)
+            backend.enqueue(tasks.repeat, ["a"], {})
+        assert client.status.sessions == 1

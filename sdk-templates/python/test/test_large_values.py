@@ -10,9 +10,10 @@ from typing import Any
 
 import pytest
 import pytest_asyncio
-from celery_rig import jwt, token_broker
+from celery_rig import token_broker
 from faults import Faults, faulty
 from fitzd import fitzd
+from secured import jwt
 from test_durable import route
 from test_flow_scope import Site, hang, scoped
 from test_flows import running

@@ -1,4 +1,4 @@
-"""Reports the trouble of one consumer or outbox, without flooding the log (Q-39)."""
+"""Reports the trouble of one consumer, outbox or publisher, without flooding the log (Q-39)."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ from math import inf
 
 from .._base.clock import Seconds
 from .._base.telemetry import FitzEvent
-from .._core.engine import Engine
 from .._gen.defaults import QUEUE_LOG_INTERVAL
 from .._gen.names import EventName
+from .engine import Engine
 
 
 class Reporter:
