@@ -104,7 +104,7 @@ tasks:
       - go run ./tools/cmd/sdkparity --quiet --write-reference --only go,typescript,python,rust,dotnet
 
   docs:
-    desc: Build the manual as a site in bin/site; needs Python 3.11.5 or newer; -- --serve localhost:8000 also serves it
+    desc: Build the manual as a site in bin/site; needs Python 3.15 or newer; -- --serve localhost:8000 also serves it
     cmds:
       - go run ./tools/cmd/docsite {{.CLI_ARGS}}
 

@@ -114,7 +114,7 @@ tasks:
       - go run ./tools/cmd/sdktest --build python
       - |
         status=0
-        (cd sdk-templates/python && ../../.task/python/bin/python -m pytest -ra --long -m long) || status=1
+        (cd sdk-templates/python && "{{.ROOT_DIR}}/.task/python/bin/python" -m pytest -ra --long -m long) || status=1
         .task/python/bin/python sdk-templates/python/test/celery_suites.py {{.CLI_ARGS}} || status=1
         exit $status
 
@@ -135,7 +135,7 @@ tasks:
   celery:with:
     internal: true
     dir: sdk-templates/python
-    vars: {PYTHON: ../../.task/python/bin/python, PACKAGES: '{{.ROOT_DIR}}/.task/celery-{{.CELERY}}-kombu-{{.KOMBU}}'}
+    vars: {PYTHON: '"{{.ROOT_DIR}}/.task/python/bin/python"', PACKAGES: '{{.ROOT_DIR}}/.task/celery-{{.CELERY}}-kombu-{{.KOMBU}}'}
     cmds:
       - go -C ../.. run ./tools/cmd/sdktest --build python
       - >-
@@ -236,31 +236,15 @@ tasks:
       - '{{.GOTEST}} -C tools/peers -- {{.TEST_FLAGS}} ./...'
 
   test:django:
-    desc: Test and type-check the backend of Django's tasks API; needs Python 3.12 or newer, or micromamba; arguments after -- go to pytest
+    desc: Test and type-check the backend of Django's tasks API; arguments after -- go to pytest
     dir: sdk-templates/python
-    vars: {VENV: ../../.task/django, PROJECT: test/django_project}
+    vars: {VENV: '"{{.ROOT_DIR}}/.task/django"', PROJECT: test/django_project}
     cmds:
       - go -C ../.. run ./tools/cmd/sdktest --build python
       - |
-        wanted=$(cat requirements.txt {{.PROJECT}}/requirements.txt)
+        wanted=$(python3 --version; cat requirements.txt {{.PROJECT}}/requirements.txt)
         if [ "$wanted" != "$(cat {{.VENV}}/installed 2>/dev/null)" ]; then
-          python=
-          for candidate in python3 python3.12 python3.13 python3.14 python3.15 {{.VENV}}-python/bin/python; do
-            if "$candidate" -c 'import sys, ensurepip; sys.exit(sys.version_info < (3, 12))' 2>/dev/null; then
-              python=$candidate
-              break
-            fi
-          done
-          if [ -z "$python" ] && command -v micromamba >/dev/null; then
-            micromamba create --quiet --yes --prefix "{{.ROOT_DIR}}/.task/django-python" --override-channels --channel conda-forge python=3.12
-            python={{.VENV}}-python/bin/python
-          fi
-          if [ -z "$python" ]; then
-            echo "left out: the tests of the Django backend: neither Python 3.12 or newer nor micromamba was found"
-            if [ "$CI" = true ]; then exit 1; fi
-            exit 0
-          fi
-          "$python" -m venv --clear {{.VENV}}
+          python3 -m venv --clear {{.VENV}}
           {{.VENV}}/bin/python -m pip install --quiet --no-compile --disable-pip-version-check --requirement {{.PROJECT}}/requirements.txt
           echo "$wanted" >{{.VENV}}/installed
         fi

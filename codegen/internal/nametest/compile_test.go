@@ -76,7 +76,7 @@ func compile(t *testing.T, l *languages.Language, dir string, files []output.Fil
 		// Importing finds what Python itself rejects, and the type checker a name that hides another.
 		run(t, filepath.Join(pkg, "src"), python, "-B", "-c", importAll)
 		putJSON(t, filepath.Join(pkg, "pyrightconfig.json"), map[string]any{
-			"include": []string{l.Printed}, "extraPaths": []string{"src"}, "pythonVersion": "3.11", "typeCheckingMode": "strict",
+			"include": []string{l.Printed}, "extraPaths": []string{"src"}, "pythonVersion": "3.15", "typeCheckingMode": "strict",
 		})
 		run(t, pkg, python, "-m", "pyright", "--pythonpath", python)
 	case "rust":

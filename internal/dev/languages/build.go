@@ -93,9 +93,25 @@ func (l *Language) Run(ctx context.Context, root string, command []string, out i
 	if len(command) == 0 {
 		return errors.New("the table of languages has no such command")
 	}
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(root, l.Folder()), out, out
+	cmd := Command(ctx, filepath.Join(root, l.Folder()), command)
+	cmd.Stdout, cmd.Stderr = out, out
 	return cmd.Run()
+}
+
+// Command returns a command that runs in a folder. A program outside that folder gets its absolute path, because the
+// Python of a virtual environment warns at every start if its path contains "..".
+func Command(ctx context.Context, folder string, args []string) *exec.Cmd {
+	program := args[0]
+	var err error
+	if strings.HasPrefix(program, "../") {
+		program, err = filepath.Abs(filepath.Join(folder, program))
+	}
+	cmd := exec.CommandContext(ctx, program, args[1:]...)
+	cmd.Dir = folder
+	if err != nil {
+		cmd.Err = err
+	}
+	return cmd
 }
 
 // stale reports whether packages have to be installed.
@@ -157,8 +173,7 @@ func (l *Language) fingerprint(ctx context.Context, root string) (string, error)
 
 // quietly runs a command and returns what it has printed only in its error.
 func quietly(ctx context.Context, folder string, args []string) error {
-	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.Dir = folder
+	cmd := Command(ctx, folder, args)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Run(); err != nil {

@@ -102,7 +102,7 @@ var Table = []Language{
 		},
 	},
 	{
-		Name: "python", Tools: []Tool{{"python3", "3.11"}}, Printed: "src/fitzwire/_gen",
+		Name: "python", Tools: []Tool{{"python3", "3.15"}}, Printed: "src/fitzwire/_gen",
 		Install: Install{[]string{"python3", "install.py"}, "requirements.txt", "../../.task/python/installed"},
 		Build:   [][]string{{"../../.task/python/bin/python", "-m", "compileall", "-q", "src", "driver"}},
 		Test:    []string{"../../.task/python/bin/python", "-m", "pytest", "-ra"},

@@ -46,7 +46,7 @@ async def queue_step(call: Call) -> Result:
 async def state_of(waiting: Awaitable[bytes | None], without_value: str) -> Result:
     try:
         value = await waiting
-    except (JobSuspended, asyncio.CancelledError):
+    except JobSuspended, asyncio.CancelledError:
         if (task := asyncio.current_task()) is not None and task.cancelling():  # by the runner
             raise
         return {"state": "suspended"}

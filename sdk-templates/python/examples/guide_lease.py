@@ -37,7 +37,7 @@ async def take_any(client: fitzwire.Client) -> None:
                 async with lease:
                     await write(lease.fencing_token)
                 return
-        except (fitzwire.ConfigError, fitzwire.Unauthorized):
+        except fitzwire.ConfigError, fitzwire.Unauthorized:
             raise  # retrying will not help
         except fitzwire.FitzError:
             pass  # the lease is lost, or the broker is unreachable: retry later

@@ -608,7 +608,7 @@ async def test_a_refund_after_gather_waits_for_the_charge(site: Site, how: str) 
         charging = asyncio.create_task(flow.send("charge", charge) if "send" in how else flow.step("charge", charge))
         try:
             await asyncio.gather(charging, abandon(flow, "reserve"))
-        except (StepFailed, TimeoutError):
+        except StepFailed, TimeoutError:
             caught.set()
             if how == "cancelled send":
                 charging.cancel()

@@ -141,7 +141,7 @@ class World:
             stop = process.call_later(chance.random() * (0.1 if chance.one(3) else 60), acquiring.cancel)
             try:
                 lease = await acquiring
-            except (asyncio.CancelledError, FitzError):
+            except asyncio.CancelledError, FitzError:
                 if self.over:
                     return
                 await sleep(process, chance.random() * 5)

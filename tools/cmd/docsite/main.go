@@ -92,7 +92,7 @@ func install() error {
 		return nil
 	}
 	if err := execute("python3", "-m", "venv", "--clear", pythonFolder); err != nil {
-		return fmt.Errorf("the site needs Python 3.11.5 or newer, with venv: %w", err)
+		return fmt.Errorf("the site needs Python 3.15 or newer, with venv: %w", err)
 	}
 	if err := os.WriteFile(wanted, requirements, 0o644); err != nil {
 		return err

@@ -23,7 +23,7 @@ import (
 func pythonTools(t *testing.T) string {
 	return testtool.Downloads(t, "python-publishing", func(dir string) *exec.Cmd {
 		const install = `python3 -m venv "$0"
-			"$0/bin/pip" install --quiet pypiserver==2.4.2 twine==7.0.0 uv==0.13.8 pipx==1.18.4
+			"$0/bin/pip" install --quiet pypiserver==2.4.3 twine==7.0.0 uv==0.14.1 pipx==1.22.0
 			"$0/bin/pip" download --quiet --dest "$0/wheels" pip pytest websockets`
 		return exec.Command("sh", "-ec", install, dir)
 	})

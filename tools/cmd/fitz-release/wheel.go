@@ -47,7 +47,7 @@ func (p brokerPacker) wheel(platforms string, carried []file) (file, error) {
 	}
 	metadata := fmt.Appendf(nil, "Metadata-Version: 2.4\nName: %s\nVersion: %s\nSummary: %s\nProject-URL: Source, %s\n",
 		wheelProject, version, brokerSummary, languages.Repository)
-	metadata = append(metadata, "Requires-Python: >=3.11\nLicense-Expression: Apache-2.0\n"...)
+	metadata = append(metadata, "Requires-Python: >=3.15\nLicense-Expression: Apache-2.0\n"...)
 	for _, f := range legal {
 		metadata = fmt.Appendf(metadata, "License-File: %s\n", f.name)
 	}

@@ -29,7 +29,7 @@ func TestMissingToolchainIsASkipExceptInCI(t *testing.T) {
 	var out strings.Builder
 	c := command{out: &out, scenario: "*"}
 	findings, err := c.checkPrograms(t.Context(), nil, releases.Release{}, "", "")
-	const want = "left out: the released programs in python: python3 3.11 or newer not found\n"
+	const want = "left out: the released programs in python: python3 3.15 or newer not found\n"
 	if len(findings) > 0 || err != nil || !strings.HasPrefix(out.String(), want) {
 		t.Errorf("%q, %v, printed %q", findings, err, &out)
 	}

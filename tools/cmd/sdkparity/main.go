@@ -205,8 +205,8 @@ func (c *command) read(ctx context.Context, l *languages.Language) ([]line, erro
 		return nil, err
 	}
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, l.API[0], slices.Concat(l.API[1:], files)...)
-	cmd.Dir, cmd.Stderr = l.Folder(), &stderr
+	cmd := languages.Command(ctx, l.Folder(), slices.Concat(l.API, files))
+	cmd.Stderr = &stderr
 	text, err := cmd.Output()
 	if err != nil {
 		const tail = 2000 // bytes, in which some compilers have their errors

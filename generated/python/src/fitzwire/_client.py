@@ -260,8 +260,11 @@ class connect(Options, Opening[Client]):
     every address. `fitzs://sha256:HEX@host:port` trusts the broker whose public key has that hash, in place of a CA.
 
     One attempt is made, so that a mistake shows at once; `wait_for_broker` makes more. Afterwards the client connects
-    again without end. Raises ConfigError for a bad url, option or file, AuthError when the broker refuses the token,
-    and ConnectionRefused when there is no session.
+    again without end, and logs a rejected JWT or a long outage. Only a JWT that was given as a string and has expired
+    closes it: its calls, its workers and `run_until_signal` then raise AuthError.
+
+    Raises ConfigError for a bad url, option or file, AuthError when the broker refuses the token, and ConnectionRefused
+    when there is no session.
     """
 
     if TYPE_CHECKING:

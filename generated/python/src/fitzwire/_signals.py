@@ -62,5 +62,5 @@ class SignalDrain:
             await drain(engine)
         finally:
             stop()
-        if (error := failed.result() if failed.done() else closed) is not None:
+        if (error := failed.result() if failed.done() else engine.expired or closed) is not None:
             raise changed(error)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 __all__ = ["deprecated"]
 
 if TYPE_CHECKING:
-    from typing_extensions import deprecated
+    from warnings import deprecated
 else:
 
     def deprecated(message):

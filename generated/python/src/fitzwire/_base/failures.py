@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from typing import Any, Final, cast
 
 from .._gen.bounds import ERROR_MESSAGE_MAX
-from .._gen.errors import CONDITIONS, DOMAIN_ERRORS, REFUSALS, ServerError, SubscriptionLimit
+from .._gen.errors import CONDITIONS, DOMAIN_ERRORS, REFUSALS, AuthError, ServerError, SubscriptionLimit
 from .._gen.names import ConditionCode, ErrorCode, OperationName, Outcome, SubscriptionLostReason
 from .._gen.session import CODED_STATUS, decode_refusal
 from .codec import Refusal, Writer, cut_text
@@ -125,6 +125,16 @@ def is_transient(error: object) -> bool:
     return isinstance(error, FitzError) and (
         error.retry in ("backoff", "immediate", "reconnect") or error.code == "request.timeout"
     )
+
+
+def is_expired(error: object) -> bool:
+    """Whether the broker has rejected a connection because its JWT has expired."""
+    return isinstance(error, AuthError) and code_of(error.__cause__) == "token.expired"
+
+
+def is_closed(error: object) -> bool:
+    """Whether a call has failed because its client is closed, by the program or by an expired JWT (A-05)."""
+    return code_of(error) == "conn.closed" or is_expired(error)
 
 
 def is_worth_resending(error: FitzError) -> bool:

@@ -18,6 +18,10 @@ log: Final = logging.getLogger("fitzwire")
 CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff]")
 
 WARNINGS: Final[dict[EventName, str]] = {
+    "fitz.auth.rejected": "the broker rejected the JWT; retrying: {error}",
+    "fitz.connection_outage": "no connection to the broker; retrying (count {count}): {error}",
+    "fitz.connection_restored": "connected to the broker again",
+    "fitz.notice.rejected": "the broker rejected a notice: {error}",
     "fitz.stream.records_removed": "{count} records were removed before they were read",
     "fitz.queue.handler_failed": "{error}",
     "fitz.queue.handler_interrupted": "queue handler was interrupted; its job is not completed",
@@ -39,15 +43,20 @@ WARNINGS: Final[dict[EventName, str]] = {
 }
 """The events that mean lost, repeated or stalled work, with their messages."""
 
+EXPIRED: Final = "the JWT has expired and cannot be renewed; the client is closed: {error}"
+"""The message of `fitz.auth.rejected` when the client does not retry."""
 
-def log_event(event: FitzEvent, detail: str, hooked: bool) -> None:
-    """Logs an event. hooked says whether the program receives it through a hook.
+
+def log_event(event: FitzEvent, detail: str, hooked: bool, message: str | None = None) -> None:
+    """Logs an event. hooked says whether the program receives it through a hook. message replaces its usual one.
 
     A program that has not set up logging hears only of WARNINGS, through the handler of last resort.
     """
     error, job_failed = event.error, event.name == "fitz.queue.handler_failed"
-    warning = WARNINGS.get(event.name)
+    warning = message or WARNINGS.get(event.name)
     level = logging.WARNING if error is not None or warning else logging.DEBUG
+    if event.name == "fitz.auth.rejected":
+        level = logging.ERROR
     # A held key has the events of a lease, whose names would mislead the reader of a log.
     name = event.name.replace("fitz.lease.", "held key ") if event.route.startswith("kv://") else event.name
     if name == "held key lost":

@@ -16,8 +16,19 @@ from .._base.background import BACKGROUND, in_background
 from .._base.channel import Channel
 from .._base.clock import Bell, Clock, Scope, Seconds, first, foreign, sleep
 from .._base.error import FitzError, changed
-from .._base.failures import code_of, failure, hide, invalid, is_transient, is_unsent, named, naming, overloaded
-from .._base.logging import log, log_event
+from .._base.failures import (
+    code_of,
+    failure,
+    hide,
+    invalid,
+    is_expired,
+    is_transient,
+    is_unsent,
+    named,
+    naming,
+    overloaded,
+)
+from .._base.logging import EXPIRED, log, log_event
 from .._base.operation import Backoff, Named, Operation
 from .._base.telemetry import FitzEvent, OperationInfo, ProcessInfo, overridden
 from .._gen.bounds import RECORD_VALUE_MAX
@@ -36,6 +47,7 @@ from .._gen.session import Goaway
 from .address import Target, resolve_addresses
 from .dial import Outcome, Place, Race
 from .options import DefaultLimit, Options, default_owner, seconds_of
+from .outage import Outage
 from .pipe import check_pipes
 from .service import Service
 from .session import Session, encode
@@ -103,6 +115,8 @@ class Engine:
         self.owner: str = options.owner_id or default_owner()
         self.closed: FitzError | None = None
         """Why no new call begins any more."""
+        self.expired: FitzError | None = None
+        """The rejection of a fixed JWT that has closed the client (A-05)."""
         self.life: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when the client is closed."""
         self.moved: Bell = Bell()
@@ -154,16 +168,18 @@ class Engine:
 
     async def open(self) -> None:
         """Opens the first session."""
+        outage = Outage(self.clock)
         try:
             try:
                 session = await self._dial()
             except FitzError as error:
                 if not self.options.wait_for_broker or error.code == "config.invalid":
                     raise
-                session = await self._redial(error, 0)
+                self._report_failure(outage, error)
+                session = await self._redial(outage, error, 0)
         except FitzError as error:
             raise named("connect", self.server, error) from error.__cause__
-        self._use(session)
+        self._use(session, outage)
         self._running = self.spawn(self._run(session))
 
     async def _run(self, session: Session) -> None:
@@ -172,6 +188,7 @@ class Engine:
         while True:
             opened = self.clock.now()
             reason = await self._stay(session)
+            outage = Outage(self.clock)
             self.retire(session)
             self.set_status("reconnecting", reason=reason)
             await session.leave(reason)
@@ -180,9 +197,14 @@ class Engine:
             if self.clock.reached(opened + enough):
                 failures = 0
             previous = session.lifetime
-            session = await self._redial(reason, failures)
+            try:
+                session = await self._redial(outage, reason, failures)
+            except FitzError as error:
+                self.expired, self.closed = error, self.closed or error
+                self.close()
+                return
             failures += 1
-            self._use(session)
+            self._use(session, outage)
 
     async def _stay(self, session: Session) -> FitzError:
         """Waits until a session has ended or is to be left, and returns why."""
@@ -196,13 +218,15 @@ class Engine:
         await self._leave(self, session, self.clock.now() + goaway.grace_ms / 1000)
         return session.over or reason
 
-    def _use(self, session: Session) -> None:
+    def _use(self, session: Session, outage: Outage) -> None:
         """Makes a session the current one."""
         restarted = self.latest is not None and self.latest.lifetime != session.lifetime
         self._current = self.latest = session
         sessions = self.status.sessions + 1
         self.set_status("ready", sessions=sessions, broker_lifetime=session.lifetime)
         self.event(FitzEvent(name="fitz.connected", count=sessions))
+        if (restored := outage.ended()) is not None:
+            self.event(restored)
         self.moved.ring()
         self.window.wake()
         for service in self.services:
@@ -213,8 +237,8 @@ class Engine:
         if self._current is session:
             self._current = None
 
-    async def _redial(self, reason: FitzError, failures: int) -> Session:
-        """Opens a session after a failure, however many attempts it takes."""
+    async def _redial(self, outage: Outage, reason: FitzError, failures: int) -> Session:
+        """Opens a session after a failure, however many attempts it takes. It fails only for an expired fixed JWT."""
         while True:
             # After a refused token the delay is longer: keys rotate, clocks heal and permissions are granted, but not
             # at once.
@@ -229,8 +253,17 @@ class Engine:
             except FitzError as error:
                 reason = error
             failures += 1
-            self.event(FitzEvent(name="fitz.connect_failed", error=reason, count=failures))
+            self.warn(FitzEvent(name="fitz.connect_failed", error=reason, count=failures))
             self.set_status(self.status.state, reason=reason)
+            self._report_failure(outage, reason)
+
+    def _report_failure(self, outage: Outage, error: FitzError) -> None:
+        """Reports a failed attempt to connect (A-08), and raises its error if no later one can succeed (A-05)."""
+        if is_expired(error) and isinstance(self.options.token, str):
+            self.warn(FitzEvent(name="fitz.auth.rejected", error=error), message=EXPIRED)
+            raise error
+        if (event := outage.failed(error)) is not None:
+            self.warn(event)
 
     def delay(self, backoff: Backoff, attempt: int) -> Seconds:
         """Returns the delay before an attempt, counted from 0. Half of it is random."""
@@ -533,11 +566,11 @@ class Engine:
         else:
             self.warn(event, detail)
 
-    def warn(self, event: FitzEvent, detail: str | None = "") -> None:
+    def warn(self, event: FitzEvent, detail: str | None = "", message: str | None = None) -> None:
         """Is `event` without the delay, for what may precede the program's exit. A detail of None skips the log."""
         loop = asyncio.get_running_loop()
         if detail is not None:
-            loop.call_soon(log_event, event, detail, overridden(self.options.hooks, "event") is not None)
+            loop.call_soon(log_event, event, detail, overridden(self.options.hooks, "event") is not None, message)
         if self.options.hooks is not None:
             loop.call_soon(self.options.hooks.event, event)
 

@@ -84,6 +84,8 @@ class Options:
     token: str | TokenSource | None = field(default=None, repr=False)
     """Token of every session, or where it comes from. A source is asked before an attempt to connect, never twice at a
     time. Tokens are in no error, event or status. Send them over TLS only, unless broker and client are on one machine.
+
+    The client closes when a JWT that was given as a string expires. A source or `token_file` is asked again in time.
     """
     token_file: str | os.PathLike[str] | None = None
     """File that holds the token of each session, in place of `token`. White space around the token does not count.

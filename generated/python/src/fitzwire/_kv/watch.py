@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from .._base.error import FitzError
-from .._base.failures import failure, is_unsent, naming, subscription_lost
+from .._base.failures import failure, is_closed, is_unsent, naming, subscription_lost
 from .._core.engine import Engine
 from .._core.method import SECOND_MS
 from .._core.registration import Source
@@ -81,7 +81,7 @@ class View:
                 return None
             changes = await engine.persist(KV_VIEW, route, self.reload if reply.reset else lambda: self._apply(reply))
         except FitzError as error:
-            if error.code == "conn.closed":
+            if is_closed(error):
                 raise subscription_lost(route, "client_closed", 0, error) from error
             raise
         self._cursor = b"" if changes is None else reply.cursor

@@ -560,7 +560,7 @@ class InventoryObserver:
 
     def _close(self) -> None:
         self._engine.check_process()
-        self._end(failure("conn.closed", "the observer was closed"))
+        self._end(self._engine.expired or failure("conn.closed", "the observer was closed"))
 
     async def aclose(self) -> None:
         """Ends the observer at once. The last inventory can still be read."""

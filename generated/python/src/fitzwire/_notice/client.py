@@ -36,6 +36,9 @@ class NoticeClient(NoticeMethods):
         It does not wait for the broker, unless that is far behind; `flush` reports whether it took the notice. The body
         is copied, a text as UTF-8. Notices are sent in the order in which their calls begin to run. That of a cancelled
         call may have been sent before, and is never sent later.
+
+        A rejected notice is logged. If the permission was missing, the next publish to that route raises Unauthorized
+        and sends nothing, unless `flush` has returned the rejection.
         """
         await self._engine.operation(NOTICE_PUBLISH, route, self._publish(route, body), sent=1)
 

@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING, Final
 from .._base.codec import encode_record
 from .._base.error import FitzError, changed
 from .._base.failures import failure, invalid, refused, violation
+from .._base.telemetry import FitzEvent
+from .._core.reporter import Reporter
 from .._core.service import Service
 from .._core.session import Session, check, encode
 from .._core.window import Barrier
@@ -56,10 +58,15 @@ class Publisher(Service):
         self._waiting: set[Callable[[], bool]] = set()  # in the line of the window
         self._refusals: dict[tuple[str, ErrorCode] | None, NoticeRefusal] = {}  # None: all beyond the bound
         self._reported = 0  # losses of the window, by a flush
+        self._denied: dict[str, FitzError] = {}  # the routes whose next publish fails (N-19)
+        self._reporter = Reporter(engine)
 
     async def publish(self, request: NoticePublishRequest) -> None:
         """Sends a PUBLISH behind all that wait."""
         window, message = self.engine.window, encode_publish(request)
+        if request.route in self._denied:
+            self.engine.check_open()
+            raise changed(self._denied.pop(request.route))
 
         def attempt() -> bool:
             if (session := window.vacant()) is not None:
@@ -92,16 +99,27 @@ class Publisher(Service):
             self._reported = engine.window.losses
             raise failure("conn.lost", "the session ended before the broker confirmed all notices")
         refusals, self._refusals = self._refusals, {}
+        self._denied.clear()
         return list(refusals.values())
 
     def received(self, session: Session, type: int, value: bytes) -> None:
-        """Counts the error frame of a PUBLISH (N-11, N-13)."""
+        """Reports and counts the error frame of a PUBLISH (N-11, N-13, N-19)."""
         refusal = decode_refusal(value)
         if refusal is None:
             raise violation("the refusal of a notice")
-        code = refused(NOTICE_PUBLISH.name, NOTICE_PUBLISH.domain, refusal).code
+        error = refused(NOTICE_PUBLISH.name, NOTICE_PUBLISH.domain, refusal)
         _, scheme, path = refusal.message.partition(f": {NOTICE_ROUTES.scheme}://")
         route = scheme.removeprefix(": ") + path
+        self._reporter.report(FitzEvent(name="fitz.notice.rejected", route=route, error=error))
+        if route and error.code == "notice.unauthorized" and len(self._denied) < SDK_REFUSALS_MAX:
+            self._denied[route] = error
+        self._count(route, error.code)
+
+    def ended(self, session: Session, reason: FitzError) -> None:
+        if session is self.engine.latest:
+            self._denied.clear()  # the next session may have other permissions
+
+    def _count(self, route: str, code: ErrorCode) -> None:
         key: tuple[str, ErrorCode] | None = (route, code)
         if key not in self._refusals and len(self._refusals) >= SDK_REFUSALS_MAX:
             key, route = None, ""

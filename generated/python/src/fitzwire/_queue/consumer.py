@@ -19,6 +19,7 @@ from .._base.telemetry import FitzEvent
 from .._core.engine import Engine
 from .._core.method import SECOND_MS
 from .._core.options import check_number
+from .._core.reporter import Reporter
 from .._core.service import Service
 from .._core.session import Session, decode
 from .._gen.bounds import (
@@ -35,7 +36,6 @@ from .message import QueueMessage, Reserved
 from .outcomes import Outcome, Outcomes
 from .overdue import Overdue
 from .receive import RECEIVE, take
-from .reporter import Reporter
 
 QueueHandler: TypeAlias = Callable[[QueueMessage], Awaitable[object]]
 """Handles one message, in a task of its own. When it returns, the message is completed. When it raises, the error is
@@ -452,7 +452,8 @@ class QueueConsumer:
     async def wait(self) -> None:
         """Returns when the consumer and its handlers have ended after `drain` or `aclose`.
 
-        It raises `conn.closed` when the client was closed, or the error that has stopped the consumer.
+        It raises `conn.closed` when the client was closed, `auth.rejected` when an expired JWT has closed it, or the
+        error that has stopped the consumer.
         """
         await self._consumer.wait()
 

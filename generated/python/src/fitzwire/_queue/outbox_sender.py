@@ -19,6 +19,7 @@ from .._base.failures import failure, is_transient, is_unsent, named, own_refusa
 from .._base.operation import part_of
 from .._base.telemetry import FitzEvent
 from .._core.engine import Engine
+from .._core.reporter import Reporter
 from .._core.service import Service
 from .._core.session import Session
 from .._durable.sending import draft_of
@@ -28,7 +29,6 @@ from .._gen.defaults import RETRY_BACKOFF
 from .._transfer.bodies import upload_large_bodies
 from .outbox_batches import OUTBOX, Batch, Held, OutboxBatches
 from .outbox_exit import HOLDING, flush_at_exit
-from .reporter import Reporter
 
 RESEND_FOR: Final = QUEUE_KEY_MS / 1000 - 10
 """A first batch is not resent after so many seconds. If the broker has forgotten its key, it would be stored twice."""

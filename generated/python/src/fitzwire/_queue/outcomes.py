@@ -15,13 +15,13 @@ from .._base.error import FitzError, changed
 from .._base.failures import failure, is_transient, is_unsent, named
 from .._base.telemetry import FitzEvent
 from .._core.engine import Engine
+from .._core.reporter import Reporter
 from .._core.session import Call, Session
 from .._gen.bounds import QUEUE_BATCH_MAX
 from .._gen.defaults import RETRY_BACKOFF
 from .._gen.queue import QUEUE_SETTLE, QueueOutcome, QueueSettlement, QueueSettleRequest
 from .._gen.session import Capability
 from .message import Reserved, reservation_ended
-from .reporter import Reporter
 from .settle_size import (
     LARGE_RESULT_BYTES,
     PAUSE_BYTES,

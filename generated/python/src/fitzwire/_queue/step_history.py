@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from .._base.error import FitzError
-from .._base.failures import code_of, failure, invalid, is_transient
+from .._base.failures import code_of, failure, invalid, is_closed, is_transient
 from .._gen.defaults import FLOW_FAILURE_HELD_MESSAGE, FLOW_STILL_RUNNING_MESSAGE
 
 if TYPE_CHECKING:
@@ -52,7 +52,7 @@ class StepHistory:
             if job is None or job.suspended:
                 raise
             code = code_of(error)
-            cut_short = isinstance(error, asyncio.CancelledError) or code == "conn.closed"
+            cut_short = isinstance(error, asyncio.CancelledError) or is_closed(error)
             if isinstance(error, FitzError) and is_transient(error) and code != "conn.unsupported":
                 self._interrupted[name] = error
             elif job.cancelled and (cut_short or (code == "handle.stale" and not cancelled_before)):

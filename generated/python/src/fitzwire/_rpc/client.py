@@ -121,7 +121,8 @@ class RpcWorker:
     async def drain(self) -> None:
         """Ends the worker in order: it gets no new calls, and those that it has are finished.
 
-        When this is cancelled, the handlers go on until `aclose`.
+        When this is cancelled, the handlers go on until `aclose`. It raises `auth.rejected` if an expired JWT has
+        closed the client.
         """
         await self._worker.finish()
 

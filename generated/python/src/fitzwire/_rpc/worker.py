@@ -8,8 +8,8 @@ from dataclasses import replace
 from typing import Any, Final
 
 from .._base.clock import Bell, Seconds, first, sleep
-from .._base.error import FitzError
-from .._base.failures import failure, invalid
+from .._base.error import FitzError, changed
+from .._base.failures import failure, invalid, named
 from .._base.telemetry import FitzEvent
 from .._core.engine import Engine
 from .._core.session import Session
@@ -54,7 +54,7 @@ class Worker:
             if self._serving:
                 await self._register(session)
             if not self._serving:
-                raise failure("conn.closed", "the client was closed")
+                raise changed(engine.expired or failure("conn.closed", "the client was closed"))
         except BaseException:
             self.close()
             raise
@@ -103,6 +103,8 @@ class Worker:
         engine = self._engine
         await asyncio.shield(self.drain())
         await engine.window.confirm(engine.clock.now() + engine.request_timeout)
+        if engine.expired is not None:
+            raise named(SERVE, self.pattern, engine.expired)
 
     def _withdraw(self) -> None:
         for enlistment in self.enlistments:

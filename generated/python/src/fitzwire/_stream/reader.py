@@ -12,7 +12,7 @@ from typing import Final, TypeVar
 
 from .._base.codec import Codec
 from .._base.error import FitzError, changed
-from .._base.failures import invalid, naming, subscription_lost, violation
+from .._base.failures import invalid, is_closed, naming, subscription_lost, violation
 from .._base.pattern import WILDCARDS
 from .._base.telemetry import note_received
 from .._core.engine import Engine
@@ -265,7 +265,7 @@ class StreamReader:
         try:
             return await self._engine.persist(FETCH, self._reading.selector, ask)
         except FitzError as error:
-            if error.code == "conn.closed":
+            if is_closed(error):
                 raise subscription_lost(self._reading.selector, "client_closed", 0, error) from error
             raise
 

@@ -29,7 +29,8 @@ from ._link import is_caused_by_message, may_succeed_later
 from ._masking import is_fitz_url
 from ._runner import NO_EVENTLET
 from ._settings import invalid
-from ._worker import fail_worker, is_failing, is_stopping
+from ._transport import settings_of
+from ._worker import fail_worker, is_failing, is_stopping, note_source
 
 LOG: Final = logging.getLogger("fitzwire.celery")
 
@@ -46,6 +47,9 @@ class OutcomeGuard(bootsteps.Step):
         urls = f"{conf.broker_read_url} {conf.broker_write_url} {conf.result_backend}"
         if type(parent.pool).__module__ == "celery.concurrency.eventlet" and is_fitz_url(urls):
             raise invalid(NO_EVENTLET)
+        with parent.app.connection_for_read() as connection:  # this does not connect
+            if connection.transport.driver_type == "fitz":
+                note_source(settings_of(connection).endpoint)
         self._pool, self._submit = parent.pool, parent.pool.apply_async
         self._resending: list[threading.Thread] = []
         parent.pool.apply_async = self._apply_async

@@ -210,12 +210,11 @@ class Link:
 
     def _token_patience(self, attempt: Attempt, rejection: fitzwire.AuthError) -> float:
         """Returns how long a task waits for the broker to accept its token again."""
-        fixed = self._endpoint.has_fixed_token
-        if fixed and getattr(rejection.__cause__, "code", None) == "token.expired":
+        if self._endpoint.has_expired(rejection):
             return 0
         if not attempt.acks_late and self._client is not None:
             return inf  # the broker has ended the worker's sessions, so nothing could return the task to its queue
-        return 0 if fixed else TOKEN_PATIENCE
+        return 0 if self._endpoint.has_fixed_token else TOKEN_PATIENCE
 
     def persist_blocking(self, operation: Callable[[fitzwire.Client], Awaitable[T]], patience: float) -> T:
         return self.run(self.persist(operation, patience))

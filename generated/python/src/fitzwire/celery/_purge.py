@@ -94,5 +94,5 @@ def has_eta(body: bytes) -> bool:
     try:
         headers = json.loads(body)["headers"]
         return "task" in headers and headers["eta"] is not None
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return False

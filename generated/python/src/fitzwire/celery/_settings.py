@@ -38,6 +38,10 @@ class Endpoint:
         """Whether every connection presents the same token, unlike with a file or a function."""
         return isinstance(dict(self.options).get("token"), str)
 
+    def has_expired(self, rejection: fitzwire.AuthError) -> bool:
+        """Whether a rejection is for a fixed token that has expired, so that no later connection can succeed."""
+        return self.has_fixed_token and getattr(rejection.__cause__, "code", None) == "token.expired"
+
 
 @dataclass(frozen=True, slots=True)
 class Settings:

@@ -21,6 +21,7 @@ from ._channel import Channel, await_settled
 from ._inbox import Delivery
 from ._session import Session
 from ._settings import Settings, invalid, masked, read_settings
+from ._worker import fail_worker, is_failing, is_source
 
 LOG: Final = logging.getLogger("fitzwire.celery")
 
@@ -76,7 +77,14 @@ class Transport(virtual.Transport):
         async def check(_: fitzwire.Client) -> None:
             """`persist` calls it once there is a session."""
 
-        self.session.link.persist_blocking(check, self.session.settings.outage_timeout)
+        settings = self.session.settings
+        try:
+            self.session.link.persist_blocking(check, settings.outage_timeout)
+        except fitzwire.AuthError as error:
+            if settings.endpoint.has_expired(error) and is_source(settings.endpoint) and not is_failing():
+                fail_worker()  # Celery would keep reconnecting
+                LOG.critical("this worker's JWT has expired and cannot be renewed, so it shuts down: %s", error)
+            raise
         return self
 
     def close_connection(self, connection: Any) -> None:

@@ -5,8 +5,25 @@
 
 from __future__ import annotations
 
+import os
+from typing import Final
+
 from celery._state import _get_active_apps, get_current_worker_task
 from celery.platforms import EX_FAILURE
+
+from ._settings import Endpoint
+
+SOURCES: Final[dict[int, Endpoint]] = {}
+"""The broker that a worker takes its tasks from, by the ID of its main process."""
+
+
+def note_source(endpoint: Endpoint) -> None:
+    SOURCES[os.getpid()] = endpoint
+
+
+def is_source(endpoint: Endpoint) -> bool:
+    """Whether this is the main process of a worker that takes its tasks from an endpoint."""
+    return SOURCES.get(os.getpid()) == endpoint
 
 
 def is_in_task() -> bool:

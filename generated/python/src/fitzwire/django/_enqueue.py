@@ -13,6 +13,7 @@ from fitzwire import Commit, FitzError, QueueEntry
 from fitzwire.sync import Client
 from fitzwire.typed import sync as typed
 
+from .._base.failures import is_closed
 from ._records import State
 
 RESEND_WINDOW: Final = 10
@@ -23,7 +24,7 @@ RESEND_PAUSE: Final = 0.1
 
 def is_transient(error: FitzError) -> bool:
     """Whether a request may succeed later, in this process or in another."""
-    return error.retry in ("backoff", "immediate", "reconnect") or error.code in ("request.timeout", "conn.closed")
+    return error.retry in ("backoff", "immediate", "reconnect") or error.code == "request.timeout" or is_closed(error)
 
 
 class Submission:
@@ -56,7 +57,7 @@ class Submission:
             except FitzError as error:
                 # After a conflict, the first request or a worker has written the state meanwhile.
                 may_pass = is_transient(error) or error.outcome == "unknown" or error.code == "kv.version_conflict"
-                if not may_pass or error.code == "conn.closed" or time.monotonic() >= late:
+                if not may_pass or is_closed(error) or time.monotonic() >= late:
                     raise in_doubt from error
             time.sleep(RESEND_PAUSE)
         raise in_doubt

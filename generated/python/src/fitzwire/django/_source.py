@@ -19,7 +19,7 @@ def declares_task(path: str) -> bool:
     for file in source_files(module):
         try:
             nodes = list(module_scope(ast.parse(file.read_bytes())))
-        except (OSError, SyntaxError, ValueError):
+        except OSError, SyntaxError, ValueError:
             continue
         spellings = {spelling for node in nodes for spelling in task_spellings(node)}
         return any(name_of(wrapper) in spellings for wrapper in wrappers(nodes, function))

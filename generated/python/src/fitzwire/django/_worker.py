@@ -21,6 +21,7 @@ from django.tasks.signals import task_finished, task_started
 from fitzwire import Commit, FitzError, Unauthorized
 from fitzwire.sync import QueueMessage
 
+from .._base.failures import is_closed
 from ..sync._queue import explain_error
 from ._backend import FINISHED, KEEP_UNFINISHED, FitzBackend
 from ._enqueue import is_transient
@@ -126,7 +127,7 @@ class Worker:
                         break
                     return log.warning("job %d of %r was cancelled or finished elsewhere", message.id, message.route)
                 in_doubt |= error.outcome == "unknown"
-                if not is_transient(error) or error.code == "conn.closed":
+                if not is_transient(error) or is_closed(error):
                     raise
                 if not warned:
                     log.warning("the result of job %d of %r waits for the broker: %s", message.id, message.route, error)

@@ -206,7 +206,8 @@ class QueueConsumer(Handle[fitzwire.QueueConsumer]):
     def wait(self, timeout: Seconds | timedelta | None = None) -> None:
         """Returns when the consumer and its handlers have ended after `drain` or `close`.
 
-        It raises `conn.closed` if the client was closed, the error that ended the consumer, or TimeoutError.
+        It raises `conn.closed` if the client was closed, `auth.rejected` if an expired JWT has closed it, the error
+        that ended the consumer, or TimeoutError.
         """
         self._loop.wait(self._inner.wait, timeout)
 

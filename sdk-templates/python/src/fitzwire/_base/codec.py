@@ -328,7 +328,7 @@ class Writer(Checks):
     def f64(self, value: float, least: float, most: float) -> None:
         try:
             finite = math.isfinite(value)
-        except (TypeError, OverflowError):  # no number, or an int that no float can hold
+        except TypeError, OverflowError:  # no number, or an int that no float can hold
             finite = False
         if not finite:
             self._exceeds("must be a finite number")

@@ -312,7 +312,7 @@ async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFen
         verdict = (await session.exchange(COMMIT, request)).verdict
         if isinstance(verdict, wire.CommitVerdictCommitted) and len(verdict.results) == len(parts):
             engine.state(Writes).count += 1
-            return list(map(result_of, parts, verdict.results))
+            return list(map(result_of, parts, verdict.results, strict=True))
         if isinstance(verdict, wire.CommitVerdictRejected) and verdict.part < len(parts):
             error = refused(COMMIT.name, COMMIT.domain, Refusal(verdict.code, verdict.message))
             raise about_part(error, verdict.part, parts[verdict.part].route)

@@ -364,7 +364,8 @@ class Job:
     def kill(self) -> None:
         """Ends the task of a handler that swallows every cancellation, for which `asyncio.run` would wait forever."""
         with suppress(Exception, asyncio.CancelledError):  # its failure is already reported
-            self._task.get_coro().close()
+            if (coroutine := self._task.get_coro()) is not None:
+                coroutine.close()
         self._task.cancel()
 
     def _ended(self, task: asyncio.Task[None]) -> None:

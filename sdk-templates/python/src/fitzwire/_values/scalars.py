@@ -114,7 +114,7 @@ def parsing(what: str, parse: Convert, *kinds: type) -> Convert:
         expect(value, what, str, *kinds)
         try:
             return parse(value)
-        except (ValueError, ArithmeticError):
+        except ValueError, ArithmeticError:
             raise Mismatch(f"expected {what}") from None
 
     return read

@@ -49,7 +49,7 @@ def revoked_by(exchange: str, message: dict[str, Any]) -> list[str]:
         # This process has just serialized it, with the setting task_serializer.
         command: Any = loads(message["body"], message["content-type"], message["content-encoding"], force=True)
         ids = command["arguments"]["task_id"] if command["method"] == "revoke" else []
-    except (DecodeError, LookupError, TypeError):
+    except DecodeError, LookupError, TypeError:
         return []
     return [str(one) for one in (ids if isinstance(ids, list | tuple | set | frozenset) else [ids])]
 

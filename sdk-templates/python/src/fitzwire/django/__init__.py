@@ -11,8 +11,6 @@ try:
 except ModuleNotFoundError as _error:
     if _error.name not in ("django", "django.tasks"):
         raise
-    raise ModuleNotFoundError(
-        'fitzwire.django needs Django 6 and Python 3.12: pip install "fitzwire[django]"'
-    ) from _error
+    raise ModuleNotFoundError('fitzwire.django needs Django 6: pip install "fitzwire[django]"') from _error
 
 __all__ = ["FitzBackend", "TaskAbandoned"]

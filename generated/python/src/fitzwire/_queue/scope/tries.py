@@ -76,7 +76,7 @@ class Function:
             self.check_wanted()
             value = self._fn()
             return Try(value=await value if isawaitable(value) else value)
-        except (SystemExit, KeyboardInterrupt, GeneratorExit):
+        except SystemExit, KeyboardInterrupt, GeneratorExit:
             raise
         except BaseException as error:
             return Try(error=error)

@@ -77,14 +77,12 @@ def function_of(frame: FrameType | None) -> tuple[str, str]:
 
 
 def joined_in(frame: FrameType | None) -> Iterable[asyncio.Future[Any]]:
-    """Returns the tasks that a frame joins, if it is that of `wait`, `wait_for` or a task group of asyncio or anyio."""
+    """Returns the tasks that a frame joins, if it is that of `wait` or a task group of asyncio or anyio."""
     if frame is None:
         return ()
     match function_of(frame):
         case "asyncio", "_wait":
             return frame.f_locals.get("fs", ())
-        case "asyncio", "wait_for" if asyncio.isfuture(inner := frame.f_locals.get("fut")):
-            return [inner]
         case "asyncio" | "anyio", "TaskGroup.__aexit__" | "TaskGroup._aexit":
             return getattr(frame.f_locals.get("self"), "_tasks", ())
         case _:

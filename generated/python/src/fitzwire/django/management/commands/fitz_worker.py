@@ -16,6 +16,7 @@ from django.tasks.signals import task_finished
 
 from fitzwire import FitzError
 
+from ...._base.failures import is_closed
 from ...._base.trap import SIGNALS
 from ..._backend import FitzBackend
 from ..._enqueue import is_transient
@@ -89,7 +90,7 @@ class Command(BaseCommand):
                 start()
                 return
             except FitzError as error:
-                if error.code == "conn.closed" or not is_transient(error):
+                if is_closed(error) or not is_transient(error):
                     raise
                 if str(error) != reported:
                     reported = str(error)
