@@ -57,6 +57,9 @@ func TestFramesArePinned(t *testing.T) {
 	pin("itemReport with an index", link.Control, itemReport, &replica.Report{
 		Name: "a", ID: 1, Names: names, Indexing: true, Agreement: agreement.Report{Process: 2, IndexBudget: 3},
 	}, nil)
+	pin("itemReport with protect_connectors", link.Control, itemReport, &replica.Report{
+		Name: "a", ID: 1, Names: names, Agreement: agreement.Report{Process: 2, Connectors: "07"},
+	}, nil)
 	f.RequireConstants("item")
 	f.RequireFields(replica.Report{}, replica.Files{}, agreement.Report{})
 }
