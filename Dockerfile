@@ -14,7 +14,7 @@
 #   docker run --entrypoint fitz-connect --no-healthcheck --stop-timeout 40 -v ./connect:/etc/fitz/connect:ro \
 #     -e FITZ_URL=fitz://broker:4191 -e FITZ_TOKEN_FILE=/etc/fitz/connect/token fitz run --config /etc/fitz/connect/runner.yaml
 
-FROM --platform=$BUILDPLATFORM golang:1.26 AS build
+FROM --platform=$BUILDPLATFORM golang:1.27 AS build
 ARG TARGETOS
 ARG TARGETARCH
 ARG COMMIT=unknown

@@ -357,7 +357,7 @@ func (c *wsConn) why(err error) error {
 	var closed websocket.CloseError
 	switch {
 	case errors.As(err, &closed):
-		if !utf8.ValidString(closed.Reason) {
+		if strings.ContainsRune(closed.Reason, utf8.RuneError) { // the library has put it in place of invalid UTF-8
 			return &Violation{wire.CloseBadFrame}
 		}
 		return ErrPeerClosed
