@@ -278,7 +278,7 @@ async fn a_typed_handle_stores_and_reads_a_large_result() {
     let _consumer = texts.consume(async |size, _| Ok("x".repeat(size)), ConsumeOptions::default()).await.unwrap();
     let id = setup.send("20000").await;
     let job = texts.wait(id, HOUR / 60, QueueWaitOptions::default()).await.unwrap();
-    assert!(job.result == Some("x".repeat(20_000)));
+    assert!(job.result == Some("x".repeat(20_000)), "the result differs");
 }
 
 #[tokio::test]

@@ -128,7 +128,7 @@ async fn a_drain_does_not_cancel_a_handler_that_holds_a_lease() {
             finish.send(()).expect("the work was not dropped");
         };
         tokio::join!(client.drain(), end);
-        assert!(peek(rival, JOBS).await.is_empty());
+        assert!(peek(rival, JOBS).await.is_empty(), "the job was not completed");
     })
     .await;
 }

@@ -114,7 +114,7 @@ async fn large_bodies_travel_side_by_side_with_and_without_tickets() {
         let round_trip = async |number: u8| {
             let body = vec![number; if number == 0 { 2 << 20 } else { 100_000 }];
             client.kv().put(KEYS, [number], body.clone(), WriteOptions::default()).await.unwrap();
-            assert!(client.kv().get(KEYS, [number]).await.unwrap() == Some(body));
+            assert!(client.kv().get(KEYS, [number]).await.unwrap() == Some(body), "body {number} differs");
         };
         join_all((0..20).map(round_trip)).await;
         client.close().await;
