@@ -40,6 +40,8 @@ inside:
     reason: "a scenario cannot choose a named pipe; --over pipe repeats the other scenarios on Windows, and internal/namedpipe tests these rules"
   - clauses: [W-15, W-16, W-17, W-18, W-19, T-55]
     reason: "a scenario cannot choose QUIC or see its packets; --over quic repeats the other scenarios, and broker/transport/quic tests these rules"
+  - clauses: [A-08]
+    reason: "a scenario does not see a client's log; the tests of each SDK read it"
   - clauses: [C-21, W-11]
     reason: "how many writes a message takes cannot be told from the bytes that arrive"
   - clauses: [E-10, L-81, L-82]

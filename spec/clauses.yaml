@@ -70,10 +70,10 @@ clauses:
   A-02: {proof: [{scenario: auth/A-02-REFUSED}, {test: broker/session TestRefusedTokens}, {test: broker/auth TestRefusalsAreFixedTexts}, {test: broker/session TestLogsHoldNoToken}]}
   A-03: {proof: [{test: broker/internal/e2e TestAnyTokenIsAnonymous}, {test: broker/session TestAnonymousToken}]}
   A-04: {proof: [{scenario: auth/A-12-KEY-SETS}, {test: broker TestIssuerThatIsAwayAtTheStartIsRetried}, {test: broker/auth TestUnknownKeyStartsARefresh}, {test: broker/auth TestRefreshesAreRare}, {test: broker/auth TestRefusedSetLeavesThePrevious}, {test: broker/auth TestKeySetFilesAreReloaded}, {test: broker/auth TestSecretFileIsReloadedAtOnce}, {test: broker/reload TestFailedTriesLookAgain}]}
-  A-05: {proof: [{scenario: auth/TOKEN-REFUSED}, {scenario: auth/TOKEN-NEXT}, {scenario: auth/TOKEN-FIXED-EXPIRED}, {scenario: auth/TOKEN-FIXED-WAITING}, {scenario: client/CLIENT-AUTH-LATER}, {test: fitztest TestTokenAtReconnect}, {test: fitztest TestTokenSourceThatBlocks}]}
+  A-05: {proof: [{scenario: auth/TOKEN-REFUSED}, {scenario: auth/TOKEN-NEXT}, {scenario: auth/TOKEN-FIXED-EXPIRED}, {scenario: auth/TOKEN-FIXED-WAITING}, {scenario: client/CLIENT-AUTH-LATER}, {test: fitztest TestTokenAtReconnect}, {test: fitztest TestTokenSourceThatBlocks}, {test: fitztest TestExpiredFixedTokenEndsEverything}, {test: fitztest TestRunUntilSignalFailsWhenAFixedTokenHasExpired}]}
   A-06: {proof: [{scenario: auth/A-06-ENDINGS}, {test: fitztest TestTokenAtConnect}, {test: broker/internal/e2e TestRefusalIsAnOrderlyClose}, {test: broker/internal/e2e TestTLSRefusalIsOrderly}, {test: broker/transport TestEndOfSendingOverTLS}, {scenario: client/WIRE-HELLO}, {scenario: client/CLIENT-PROXY}]}
   A-07: {proof: [{scenario: auth/A-07-REASONS}, {test: broker/session TestRefusalOfAFirstMessage}]}
-  A-08: {proof: [{scenario: client/CLIENT-AUTH-LATER}]}
+  A-08: {proof: [{test: fitztest TestLongOutageIsLoggedOnceAMinute}, {test: fitztest TestRejectedTokenIsLoggedOnceForEachReason}]}
   A-09: {proof: [{test: broker/config TestKeysAndPrincipalsImplyAuth}, {test: broker/config TestIncompleteKeysLeaveNoListenerOpen}]}
   A-10: {proof: [{test: broker/auth TestClauseA10}, {test: broker/auth TestTokenBytesMax}, {test: broker/auth TestChangedTokensAreRefused}, {test: broker/auth FuzzDecodeToken}]}
   A-11: {proof: [{scenario: auth/A-11-SIGNATURE}, {test: broker/auth TestClauseA11}, {test: broker/auth TestEmptiedSecondFileIsNoSecret}, {test: broker/internal/e2e TestHMACSecretRotatesUnderLoad}, {test: broker/auth TestKeysInTheHeaderAreIgnored}]}
@@ -471,7 +471,7 @@ clauses:
   N-14: {proof: [{scenario: notice/NOTICES-OVERFLOW}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}]}
   N-15: {proof: [{scenario: notice/NOTICES-RESTORED}, {scenario: notice/NOTICES-SHARED}]}
   N-18: {proof: [{scenario: notice/NOTICES-BUS}, {scenario: notice/NOTICES-BUS-RESTORED}, {scenario: notice/NOTICES-BUS-UNSUPPORTED}, {test: sdk-templates/go/package/tests TestOnlyNoticesHaveNoEcho}]}
-  N-19: {proof: [{scenario: notice/NOTICES-AFTER-DENIAL}]}
+  N-19: {proof: [{scenario: notice/NOTICES-AFTER-DENIAL}, {test: fitztest TestDeniedNoticesAreLoggedBeforeCloseReturns}, {test: fitztest TestDeniedRoutesAreLimited}]}
   # observer.md
   OB-01: {proof: [{scenario: observer/OBS-002}, {scenario: observer/OBS-077}, {scenario: observer/OB-67}]}
   OB-02: {proof: [{test: fitztest TestInventoryIsData}, {scenario: observer/OBS-079}]}
