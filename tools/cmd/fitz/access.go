@@ -6,6 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/tools/internal/cli/sdklog"
 )
 
 // renewalAdvice tells how a command can outlive a JWT.
@@ -14,6 +15,14 @@ const renewalAdvice = "keep a valid JWT in the file of --token-file"
 // jwtExpired reports whether the broker's rejection of an expired JWT is among the causes of err.
 func jwtExpired(err error) bool {
 	return errors.Is(err, fitz.ErrAuthRejected) && errors.Is(err, fitz.ErrTokenExpired)
+}
+
+// isLockout reports whether an error closes the client for good, which ends the command: the JWT in FITZ_TOKEN has expired.
+func (a *app) isLockout(err error) bool { return a.security.TokenFile == "" && jwtExpired(err) }
+
+// sdkLog returns the handler of the SDK's warnings, without the one that repeats the command's error.
+func (a *app) sdkLog() slog.Handler {
+	return sdklog.Filter{Handler: slog.Default().Handler(), Reported: a.isLockout}
 }
 
 // explainExpiry replaces an error that only wraps an expired JWT, such as a lost subscription, with that rejection.

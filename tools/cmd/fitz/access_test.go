@@ -75,6 +75,9 @@ func TestCommandsExitWhenTheirFixedJWTHasExpired(t *testing.T) {
 			if len(messages) == 0 || !strings.Contains(messages[len(messages)-1], c.last) {
 				t.Errorf("the last message lacks %q", c.last)
 			}
+			if all := strings.Join(messages, "\n"); strings.Contains(all, "trying again") || strings.Contains(all, "the client is closed") {
+				t.Error("the rejection is reported twice")
+			}
 		})
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/signal"
 	"slices"
@@ -393,7 +394,7 @@ type task func(context.Context, *fitz.Client) error
 // connected returns a function that runs a task with a client of its own.
 func (a *app) connected(t task) func(context.Context) error {
 	return func(ctx context.Context) error {
-		client, err := a.connect(ctx, a.more...)
+		client, err := a.connect(ctx, append([]fitz.Option{fitz.WithLogger(slog.New(a.sdkLog()))}, a.more...)...)
 		if err != nil {
 			return err
 		}

@@ -84,7 +84,7 @@ func (c *readCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	a.more = []fitz.Option{fitz.WithLogger(slog.New(removalNotes{slog.Default().Handler(), a, c.Selector}))}
+	a.more = []fitz.Option{fitz.WithLogger(slog.New(removalNotes{a.sdkLog(), a, c.Selector}))}
 	show := func(ctx context.Context, client *fitz.Client) error { return c.show(ctx, a, client.Stream(), options) }
 	if c.Follow {
 		return a.follow(c.Limit, show)
@@ -124,9 +124,6 @@ type removalNotes struct {
 	app      *app
 	selector string
 }
-
-// Enabled is part of slog.Handler.
-func (removalNotes) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
 
 // Handle is part of slog.Handler.
 func (n removalNotes) Handle(ctx context.Context, r slog.Record) error {

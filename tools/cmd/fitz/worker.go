@@ -284,7 +284,9 @@ func (l *workerLog) waiting(what string) {
 func (l *workerLog) outage(e fitz.Event) {
 	switch e.Name {
 	case fitz.EventConnectFailed, fitz.EventRPCRestoreFailed:
-		l.note("not serving, trying again: "+e.Err.Error(), map[string]any{"not_serving": e.Err.Error()})
+		if !l.app.isLockout(e.Err) {
+			l.note("not serving, trying again: "+e.Err.Error(), map[string]any{"not_serving": e.Err.Error()})
+		}
 	case fitz.EventTokenRefreshFailed:
 		l.note(renewalWarning(e), map[string]any{"jwt_not_renewed": e.Err.Error()})
 	case fitz.EventQueueStalled:

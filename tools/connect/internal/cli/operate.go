@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -18,6 +20,7 @@ import (
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
 	"github.com/fitzwire/fitz/tools/connect/internal/runner"
 	"github.com/fitzwire/fitz/tools/internal/cli/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/sdklog"
 )
 
 type lsCmd struct{}
@@ -134,7 +137,12 @@ func (c *runCmd) Run(a *app) error {
 	if a.json {
 		handler = slog.NewJSONHandler(plainjson.Writer{W: a.stderr}, nil)
 	}
-	r := &runner.Runner{File: file, Kinds: a.kinds, Log: slog.New(handler), Connect: a.connect}
+	lockout := func(err error) bool { return a.TokenFile == "" && errors.Is(err, fitz.ErrTokenExpired) }
+	sdkLog := fitz.WithLogger(slog.New(sdklog.Filter{Handler: handler, Reported: lockout}))
+	connect := func(ctx context.Context, options ...fitz.Option) (*fitz.Client, error) {
+		return a.connect(ctx, append([]fitz.Option{sdkLog}, options...)...)
+	}
+	r := &runner.Runner{File: file, Kinds: a.kinds, Log: slog.New(handler), Connect: connect}
 	if file.Metrics != "" {
 		listener, err := net.Listen("tcp", file.Metrics)
 		if err != nil {

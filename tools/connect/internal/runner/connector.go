@@ -80,8 +80,8 @@ func (c *connector) run() {
 	}
 }
 
-// connect returns the connector's client, or nil once the connector is drained. It retries every error, such as an
-// expired JWT, because nothing else would start the connector again.
+// connect returns the connector's client, or nil once the connector is drained. It retries every error, such as a
+// rejected JWT, because nothing else would start the connector again.
 func (c *connector) connect(limits fitz.Limits) *fitz.Client {
 	for delay := (backoff{}); c.wanted.Err() == nil; delay.wait(c.wanted) {
 		client, err := c.Connect(c.wanted, fitz.WithWaitForBroker(), fitz.WithOwnerID(c.id), fitz.WithLimits(limits),

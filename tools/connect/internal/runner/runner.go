@@ -7,6 +7,7 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -48,7 +49,8 @@ type Runner struct {
 	active map[string]*report // of the connectors whose lease it holds
 }
 
-// Run runs connectors until ctx ends, and then drains them. It fails if the broker denies access to the definitions.
+// Run runs connectors until ctx ends, and then drains them. It fails if the broker denies access to the definitions,
+// or if a fixed JWT has expired.
 func (r *Runner) Run(ctx context.Context) error {
 	host, _ := os.Hostname() // only for display
 	r.id = fmt.Sprintf("%s/%d", host, os.Getpid())
@@ -71,6 +73,10 @@ func (r *Runner) Run(ctx context.Context) error {
 		}
 		if fitz.ClassOf(err) == fitz.ClassUnauthorized {
 			return err
+		}
+		if errors.Is(err, fitz.ErrConnClosed) {
+			_ = client.Close() // which waits for the final status
+			return client.Status().Reason
 		}
 		r.Log.Warn("cannot read the definitions", "error", r.loggable(err))
 		delay.wait(ctx)
