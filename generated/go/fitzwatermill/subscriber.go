@@ -168,7 +168,7 @@ func (s *Subscriber) admit() bool {
 
 // report logs why a subscription has ended, and keeps a failure for Close.
 func (s *Subscriber) report(sub *subscription, err error) {
-	if errors.Is(err, fitz.ErrConnClosed) {
+	if errors.Is(err, fitz.ErrConnClosed) && !errors.Is(err, fitz.ErrAuthRejected) { // an expired JWT is a failure
 		sub.log.Info("Subscription ended, because its Fitz client was closed", nil)
 		return
 	}

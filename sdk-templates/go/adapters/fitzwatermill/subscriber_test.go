@@ -9,6 +9,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill"
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/fitzwire/fitz/fitztest"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
@@ -195,6 +196,20 @@ func TestClosingTheClientClosesTheChannel(t *testing.T) {
 		}
 		check(w.T, s.Close())
 	})
+}
+
+func TestExpiredTokenFailsTheSubscription(t *testing.T) {
+	withAndWithoutGroup(t, func(w world, c config) {
+		token := w.broker.Mint(fitztest.Claims{Expires: time.Minute})
+		client := w.broker.ConnectTo(w.broker.TokenURL(), fitz.WithToken(token), fitz.WithHooks(fitz.Hooks{Event: func(fitz.Event) {}}))
+		s := newSubscriber(w.T, client, c)
+		messages, err := s.Subscribe(w.Context(), topic)
+		check(w.T, err)
+		<-messages // until it is closed
+		if err := s.Close(); !errors.Is(err, fitz.ErrAuthRejected) {
+			w.Errorf("Close: %v", err)
+		}
+	}, fitztest.WithTokens())
 }
 
 func TestMessageHasTheValuesOfSubscriptionAndHooks(t *testing.T) {
