@@ -12,6 +12,8 @@ from .failures import invalid
 
 SUSPENDS: Final = inspect.CO_COROUTINE | inspect.CO_ITERABLE_COROUTINE
 
+LOADS_CONSTANT: Final = ("LOAD_CONST", "LOAD_COMMON_CONSTANT", "LOAD_SMALL_INT")
+
 
 def not_async(handler: object) -> FitzError:
     name = getattr(handler, "__qualname__", None) or repr(handler)
@@ -29,9 +31,9 @@ def check_async(handler: object) -> None:
     if not inspect.isfunction(function) or function.__code__.co_flags & SUSPENDS:
         return
     returns_constant = [
-        step.opname == "RETURN_CONST" or (previous.opname == "LOAD_CONST" and not step.is_jump_target)
+        previous.opname in LOADS_CONSTANT and not step.is_jump_target
         for previous, step in pairwise(dis.get_instructions(function))
-        if step.opname in ("RETURN_VALUE", "RETURN_CONST")
+        if step.opname == "RETURN_VALUE"
     ]
     if returns_constant and all(returns_constant):
         raise not_async(function)
