@@ -83,6 +83,7 @@ public class LeaseTests
         {
             FitzClientOptions options =
                 Tapped.Dial(_broker.Serve(new() { Random = _chance.NextDouble }), _process.HearAsync);
+            options.Logger = new LogLines(); // keeps the outages out of standard error
             options.TimeProvider = _process;
             FitzClient client = await FitzClient.ConnectAsync(options);
             FitzClient rival =

@@ -227,7 +227,7 @@ public class ObserverTests
         var broker = new TestBroker(time) { Latency = () => chance.Below(chance.One(20) ? 3000 : 50) };
         var history = new History(broker, time);
         await history.WatchAsync();
-        var options = new FitzClientOptions { Random = chance.NextDouble };
+        var options = new FitzClientOptions { Random = chance.NextDouble, Logger = new LogLines() };
         FitzClient client = await FitzClient.ConnectAsync(Damage(broker.Serve(options), chance));
         FitzClient writer =
             await FitzClient.ConnectAsync(broker.Serve(new() { Random = chance.NextDouble }, direct: true));
