@@ -119,7 +119,7 @@ tasks:
       - go run ./tools/cmd/fitz-release publish {{.CLI_ARGS}}
 
   release:record:
-    desc: Record the surface, spec and data fixtures of a release, which later changes are checked against (-- [--version V] [COMMIT])
+    desc: Record the APIs, spec and data fixtures of a release, which changes are checked against until the next (-- [--version V] [COMMIT])
     cmds:
       - go run ./tools/cmd/sdkparity release {{.CLI_ARGS}}
 

@@ -56,7 +56,7 @@ func TestNoReleaseTakesUsersNumbers(t *testing.T) {
 	}
 
 	indexes, err := filepath.Glob(dir + "/released/*/fitz.yaml")
-	if err != nil || len(indexes) < 2 {
+	if err != nil || len(indexes) == 0 {
 		t.Fatalf("releases: %v, %v", indexes, err)
 	}
 	for _, index := range indexes {

@@ -14,34 +14,29 @@ import (
 	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
-// firstRelease is the first release with contracts.
-const firstRelease = "0.4.0"
-
 // everyField is a value of the probe's type All, in the form in which every language writes it.
 const everyField = `{"from":"a","tags":["b"],"id":"c","small":-1,"bigId":9007199254740993,"real":1.5,"flag":true,
 	"data":"AP8=","color":"dark-blue","pay":{"kind":"card","last4":"1234"},"move":{"type":"up","by":2},
 	"counts":{"d":3},"grid":[[0.5]],"children":[{"from":"e","tags":[]}]}`
 
-// A release's probe stands for a user's program. It must compile and work with today's SDK, both with the code that
+// The last release's probe stands for a user's program. It must compile and work with today's SDK, both with the code that
 // its release generated and after that code is generated again.
 func TestProgramsOfReleasesKeepWorking(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	check(t, err)
-	list, err := releases.Since(root, firstRelease)
+	r, err := releases.Last(root)
 	check(t, err)
 	for _, l := range chosenLanguages(t) {
-		for _, r := range list {
-			for _, code := range []string{"kept", "regenerated"} {
-				t.Run(l.Name+"/"+r.Version+"/"+code, func(t *testing.T) {
-					name := l.Name + "-" + strings.ReplaceAll(r.Version, ".", "-") + "-" + code
-					w := buildReleased(t, l, root, name, releasedFiles(t, root, r), code == "kept")
-					testRoundTrip(t, w)
-					testShop(t, w, w)
-					if isScript(l.Name) {
-						w.run(t, append(flowCommand(w), startBroker(t).url)...)
-					}
-				})
-			}
+		for _, code := range []string{"kept", "regenerated"} {
+			t.Run(l.Name+"/"+r.Version+"/"+code, func(t *testing.T) {
+				name := l.Name + "-" + strings.ReplaceAll(r.Version, ".", "-") + "-" + code
+				w := buildReleased(t, l, root, name, releasedFiles(t, root, r), code == "kept")
+				testRoundTrip(t, w)
+				testShop(t, w, w)
+				if isScript(l.Name) {
+					w.run(t, append(flowCommand(w), startBroker(t).url)...)
+				}
+			})
 		}
 	}
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
-// Flows that began on the first release with flows finish, with the old calls and in the scope, and repeat no step.
+// Flows that began on the last release finish, with the old calls and in the scope, and repeat no step.
 func TestFlowsInFlightSurviveAnUpgrade(t *testing.T) {
 	dir, err := filepath.Abs(root)
 	check(t, err)
-	since, err := releases.Since(dir, "0.4.0")
+	last, err := releases.Last(dir)
 	check(t, err)
-	released, err := releases.Broker(dir, since[0])
+	released, err := releases.Broker(dir, last)
 	check(t, err)
 	eachSDK(t, func(t *testing.T, s sdk) {
 		program := filepath.Join(t.TempDir(), "fitzd")
@@ -23,17 +23,17 @@ func TestFlowsInFlightSurviveAnUpgrade(t *testing.T) {
 		x.startWorker(t)
 		old := []Op{step("charge").old(), nap("nap").old(), wait("approval").old(), step("end").old()}
 		staying, moving := x.send(t, 0, succeed, old...), x.send(t, 0, succeed, old...)
-		early := x.send(t, 1, succeed, scope(step("charge")))
-		early.dies("flow_scope")
-		equal(t, early.effects(), "")
-		staying.waitsFor("approval")
-		moving.waitsFor("approval")
+		inScope := scope(step("charge"), nap("nap"), wait("approval"), step("end"))
+		jobs := []*job{staying, moving, x.send(t, 0, succeed, inScope)}
+		for _, j := range jobs {
+			j.waitsFor("approval")
+		}
 
 		check(t, os.Remove(program))
 		check(t, os.Symlink(build(t, "broker/cmd/fitzd"), program))
 		check(t, x.broker.Restart(t.Context()))
-		moving.setProgram(scope(step("charge"), nap("nap"), wait("approval"), step("end")))
-		for _, j := range []*job{staying, moving} {
+		moving.setProgram(inScope)
+		for _, j := range jobs {
 			j.waitsFor("approval") // the test's client has reconnected
 			j.signal("approval", "yes")
 			j.completes("charge end", "charge=charge1, approval=yes")

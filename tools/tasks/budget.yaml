@@ -39,8 +39,10 @@ parts:
   - {task: "conformance:coverage", minutes: 0.2}
   - {task: "docs", minutes: 1}
   - {task: "check:lint", minutes: 5, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
-  - {task: "check:compat", minutes: 6, holds: [dotnet], ignores: [docs, ci], reads: [docs/reference/api.md]}
-  - {task: "check:compat:behaviour", minutes: 5, holds: [cores], ignores: [docs, ci, go-tests, rust, dotnet]}
+  - {task: "check:compat", minutes: 6, holds: [dotnet], ignores: [docs, ci],
+    reads: [docs/reference/api.md, docs/reference/commands/, CHANGELOG.md]}
+  - {task: "check:compat:behaviour", minutes: 5, holds: [cores], ignores: [docs, ci, go-tests, rust, dotnet],
+    reads: [CHANGELOG.md]}
   - {task: "test:slow", minutes: 3, holds: [cores]}
   - {task: "test:programs", minutes: 13, holds: [cores]}
   - {task: "test:race", minutes: 8, holds: [cores]}
@@ -145,11 +147,9 @@ packages:
   - {below: [conformance/], ignores: [docs, ci, sdks], reads: &suite [docs/protocol/, docs/conformance/, "*/conformance.md"]}
   - {below: [conformance/coverage/], ignores: [docs, ci], reads: *suite}
 
-# check:compat compares the surfaces of all SDKs and of the programs. It reuses each one that it has read with the same
-# inputs.
+# check:compat compares the surfaces of all SDKs. It reuses each one that it has read with the same inputs.
 surfaces:
   go: {ignores: *not-go}
-  programs: {ignores: *not-go}
   typescript: {ignores: *not-typescript}
   python: {ignores: *not-python}
   rust: {ignores: *not-rust}

@@ -133,12 +133,12 @@ tasks:
       - '{{.GO_TEST}} -count 1 -run ^TestLayers ./sdk-templates/go/fitz'
 
   check:compat:
-    desc: Check that the SDKs and programs keep everything that a release offered (includes sdk:parity); select parts with -- --only go,programs
+    desc: Check that the SDKs and programs keep what the last release documented, or that the changelog has the upgrade step (includes sdk:parity); select parts with -- --only go,programs
     cmds:
       - go run ./tools/cmd/sdkparity --quiet {{.CLI_ARGS}}
 
   check:compat:behaviour:
-    desc: Compare default limits, capacities, Python and TypeScript programs and Go client scenarios with those of the releases; select with -- --only PART --release V --scenario 'ID*'
+    desc: Compare default limits, capacities, Python and TypeScript programs and Go client scenarios with those of the last release; select with -- --only PART --scenario 'ID*'
     env: {GOGC: 400}
     cmds:
       - go run ./tools/cmd/sdkbehaviour {{.CLI_ARGS}}

@@ -85,7 +85,7 @@ tasks:
       - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestSchemathesis$ ./tools/internal/e2e/httpapitest {{.CLI_ARGS}}'
 
   test:http:java:
-    desc: Run the Java worker on clients generated from the current OpenAPI document and that of 0.4.0; needs Java 25 and Maven 3.10
+    desc: Run the Java worker on clients generated from the current OpenAPI document and that of the last release; needs Java 25 and Maven 3.10
     cmds:
       - go run ./tools/cmd/sdktest --build python
       - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestJava ./tools/internal/e2e/httpapitest'
@@ -293,6 +293,8 @@ tasks:
         vars:
           PACKAGES: $(go -C tools/connect list ./... | grep -vE '/(amqp|kafka|zeromq)$' | sed 's|.*/tools/connect/|./|')
           FLAGS: -short
+      - task: connectors:run
+        vars: {PACKAGES: ./internal/kafka, FLAGS: -run Released}
       - task: connectors:run
         vars: {PACKAGES: ./internal/zeromq, FLAGS: "-skip '^Test(ZeroMQSource|ZeroMQSink|Troubles)$'"}
 

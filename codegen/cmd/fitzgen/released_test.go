@@ -23,38 +23,34 @@ func treeOf(t *testing.T, commit string) string {
 	return dir
 }
 
-// Users extend a release's specification with domains of their own, so whatever its fitzgen accepted must stay valid.
+// Users extend the last release's specification with domains of their own, so whatever its fitzgen accepted must stay valid.
 func TestReleasedSpecsAreAccepted(t *testing.T) {
 	const fixtures = "codegen/testdata/badspecs"
-	list, err := releases.Read(root)
+	release, err := releases.Last(root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, release := range list {
-		t.Run(release.Version, func(t *testing.T) {
-			tree := treeOf(t, release.Commit)
-			index := filepath.Join(tree, "spec/fitz.yaml")
-			fitzgen(t, exitOK, "check", "--spec", index)
-			spec, _, err := load.Load(index)
-			if err != nil {
-				t.Fatal(err)
+	tree := treeOf(t, release.Commit)
+	index := filepath.Join(tree, "spec/fitz.yaml")
+	fitzgen(t, exitOK, "check", "--spec", index)
+	spec, _, err := load.Load(index)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, rule := range rules.All() {
+		if _, err := os.Stat(filepath.Join(tree, fixtures, rule.ID)); err != nil {
+			if rule.Binding(spec) {
+				t.Errorf("the release lacks the rule %s, so it needs a format above %d", rule.ID, spec.Format)
 			}
-			for _, rule := range rules.All() {
-				if _, err := os.Stat(filepath.Join(tree, fixtures, rule.ID)); err != nil {
-					if rule.Binding(spec) {
-						t.Errorf("the release lacks the rule %s, so it needs a format above %d", rule.ID, spec.Format)
-					}
-					continue
-				}
-				fixture, err := selftest.ReadFixture(os.DirFS(tree), fixtures, rule.ID)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if len(fixture.Good) > 0 {
-					t.Errorf("the valid fixture of %s is rejected:\n%s", rule.ID, fixture.Good)
-				}
-			}
-		})
+			continue
+		}
+		fixture, err := selftest.ReadFixture(os.DirFS(tree), fixtures, rule.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(fixture.Good) > 0 {
+			t.Errorf("the valid fixture of %s is rejected:\n%s", rule.ID, fixture.Good)
+		}
 	}
 }
 

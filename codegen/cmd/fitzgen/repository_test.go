@@ -13,7 +13,7 @@ import (
 
 const counterSpec = "spec/domains/counter.yaml"
 
-// enterRepository changes to a user's git repository, which has the domain that release 0.3.0 wrote. TestDomainTutorial
+// enterRepository changes to a user's git repository, which has the domain that the last release wrote. TestDomainTutorial
 // in internal/dev/doctest builds and runs such a repository.
 func enterRepository(t *testing.T) {
 	t.Helper()
@@ -31,7 +31,7 @@ func enterRepository(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Chdir(t.TempDir())
-	shell(t, `cp -R "$1/codegen/cmd/fitzgen/testdata/scaffolds/0.3.0/." .
+	shell(t, `cp -R "$1/codegen/cmd/fitzgen/testdata/scaffolds/"*/. .
 		printf 'source: %s\ndomains: [%s]\n' "$1" "$2" >fitz.build.yaml
 		git init -q; git add -A; git -c user.name=t -c user.email=t@example.org commit -qm start`, source, counterSpec)
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
-// The tests edit the first release, because that never changes.
-const specDir, firstRelease = "../../../spec", specDir + "/released/0.1.0"
+// The tests edit the spec of the first release, because it is small and never changes.
+const specDir, firstRelease = "../../../spec", "testdata/spec"
 
 var loadRelease = sync.OnceValues(func() (*model.Spec, error) { return load.Wire(os.DirFS(firstRelease), "fitz.yaml") })
 
@@ -216,16 +216,13 @@ func TestUnusableReleaseIsAnError(t *testing.T) {
 	}
 }
 
-// A recorded release never changes: editing it would hide a break.
+// Only the last release's spec is recorded, and it never changes: editing it would hide a break.
 func TestReleasesAreUnchanged(t *testing.T) {
-	list, err := releases.Read(specDir + "/..")
+	last, err := releases.Last(specDir + "/..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, want := map[string]string{}, map[string]string{}
-	for _, r := range list {
-		want[r.Version] = r.Digest
-	}
+	got, want := map[string]string{}, map[string]string{last.Version: last.Digest}
 	entries, err := fs.ReadDir(os.DirFS(specDir), "released")
 	if err != nil {
 		t.Fatal(err)

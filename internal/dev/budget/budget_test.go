@@ -97,7 +97,7 @@ func TestEditOfTheGoSDKRunsNoTestOfAnotherSDKAlone(t *testing.T) {
 		}
 	}
 	for name, in := range b.Surfaces {
-		if got, want := slices.ContainsFunc(files, in.Has), name == "go" || name == "programs"; got != want {
+		if got, want := slices.ContainsFunc(files, in.Has), name == "go"; got != want {
 			t.Errorf("the surface %s is read again: %v, want %v", name, got, want)
 		}
 	}

@@ -1,7 +1,6 @@
 package doctest
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -14,39 +13,33 @@ import (
 	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
-// firstScaffoldRelease is the first release with fitzgen new domain.
-const firstScaffoldRelease = "0.3.0"
-
 // scaffoldNumber matches the domain number 200, and the message numbers and error codes that start with it.
 var scaffoldNumber = regexp.MustCompile(`\b200(\d{0,3})\b`)
 
-// addReleasedScaffolds adds the domain that each release's fitzgen wrote, and returns their names. All are called
-// counter and have the number 200, so each gets another name and number, and one build serves them all.
-func (r *reader) addReleasedScaffolds() (names []string) {
-	list, err := releases.Since(root, firstScaffoldRelease)
-	if err != nil || len(list) == 0 {
-		r.Fatalf("no releases: %v", err)
+// addReleasedScaffold adds the domain that the last release's fitzgen wrote, and returns its name. Like the tutorial's,
+// it is called counter and has the number 200, so it gets another name and number, and one build serves both.
+func (r *reader) addReleasedScaffold() string {
+	release, err := releases.Last(root)
+	if err != nil {
+		r.Fatal(err)
 	}
-	for i, release := range list {
-		name := fmt.Sprintf("released%c", 'a'+i)
-		rename := strings.NewReplacer("type: counter", "type: counter", // of a metric
-			"counter", name, "Counter", "R"+name[1:], "COUNTER", strings.ToUpper(name), "bit: 48", fmt.Sprint("bit: ", 63-i))
-		files := os.DirFS(filepath.Join(root, "codegen/cmd/fitzgen/testdata/scaffolds", release.Version))
-		err := fs.WalkDir(files, ".", func(file string, entry fs.DirEntry, err error) error {
-			if err != nil || entry.IsDir() {
-				return err
-			}
-			text, err := fs.ReadFile(files, file)
-			r.save(rename.Replace(file), scaffoldNumber.ReplaceAllString(rename.Replace(string(text)), fmt.Sprint(255-i, "$1")))
+	const name = "oldcounter"
+	rename := strings.NewReplacer("type: counter", "type: counter", // of a metric
+		"counter", name, "Counter", "Oldcounter", "COUNTER", "OLDCOUNTER", "bit: 48", "bit: 63")
+	files := os.DirFS(filepath.Join(root, "codegen/cmd/fitzgen/testdata/scaffolds", release.Version))
+	err = fs.WalkDir(files, ".", func(file string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
 			return err
-		})
-		if err != nil {
-			r.Fatal(err)
 		}
-		r.shell("echo '  - spec/domains/" + name + ".yaml' >>fitz.build.yaml")
-		names = append(names, name)
+		text, err := fs.ReadFile(files, file)
+		r.save(rename.Replace(file), scaffoldNumber.ReplaceAllString(rename.Replace(string(text)), "255$1"))
+		return err
+	})
+	if err != nil {
+		r.Fatal(err)
 	}
-	return names
+	r.shell("echo '  - spec/domains/" + name + ".yaml' >>fitz.build.yaml")
+	return name
 }
 
 // checkScaffold runs a scaffold's own tests and scenarios.

@@ -52,7 +52,7 @@ func TestDomainTutorial(t *testing.T) {
 	}
 	r := newReader(t)
 	r.follow(true, func(command string) bool { return *wholeTutorial || strings.HasPrefix(command, "fitzgen new ") })
-	scaffolds := r.addReleasedScaffolds()
+	scaffold := r.addReleasedScaffold()
 	if out := r.shell("fitzgen build"); !strings.Contains(out, "compiling fitzd\n") {
 		t.Errorf("the build shows no progress:\n%s", out)
 	}
@@ -62,9 +62,7 @@ func TestDomainTutorial(t *testing.T) {
 		})
 	}
 	r.checkFiles()
-	for _, name := range scaffolds {
-		r.checkScaffold(name)
-	}
+	r.checkScaffold(scaffold)
 	r.checkOperations()
 }
 

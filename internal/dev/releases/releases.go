@@ -1,4 +1,5 @@
-// Package releases reads and extends the list of recorded releases, and builds from their commits.
+// Package releases reads and extends the list of recorded releases, builds from their commits, and reads the deliberate
+// breaks since the last one.
 package releases
 
 import (
@@ -18,7 +19,7 @@ const File = "spec/released/releases.txt"
 type Release struct {
 	Version string
 	Commit  string // the full hash
-	Digest  string // the first 8 bytes of the SHA-256 of the files in spec/released/<Version>, ordered by path
+	Digest  string // the first 8 bytes of the SHA-256 of its spec's wire files, ordered by path
 }
 
 // Read returns the releases of the source tree at root, oldest first. A list without a release is an error.

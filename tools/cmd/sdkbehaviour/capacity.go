@@ -36,37 +36,31 @@ type capacities struct {
 	of      map[string]capacity
 }
 
-// checkCapacities measures how many jobs of each kind the defaults hold, in each release's broker and in today's.
-func (c *command) checkCapacities(ctx context.Context, all, chosen []releases.Release, fitzd string) ([]string, error) {
+// checkCapacities measures how many jobs of each kind the defaults hold, in the release's broker and in today's.
+func (c *command) checkCapacities(ctx context.Context, fitzd string) ([]string, error) {
 	today, err := measure(ctx, "today", fitzd, jobKinds)
 	if err != nil {
 		return nil, err
 	}
-	var measured []capacities
-	var findings []string
-	for _, r := range chosen {
-		program, err := releases.Broker(".", r)
-		if err != nil {
-			return nil, err
-		}
-		later := all[slices.Index(all, r)+1:]
-		kinds := slices.DeleteFunc(slices.Clone(jobKinds), func(k jobKind) bool {
-			return slices.ContainsFunc(later, func(l releases.Release) bool { return l.Version == k.since })
-		})
-		released, err := measure(ctx, r.Version, program, kinds)
-		if err != nil {
-			return nil, err
-		}
-		measured, findings = append(measured, released), append(findings, shrunk(released, today)...)
+	program, err := releases.Broker(".", c.release)
+	if err != nil {
+		return nil, err
 	}
+	kinds := slices.DeleteFunc(slices.Clone(jobKinds), func(k jobKind) bool { return k.newSince == c.release.Version })
+	released, err := measure(ctx, c.release.Version, program, kinds)
+	if err != nil {
+		return nil, err
+	}
+	findings := append(shrunk(released, today, c.breaks), c.breaks.Unused("capacity")...)
 	fmt.Fprintf(c.out, "behaviour: jobs in one queue/family, at 1/%d of the default limits: %d findings\n", scale, len(findings))
-	return findings, c.printCapacities(append(measured, today))
+	return findings, c.printCapacities([]capacities{released, today})
 }
 
-// shrunk returns a finding for each kind of job of which fewer fit than in a release.
-func shrunk(released, today capacities) (findings []string) {
+// shrunk returns a finding for each kind of job of which fewer fit than in the release.
+func shrunk(released, today capacities, breaks *releases.Breaks) (findings []string) {
 	for _, kind := range jobKinds {
-		if before, after := released.of[kind.name], today.of[kind.name]; after.queue < before.queue || after.family < before.family {
+		before, after := released.of[kind.name], today.of[kind.name]
+		if (after.queue < before.queue || after.family < before.family) && !breaks.Excuse("capacity", kind.name) {
 			findings = append(findings, fmt.Sprintf(
 				"%s: of the kind %q, a queue held %d jobs and a family %d; today's defaults hold %d and %d (all at 1/%d)",
 				released.version, kind.name, before.queue, before.family, after.queue, after.family, scale))

@@ -10,9 +10,9 @@ import (
 
 // jobKind is a kind of job for which the broker charges differently.
 type jobKind struct {
-	name  string
-	since string // the first release that has it
-	batch int    // the most jobs in one call of store
+	name     string
+	newSince string // the last release, if that lacks the kind
+	batch    int    // the most jobs in one call of store
 	// store adds n jobs with the numbers from first on. If they do not all fit, it fails with queue.full.
 	store func(ctx context.Context, to target, first, n int) error
 }
@@ -28,16 +28,16 @@ const batchMax = 256
 var jobBody = []byte("job")
 
 var jobKinds = []jobKind{
-	{"plain", "0.1.0", 1, sendOne(func(string) fitz.SendOptions { return fitz.SendOptions{} })},
-	{"delayed", "0.1.0", 1, sendOne(func(string) fitz.SendOptions { return fitz.SendOptions{Delay: time.Hour} })},
-	{"idempotency key", "0.2.0", 1, sendOne(func(name string) fitz.SendOptions { return fitz.SendOptions{Key: name} })},
-	{"dead letter", "0.2.0", batchMax, storeDead},
-	{"keep_finished", "0.3.0", batchMax, sendBatch(func(e *fitz.QueueEntry, _ string) { e.KeepFinished = new(time.Hour) })},
-	{"group", "0.3.0", batchMax, sendBatch(func(e *fitz.QueueEntry, name string) { e.Group = name })},
-	{"shared group", "0.3.0", batchMax, sendBatch(func(e *fitz.QueueEntry, _ string) { e.Group = jobName(0) })},
-	{"unique key", "0.3.0", batchMax, sendBatch(func(e *fitz.QueueEntry, name string) { e.Unique = name })},
-	{"group and unique key", "0.3.0", batchMax, sendBatch(func(e *fitz.QueueEntry, name string) { e.Group, e.Unique = name, name })},
-	{"flow", "0.4.0", 1, storeFlow},
+	{"plain", "", 1, sendOne(func(string) fitz.SendOptions { return fitz.SendOptions{} })},
+	{"delayed", "", 1, sendOne(func(string) fitz.SendOptions { return fitz.SendOptions{Delay: time.Hour} })},
+	{"idempotency key", "", 1, sendOne(func(name string) fitz.SendOptions { return fitz.SendOptions{Key: name} })},
+	{"dead letter", "", batchMax, storeDead},
+	{"keep_finished", "", batchMax, sendBatch(func(e *fitz.QueueEntry, _ string) { e.KeepFinished = new(time.Hour) })},
+	{"group", "", batchMax, sendBatch(func(e *fitz.QueueEntry, name string) { e.Group = name })},
+	{"shared group", "", batchMax, sendBatch(func(e *fitz.QueueEntry, _ string) { e.Group = jobName(0) })},
+	{"unique key", "", batchMax, sendBatch(func(e *fitz.QueueEntry, name string) { e.Unique = name })},
+	{"group and unique key", "", batchMax, sendBatch(func(e *fitz.QueueEntry, name string) { e.Group, e.Unique = name, name })},
+	{"flow", "", 1, storeFlow},
 }
 
 // jobName returns a job's group or key.

@@ -23,21 +23,17 @@ type bound struct {
 // lowerBound matches the names of bounds that allow more when they are lower.
 var lowerBound = regexp.MustCompile(`_(min|reserve|floor)(_|$)`)
 
-// checkLimits compares the default limits in today's spec with those of the releases.
-func (c *command) checkLimits(list []releases.Release) (findings []string, _ error) {
+// checkLimits compares the default limits in today's spec with those of the release.
+func (c *command) checkLimits() ([]string, error) {
 	today, err := readBounds("spec")
 	if err != nil {
 		return nil, err
 	}
-	for _, r := range list {
-		released, err := readBounds(filepath.Join("spec/released", r.Version))
-		if err != nil {
-			return nil, err
-		}
-		for _, finding := range lowered(released, today) {
-			findings = append(findings, r.Version+": "+finding)
-		}
+	released, err := readBounds(filepath.Join("spec/released", c.release.Version))
+	if err != nil {
+		return nil, err
 	}
+	findings := append(lowered(released, today, c.breaks), c.breaks.Unused("limits")...)
 	fmt.Fprintf(c.out, "behaviour: default limits: %d findings\n", len(findings))
 	return findings, nil
 }
@@ -69,12 +65,13 @@ func readBounds(folder string) (map[string]bound, error) {
 
 // lowered returns a finding for each limit whose default allows less than it did. It ignores tuning values, beyond
 // which nothing happens. A default of 0 stands for no limit.
-func lowered(released, today map[string]bound) (findings []string) {
+func lowered(released, today map[string]bound, breaks *releases.Breaks) (findings []string) {
 	for _, name := range slices.Sorted(maps.Keys(released)) {
 		before := released[name]
 		after, exists := today[name] // check:compat finds a removed name
 		isLimit := (before.Reaction != "none" || strings.HasSuffix(name, "_max")) && !lowerBound.MatchString(name)
-		if exists && isLimit && (after.Default < before.Default || before.Default == 0 && after.Default != 0) {
+		isLower := after.Default < before.Default || before.Default == 0 && after.Default != 0
+		if exists && isLimit && isLower && !breaks.Excuse("limits", name) {
 			findings = append(findings, fmt.Sprintf("the default of %s was %d, and is %d", name, before.Default, after.Default))
 		}
 	}

@@ -1,26 +1,23 @@
-// Command sdkbehaviour checks that what worked with a release works with today's tree. It runs in the root of the
-// source tree, and has these parts:
+// Command sdkbehaviour checks that what worked with the last release works with today's tree. It runs in the root of
+// the source tree, and has these parts:
 //
-//	limits     no default limit is lower than in a release
-//	capacity   the defaults hold as many jobs of each kind as those of each release
-//	programs   a release's programs in Python and TypeScript print the same with today's SDKs and broker
-//	scenarios  a release's client scenarios pass against today's broker, with that release's Go SDK and runner
+//	limits     no default limit is lower than in the release
+//	capacity   the defaults hold as many jobs of each kind as those of the release
+//	programs   the release's programs in Python and TypeScript print the same with today's SDKs and broker
+//	scenarios  the release's client scenarios pass against today's broker, with that release's Go SDK and runner
 //
-//	sdkbehaviour [--only PART,PART] [--release V] [--scenario PATTERN] [--brokers DIR]
+//	sdkbehaviour [--only PART,PART] [--scenario PATTERN] [--brokers DIR]
 //
-// A scenario fails if an expectation differs and corrections.yaml does not list it, or if a listed one holds.
+// A difference passes only if spec/released/breaks.yaml lists it with its upgrade step.
 //
-// The folders scenarios/<version> and programs/<version> add cases for behaviour that a release had and did not test.
-// They are written for that release, and must pass with its own broker.
+// The folder programs adds cases for behaviour that the release had and that none of its examples shows.
 package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"os/signal"
 	"path"
@@ -36,15 +33,16 @@ import (
 
 const (
 	ownFolder = "tools/cmd/sdkbehaviour"
-	// workFolder keeps today's brokers, and the scenarios and reports of each release's last run.
+	// workFolder keeps today's brokers, and the scenarios and reports of the last run.
 	workFolder = ".task/behaviour"
-	// firstRelease is the oldest release whose scenarios run.
-	firstRelease = "0.2.0"
 )
 
 type command struct {
-	out                              io.Writer
-	only, release, scenario, brokers string
+	out                     io.Writer
+	only, scenario, brokers string
+
+	release releases.Release // the last
+	breaks  *releases.Breaks
 }
 
 // parts are the values of --only, in the order in which they run.
@@ -55,7 +53,6 @@ func main() {
 	defer stop()
 	c := command{out: os.Stdout}
 	flag.StringVar(&c.only, "only", "", "run only these `parts`, of "+strings.Join(parts, ",")+" (default: all, or scenarios with --scenario)")
-	flag.StringVar(&c.release, "release", "", "run only the release with this `version`")
 	flag.StringVar(&c.scenario, "scenario", "*", "run only the scenarios or programs whose name matches this `pattern`")
 	flag.StringVar(&c.brokers, "brokers", "", "`folder` with the fitzd and fitzd-test to test (default: build them)")
 	flag.Parse()
@@ -77,13 +74,11 @@ func (c *command) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	all, err := releases.Read(".")
-	if err != nil {
+	if c.release, err = releases.Last("."); err != nil {
 		return err
 	}
-	chosen := slices.DeleteFunc(slices.Clone(all), func(r releases.Release) bool { return c.release != "" && r.Version != c.release })
-	if len(chosen) == 0 {
-		return fmt.Errorf("--release: %s lists no release %s", releases.File, c.release)
+	if c.breaks, err = releases.ReadBreaks(".", c.release); err != nil {
+		return err
 	}
 	work, err := filepath.Abs(workFolder)
 	if err != nil {
@@ -98,13 +93,13 @@ func (c *command) run(ctx context.Context) error {
 		var found []string
 		switch part {
 		case "limits":
-			found, err = c.checkLimits(chosen)
+			found, err = c.checkLimits()
 		case "capacity":
-			found, err = c.checkCapacities(ctx, all, chosen, broker.Real[0])
+			found, err = c.checkCapacities(ctx, broker.Real[0])
 		case "programs":
-			found, err = c.checkPrograms(ctx, chosen, all[len(all)-1], broker.Real[0], work)
+			found, err = c.checkPrograms(ctx, broker.Real[0], work)
 		case "scenarios":
-			found, err = c.checkScenarios(ctx, chosen, broker, work)
+			found, err = c.checkScenarios(ctx, broker, filepath.Join(work, "scenarios"))
 		}
 		findings = append(findings, found...)
 		if err != nil { // the other parts may still show something
@@ -115,7 +110,8 @@ func (c *command) run(ctx context.Context) error {
 		}
 	}
 	if len(findings) > 0 {
-		return fmt.Errorf("failed:\n\n%s", strings.Join(findings, "\n\n"))
+		return fmt.Errorf("differs from %s:\n\n%s\n\nRestore the behaviour. If users gain from the break, see %s",
+			c.release.Version, strings.Join(findings, "\n\n"), releases.BreaksFile)
 	}
 	return nil
 }
@@ -137,37 +133,18 @@ func (c *command) selectedParts() ([]string, error) {
 	return selected, nil
 }
 
-// checkScenarios runs the client scenarios of the chosen releases, from firstRelease on.
-func (c *command) checkScenarios(
-	ctx context.Context, chosen []releases.Release, broker engine.BrokerSource, work string,
-) (findings []string, _ error) {
-	list, err := releases.Since(".", firstRelease)
-	if err != nil {
-		return nil, err
+// matches reports whether --scenario selects a scenario or a program.
+func (c *command) matches(name string) bool {
+	matches, _ := path.Match(c.scenario, name) // run has checked the pattern
+	return matches
+}
+
+// unusedBreaks returns a finding for each needless entry of a check, unless --scenario has left cases out.
+func (c *command) unusedBreaks(check string) []string {
+	if c.scenario != "*" {
+		return nil
 	}
-	text, err := os.ReadFile(correctionsFile)
-	if err != nil {
-		return nil, err
-	}
-	corrections, err := parseCorrections(text, list)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", correctionsFile, err)
-	}
-	ran := 0
-	for _, r := range slices.DeleteFunc(list, func(r releases.Release) bool { return !slices.Contains(chosen, r) }) {
-		cases, found, err := c.check(ctx, r, corrections, broker, filepath.Join(work, r.Version))
-		if err != nil {
-			return findings, fmt.Errorf("%s: %w", r.Version, err)
-		}
-		ran, findings = ran+cases, append(findings, found...)
-	}
-	switch {
-	case len(findings) > 0:
-		return append(findings, "Fix the broker. If a release's expectation was a wrong result, list it in "+correctionsFile), nil
-	case ran == 0:
-		return nil, fmt.Errorf("no client scenario from %s on matches %q", firstRelease, c.scenario)
-	}
-	return nil, nil
+	return c.breaks.Unused(check)
 }
 
 // broker returns the programs under test.
@@ -178,53 +155,4 @@ func (c *command) broker(ctx context.Context, work string) (engine.BrokerSource,
 	folder, err := filepath.Abs(c.brokers)
 	_, broker := kit.Built(folder)
 	return broker, err
-}
-
-// check runs one release's scenarios in the folder work. It returns the number of cases, and the findings.
-func (c *command) check(
-	ctx context.Context, r releases.Release, all []*correction, broker engine.BrokerSource, work string,
-) (ran int, findings []string, err error) {
-	built, err := buildSuite(ctx, r, c.out)
-	if err != nil {
-		return 0, nil, err
-	}
-	files := scenarioFiles{}
-	if err := files.read(os.DirFS(filepath.Join(built, scenariosFolder)), "."); err != nil {
-		return 0, nil, err
-	}
-	added := path.Join(ownFolder, "scenarios", r.Version)
-	if err := files.read(os.DirFS(added), "compat"); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return 0, nil, err
-	}
-	controls, err := files.correct(all, r.Version)
-	if err != nil {
-		return 0, nil, fmt.Errorf("%s: %w", correctionsFile, err)
-	}
-	s := suite{built: built, root: work, broker: broker, log: c.out}
-	if err := s.prepare(files); err != nil {
-		return 0, nil, err
-	}
-	cases, err := s.run(ctx, func(id string) bool {
-		if control, ok := controls[id]; ok {
-			id = control.Scenario
-		}
-		matches, _ := path.Match(c.scenario, id) // run has checked the pattern
-		return matches
-	})
-	if err != nil {
-		return 0, nil, err
-	}
-	corrected := 0
-	for _, one := range cases {
-		control, isControl := controls[one.ID]
-		if isControl {
-			corrected++
-		}
-		if finding := verdict(one, control); finding != "" {
-			findings = append(findings, r.Version+": "+finding)
-		}
-	}
-	fmt.Fprintf(c.out, "behaviour: %s: %d client scenarios, %d listed corrections, %d findings; reports in %s\n",
-		r.Version, len(cases)-corrected, corrected, len(findings), path.Join(workFolder, r.Version))
-	return len(cases), findings, nil
 }

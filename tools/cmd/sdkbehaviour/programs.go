@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"os/exec"
@@ -42,18 +41,16 @@ const waitsForTheMinute = "schedule"
 // upgradeComment starts a line that a program needs with today's SDK, and that its own release would reject.
 var upgradeComment = regexp.MustCompile(`(?m)^([ \t]*)(?://|#) upgrade: `)
 
-// program is a program of a release, ready to run with either SDK.
+// program is a program of the release, ready to run with either SDK.
 type program struct {
-	name, version   string
-	released, today []string // the commands
+	name            string
+	released, today []string // the commands; today's is nil if the program needs an upgrade step that it lacks
 	broker          string   // the release's fitzd
 }
 
-// checkPrograms runs the last release's examples, and the programs that were written for each release. What they print
-// with the release's SDK and broker must not change with today's broker, or with today's SDK too.
-func (c *command) checkPrograms(
-	ctx context.Context, chosen []releases.Release, last releases.Release, fitzd, work string,
-) (findings []string, _ error) {
+// checkPrograms runs the release's examples, and the programs that were written for it. What they print with the
+// release's SDK and broker must not change with today's broker, or with today's SDK too.
+func (c *command) checkPrograms(ctx context.Context, fitzd, work string) (findings []string, _ error) {
 	available, missing, err := chooseScripted(ctx)
 	if err != nil {
 		return nil, err
@@ -63,18 +60,16 @@ func (c *command) checkPrograms(
 	}
 	var all []program
 	for _, l := range available {
-		for _, r := range chosen {
-			more, err := c.preparePrograms(ctx, l, r, r == last, filepath.Join(work, "programs", r.Version, l.Name))
-			if err != nil {
-				return nil, fmt.Errorf("%s: %s: %w", r.Version, l.Name, err)
-			}
-			all = append(all, more...)
+		more, err := c.preparePrograms(ctx, l, filepath.Join(work, "programs", l.Name))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", l.Name, err)
 		}
+		all = append(all, more...)
 	}
 	if len(all) == 0 && c.scenario != "*" {
 		return nil, fmt.Errorf("no program matches %q", c.scenario)
 	}
-	results := make([]string, len(all))
+	results := make([][]outcome, len(all))
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
 	var group sync.WaitGroup
 	for i, p := range all {
@@ -83,11 +78,19 @@ func (c *command) checkPrograms(
 				slots <- struct{}{}
 				defer func() { <-slots }()
 			}
-			results[i] = p.compare(ctx, fitzd)
+			results[i] = p.run(ctx, fitzd)
 		})
 	}
 	group.Wait()
-	findings = slices.DeleteFunc(results, func(finding string) bool { return finding == "" })
+	for i, p := range all {
+		if problem := difference(results[i], func() bool { return c.breaks.Excuse("output", p.name) }); problem != "" {
+			findings = append(findings,
+				fmt.Sprintf("%s %s\nrepeat: ./task check:compat:behaviour -- --only programs --scenario %[1]s", p.name, problem))
+		}
+	}
+	if len(missing) == 0 {
+		findings = slices.Concat(findings, c.unusedBreaks("output"), c.unusedBreaks("examples"))
+	}
 	fmt.Fprintf(c.out, "behaviour: %d programs in Python and TypeScript, %d findings\n", len(all), len(findings))
 	return findings, ctx.Err()
 }
@@ -116,16 +119,11 @@ func stem(file string) string {
 	return strings.TrimPrefix(strings.TrimSuffix(file, path.Ext(file)), "guide_")
 }
 
-// preparePrograms writes a release's programs into the folder work, once for each SDK, and compiles them.
-func (c *command) preparePrograms(
-	ctx context.Context, l *languages.Language, r releases.Release, withExamples bool, work string,
-) (programs []program, _ error) {
-	script, sources := scripted[l.Name], map[string][]byte{}
-	if err := readSources(path.Join(ownFolder, "programs", r.Version), script.extension, sources); err != nil {
+// preparePrograms writes the release's programs into the folder work, once for each SDK, and compiles them.
+func (c *command) preparePrograms(ctx context.Context, l *languages.Language, work string) (programs []program, _ error) {
+	r, script, sources := c.release, scripted[l.Name], map[string][]byte{}
+	if err := readSources(path.Join(ownFolder, "programs"), script.extension, sources); err != nil {
 		return nil, err
-	}
-	if len(sources) == 0 && !withExamples {
-		return nil, nil
 	}
 	if err := l.Prepare(ctx, ".", c.out); err != nil {
 		return nil, err
@@ -141,10 +139,8 @@ func (c *command) preparePrograms(
 	if err != nil {
 		return nil, err
 	}
-	if withExamples {
-		if err := readSources(filepath.Join(released, "examples"), script.extension, sources); err != nil {
-			return nil, err
-		}
+	if err := readSources(filepath.Join(released, "examples"), script.extension, sources); err != nil {
+		return nil, err
 	}
 	broker, err := releases.Broker(".", r)
 	if err != nil {
@@ -156,14 +152,20 @@ func (c *command) preparePrograms(
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
-		err := errors.Join(os.WriteFile(filepath.Join(old.dir, name), sources[name], 0o644),
-			os.WriteFile(filepath.Join(upgraded.dir, name), upgradeComment.ReplaceAll(sources[name], []byte("$1")), 0o644))
-		if err != nil {
+		p := program{name: name, released: script.command(old, name), broker: broker}
+		if err := os.WriteFile(filepath.Join(old.dir, name), sources[name], 0o644); err != nil {
 			return nil, err
 		}
-		matches, _ := path.Match(c.scenario, name) // run has checked the pattern
-		if matches && !slices.Contains(notRun, stem(name)) {
-			programs = append(programs, program{name, r.Version, script.command(old, name), script.command(upgraded, name), broker})
+		if source, works := c.forTodaysSDK(name, sources[name]); works {
+			p.today = script.command(upgraded, name)
+			if err := os.WriteFile(filepath.Join(upgraded.dir, name), source, 0o644); err != nil {
+				return nil, err
+			}
+		} else {
+			fmt.Fprintf(c.out, "behaviour: %s needs its upgrade step, so it runs only with its own SDK\n", name)
+		}
+		if c.matches(name) && !slices.Contains(notRun, stem(name)) {
+			programs = append(programs, p)
 		}
 	}
 	if script.compile == nil {
@@ -172,10 +174,19 @@ func (c *command) preparePrograms(
 	return programs, errors.Join(script.compile(ctx, old), script.compile(ctx, upgraded))
 }
 
-// readSources adds a folder's files with an extension to sources. The folder may be missing.
+// forTodaysSDK returns a program's source, in which the upgrade comments become code if the program is listed as
+// broken. A listed program without such a comment does not work with today's SDK.
+func (c *command) forTodaysSDK(name string, source []byte) (_ []byte, works bool) {
+	if !c.breaks.Excuse("examples", name) {
+		return source, true
+	}
+	return upgradeComment.ReplaceAll(source, []byte("$1")), upgradeComment.Match(source)
+}
+
+// readSources adds a folder's files with an extension to sources.
 func readSources(folder, extension string, sources map[string][]byte) error {
 	files, err := os.ReadDir(folder)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil {
 		return err
 	}
 	for _, file := range files {
@@ -193,19 +204,19 @@ func readSources(folder, extension string, sources map[string][]byte) error {
 	return nil
 }
 
-// compare runs the program before, during and after an upgrade, and returns a finding or "".
-func (p program) compare(ctx context.Context, fitzd string) string {
-	runs := []outcome{{with: "its own SDK and broker"}, {with: "its own SDK and today's broker"}, {with: "today's SDK and broker"}}
-	var group sync.WaitGroup
-	group.Go(func() { runs[0].printed, runs[0].err = runProgram(ctx, p.released, p.broker) })
-	group.Go(func() { runs[1].printed, runs[1].err = runProgram(ctx, p.released, fitzd) })
-	group.Go(func() { runs[2].printed, runs[2].err = runProgram(ctx, p.today, fitzd) })
-	group.Wait()
-	if problem := difference(runs); problem != "" {
-		return fmt.Sprintf("%s: %s %s\nrepeat: ./task check:compat:behaviour -- --only programs --release %[1]s --scenario %[2]s",
-			p.version, p.name, problem)
+// run runs the program before, during and after an upgrade.
+func (p program) run(ctx context.Context, fitzd string) []outcome {
+	runs := []outcome{{with: "its own SDK and broker"}, {with: "its own SDK and today's broker"}}
+	if p.today != nil {
+		runs = append(runs, outcome{with: "today's SDK and broker"})
 	}
-	return ""
+	commands, brokers := [][]string{p.released, p.released, p.today}, []string{p.broker, fitzd, fitzd}
+	var group sync.WaitGroup
+	for i := range runs {
+		group.Go(func() { runs[i].printed, runs[i].err = runProgram(ctx, commands[i], brokers[i]) })
+	}
+	group.Wait()
+	return runs
 }
 
 // outcome is the result of one run of a program.
@@ -214,15 +225,16 @@ type outcome struct {
 	err           error
 }
 
-// difference describes the first run that has failed or differs from the first, or returns "".
-func difference(runs []outcome) string {
+// difference describes the first run that has failed or differs from the first, or returns "". Other output passes
+// if excused returns true, but a failure does not.
+func difference(runs []outcome, excused func() bool) string {
 	for _, run := range runs {
 		switch {
 		case run.err != nil:
 			return fmt.Sprintf("fails with %s: %v", run.with, run.err)
 		case run.printed == "":
 			return "prints nothing with " + run.with
-		case run.printed != runs[0].printed:
+		case run.printed != runs[0].printed && !excused():
 			return fmt.Sprintf("prints with %s:\n%sand with %s:\n%s",
 				runs[0].with, runs[0].printed, run.with, strings.TrimSuffix(run.printed, "\n"))
 		}

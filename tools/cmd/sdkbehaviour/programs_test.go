@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/fitzwire/fitz/internal/dev/languages"
-	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
 func TestProgramMustSucceedAndPrintTheSameInEveryRun(t *testing.T) {
@@ -17,7 +16,7 @@ func TestProgramMustSucceedAndPrintTheSameInEveryRun(t *testing.T) {
 		"fails with new: exit 1":  {same, failed, same},
 		"prints nothing with old": {{with: "old"}, {with: "new"}},
 	} {
-		if got := difference(runs); (got == "") != (want == "") || !strings.Contains(got, want) {
+		if got := difference(runs, func() bool { return false }); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -28,13 +27,13 @@ func TestMissingToolchainIsASkipExceptInCI(t *testing.T) {
 	t.Setenv("CI", "")
 	var out strings.Builder
 	c := command{out: &out, scenario: "*"}
-	findings, err := c.checkPrograms(t.Context(), nil, releases.Release{}, "", "")
+	findings, err := c.checkPrograms(t.Context(), "", "")
 	const want = "left out: the released programs in python: python3 3.15 or newer not found\n"
 	if len(findings) > 0 || err != nil || !strings.HasPrefix(out.String(), want) {
 		t.Errorf("%q, %v, printed %q", findings, err, &out)
 	}
 	t.Setenv("CI", "true")
-	if _, err := c.checkPrograms(t.Context(), nil, releases.Release{}, "", ""); !errors.Is(err, languages.ErrMissing) {
+	if _, err := c.checkPrograms(t.Context(), "", ""); !errors.Is(err, languages.ErrMissing) {
 		t.Errorf("in CI: %v", err)
 	}
 }

@@ -50,29 +50,21 @@ func copyFolders(from, to string, folders ...string) error {
 	return nil
 }
 
-// suite runs scenarios with a release's programs. It uses only the flags and report keys that 0.2.0 has.
+// suite runs scenarios with a release's programs.
 type suite struct {
-	built  string // by buildSuite
-	root   string // the source tree that the runner reads
-	broker engine.BrokerSource
-	log    io.Writer
+	built       string // by buildSuite
+	root        string // the source tree that the runner reads
+	broker      engine.BrokerSource
+	environment []string // of the brokers
+	log         io.Writer
 }
 
 // prepare writes the root anew.
-func (s suite) prepare(files scenarioFiles) error {
+func (s suite) prepare() error {
 	if err := os.RemoveAll(s.root); err != nil {
 		return err
 	}
-	for id, file := range files {
-		folder := filepath.Join(s.root, scenariosFolder, file.folder)
-		if err := os.MkdirAll(folder, 0o755); err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(folder, id+".yaml"), []byte(file.text), 0o644); err != nil {
-			return err
-		}
-	}
-	return copyFolders(s.built, s.root, "spec", vectorsFolder)
+	return copyFolders(s.built, s.root, "spec", vectorsFolder, scenariosFolder)
 }
 
 func (s suite) runner(ctx context.Context, args ...string) *exec.Cmd {
@@ -154,10 +146,13 @@ func withoutLate(all []engine.Case) (cases []engine.Case, late []string) {
 // runOnce starts the runner, which writes its reports to report.json and report.html. A failed case is no error.
 func (s suite) runOnce(ctx context.Context, c cell, ids []string, slots int, report string) ([]engine.Case, error) {
 	quoted := func(program string) string { return `"` + program + `"` }
+	broker := func(program string) string {
+		return strings.Join(slices.Concat([]string{"env"}, s.environment, []string{quoted(program)}), " ")
+	}
 	text, err := s.runner(ctx, "run", "--quiet", "--seed", "1", "--subject", "client", "--no-vectors", "--slots", fmt.Sprint(slots),
 		"--scenario", strings.Join(ids, ","), "--transport", c[0], "--labels", c[1], "--auth", c[2],
 		"--driver", quoted(filepath.Join(s.built, path.Base(kit.DriverPackage))),
-		"--broker", quoted(s.broker.Real[0]), "--broker-virtual", quoted(s.broker.Virtual[0]),
+		"--broker", broker(s.broker.Real[0]), "--broker-virtual", broker(s.broker.Virtual[0]),
 		"--json", report+".json", "--html", report+".html").CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); err != nil && (!ok || exit.ExitCode() != exitFailed) {
 		return nil, fmt.Errorf("the runner: %w\n%s", err, text)

@@ -15,21 +15,14 @@ func extends(surface string, old line, detail string) bool {
 	if old.kind == "default" || old.kind == "error" || old.kind == "sample" {
 		return false
 	}
-	if old.kind == "allows" {
-		return allowsAsMuch(old.detail, detail)
-	}
-	if old.kind == "minimum" || old.kind == "maximum" {
+	if old.kind == "minimum" {
 		before, oldErr := strconv.ParseInt(old.detail, 10, 64)
 		after, newErr := strconv.ParseInt(detail, 10, 64)
-		if old.kind == "maximum" {
-			before, after = after, before
-		}
 		return oldErr == nil && newErr == nil && after <= before
 	}
 	switch surface {
 	case programs:
-		listsRequired := old.kind == "command" || old.kind == "route" || old.kind == "document"
-		return listsRequired && subset(strings.Fields(detail), strings.Fields(old.detail))
+		return old.kind == "route" && subset(strings.Fields(detail), strings.Fields(old.detail))
 	case "typescript":
 		return typescriptExtends(old, detail)
 	case "python":

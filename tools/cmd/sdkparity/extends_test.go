@@ -57,7 +57,7 @@ func TestOnlyCompatibleSignaturesExtend(t *testing.T) {
 		{"dotnet", "type", "Kv", "sealed Kv : System.Object",
 			[]string{"sealed Kv : Methods"}, []string{"sealed Kv : System.Object Url"}},
 		{"python", "default", "get_options.wait", "1", nil, []string{"2"}},
-		{programs, "command", "fitz token mint", "requires --a", []string{"requires"}, []string{"requires --a --b"}},
+		{programs, "route", "GET /v1/leases", "requires a", []string{"requires"}, []string{"requires a b"}},
 		{programs, "minimum", "connect_wait_ms", "1000", []string{"500"}, []string{"1001"}},
 		{programs, "metric", "fitz_ready", "gauge", nil, []string{"counter"}},
 	} {

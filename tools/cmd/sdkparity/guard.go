@@ -6,10 +6,11 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
-	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -18,110 +19,140 @@ import (
 	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
-// recordFolder holds one record for each surface: the version of the last release, then the lines of all releases.
-const recordFolder = "tools/cmd/sdkparity/released"
-
 //go:embed equivalents.yaml
 var equivalentsFile []byte
 
 // equivalent is an entry of equivalents.yaml, which describes the fields.
 type equivalent struct{ Why, Surface, Name, Recorded, Current string }
 
-func (a api) recordFile() string { return path.Join(recordFolder, a.Name+".txt") }
+// storedSample matches the names of the samples that pin an adapter's stored data and its routes.
+var storedSample = regexp.MustCompile(` (stored|queued|record|queue|stream|route|results_route)( |$)`)
 
-// readRecord returns the version of the last release and the recorded lines.
-func (a api) readRecord() (version string, lines []line, err error) {
-	text, err := os.ReadFile(a.recordFile())
+// comparison is a surface as it is, and as it was released.
+type comparison struct {
+	api
+	released []line
+}
+
+// guard returns what the selected surfaces of the working directory break of the last release.
+func (c *command) guard(ctx context.Context, sdks []api) (findings []string, err error) {
+	last, err := releases.Last(".")
 	if err != nil {
-		return "", nil, err
-	}
-	version, rest, _ := strings.Cut(string(text), "\n")
-	lines, err = parse(a.recordFile(), rest)
-	return strings.TrimSpace(version), lines, err
-}
-
-// write adds the surfaces of a version to their records.
-func (c *command) write(apis []api, version string) error {
-	if err := os.MkdirAll(recordFolder, 0o755); err != nil {
-		return err
-	}
-	for _, a := range apis {
-		_, recorded, err := a.readRecord()
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-		var lines []string
-		for _, l := range slices.Concat(recorded, a.lines) {
-			if l.kind != "constant" { // no program depends on these
-				lines = append(lines, l.String()+"\n")
-			}
-		}
-		slices.Sort(lines)
-		text := version + "\n" + strings.Join(slices.Compact(lines), "")
-		if before, _ := os.ReadFile(a.recordFile()); string(before) == text {
-			fmt.Fprintln(c.out, "kept", a.recordFile())
-			continue
-		}
-		if err := os.WriteFile(a.recordFile(), []byte(text), 0o644); err != nil {
-			return err
-		}
-		fmt.Fprintln(c.out, "wrote", a.recordFile())
-	}
-	return nil
-}
-
-// guard returns what a release offered and the tree does not, and what was deleted from a record.
-func (c *command) guard(ctx context.Context, apis []api) (findings []string, err error) {
-	var equivalents []equivalent
-	decoder := yaml.NewDecoder(bytes.NewReader(c.equivalents))
-	decoder.KnownFields(true)
-	if err := decoder.Decode(&equivalents); err != nil {
-		return nil, fmt.Errorf("equivalents.yaml: %w", err)
+		return nil, err
 	}
 	tags, err := gitOutput(ctx, "tag", "--merged", "HEAD", "--list", "v[0-9]*")
 	if err != nil {
 		return nil, err
 	}
-	listed, err := releases.Last(".")
-	if err != nil {
-		return nil, err
+	for tag := range strings.FieldsSeq(tags) {
+		if older(last.Version, tag[1:]) {
+			findings = append(findings, fmt.Sprintf("the release %s was not recorded; run ./task release:record", tag))
+		}
 	}
-	versions := slices.Compact(append(strings.Fields(tags), "v"+listed.Version))
-	shallow, err := gitOutput(ctx, "rev-parse", "--is-shallow-repository")
-	if err != nil {
-		return nil, err
-	}
-	if strings.TrimSpace(shallow) == "true" {
-		fmt.Fprintln(c.out, "compatibility: shallow clone, so the records are compared only with the commits it has")
-	}
-	for _, a := range apis {
-		last, recorded, err := a.readRecord()
+	var all []comparison
+	for _, a := range sdks {
+		version, recorded, err := a.readRecord()
 		switch {
-		case errors.Is(err, fs.ErrNotExist) && c.record:
-		case errors.Is(err, fs.ErrNotExist):
-			findings = append(findings, fmt.Sprintf("%s: the record %s is missing", a.Name, a.recordFile()))
-			continue
-		case err != nil:
+		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			return nil, err
+		case version != last.Version:
+			findings = append(findings, fmt.Sprintf("%s: the API of %s was not recorded; run ./task release:record", a.Name, last.Version))
+		default:
+			all = append(all, comparison{a, recorded})
 		}
-		for _, tag := range versions {
-			if older(last, tag[1:]) && !c.record {
-				findings = append(findings, fmt.Sprintf("%s: the API of %s was not recorded; run ./task release:record", a.Name, tag))
-			}
-		}
-		deleted, err := a.deletedFromRecord(ctx, recorded)
+	}
+	broken, err := c.compareWith(ctx, last, ".", all, slices.Contains(c.selected(), programs))
+	return append(findings, broken...), err
+}
+
+// compareWith returns what the source tree at root breaks of a release without an upgrade step.
+func (c *command) compareWith(
+	ctx context.Context, r releases.Release, root string, all []comparison, withPrograms bool,
+) (findings []string, _ error) {
+	var equivalents []equivalent
+	decoder := yaml.NewDecoder(bytes.NewReader(c.equivalents))
+	decoder.KnownFields(true)
+	if err := decoder.Decode(&equivalents); err != nil && !errors.Is(err, io.EOF) {
+		return nil, fmt.Errorf("equivalents.yaml: %w", err)
+	}
+	breaks, err := releases.ReadBreaks(root, r)
+	if err != nil {
+		return nil, err
+	}
+	docs, err := releasedDocs(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	words, err := readShownWords(docs)
+	if err != nil {
+		return nil, err
+	}
+	if withPrograms {
+		one, err := comparePrograms(docs, os.DirFS(root))
 		if err != nil {
 			return nil, err
 		}
-		broken := a.broken(recorded, equivalents)
-		fmt.Fprintf(c.out, "compatibility: %s: %d of %d lines removed or changed\n", a.Name, len(broken), len(recorded))
-		findings = slices.Concat(findings, deleted, broken)
+		all = append(all, one)
+	}
+	for _, one := range all {
+		found, passed := one.findings(equivalents, words, breaks)
+		fmt.Fprintf(c.out, "compatibility: %s: %d lines of %s, %d removed or changed as allowed, %d findings\n",
+			one.Name, len(one.released), r.Version, passed, len(found))
+		findings = slices.Concat(findings, found, breaks.Unused(one.Name))
+	}
+	if len(findings) > 0 {
+		findings = append(findings, "Restore each name. If users gain from the break, see "+releases.BreaksFile)
 	}
 	return findings, nil
 }
 
-// broken returns a finding for each recorded line that no current line keeps.
-func (a api) broken(recorded []line, equivalents []equivalent) (findings []string) {
+// findings returns the removals and changes that break the promise, and counts the others.
+func (c comparison) findings(equivalents []equivalent, words shownWords, breaks *releases.Breaks) (findings []string, passed int) {
+	gone := map[string]bool{}
+	for _, l := range c.released {
+		gone[l.name] = true
+	}
+	for _, l := range c.lines {
+		delete(gone, l.name)
+	}
+	for _, d := range c.differences(equivalents) {
+		switch {
+		case d.kind == "sample" && storedSample.MatchString(d.name):
+			findings = append(findings, fmt.Sprintf("%s: stored data must stay readable: %v", c.Name, d))
+		case breaks.Excuse(c.Name, d.name), hasOwnerIn(gone, d.name), c.Name != programs && !words.show(d, c.released):
+			passed++
+		default:
+			findings = append(findings, fmt.Sprintf("%s: %v", c.Name, d))
+		}
+	}
+	return findings, passed
+}
+
+// hasOwnerIn reports whether names has the type, method, command or route to which a name belongs. A member goes with
+// its owner: a program gets the owner by its name, or from a call whose signature then changes too.
+func hasOwnerIn(names map[string]bool, name string) bool {
+	for i, r := range name {
+		if strings.ContainsRune(".( [", r) && names[name[:i]] {
+			return true
+		}
+	}
+	return false
+}
+
+// difference is a released line that no current line keeps.
+type difference struct {
+	line
+	current []string // the details that its name has today
+}
+
+func (d difference) String() string {
+	if len(d.current) == 0 {
+		return fmt.Sprintf("removed: %v", d.line)
+	}
+	return fmt.Sprintf("changed: %v\n    is: %s", d.line, strings.Join(d.current, "\n    or: "))
+}
+
+func (c comparison) differences(equivalents []equivalent) (all []difference) {
 	key := func(l line) line {
 		if l.kind == "other" { // these kinds differ only for the matrix
 			l.kind = "member"
@@ -129,50 +160,25 @@ func (a api) broken(recorded []line, equivalents []equivalent) (findings []strin
 		return line{kind: l.kind, name: l.name}
 	}
 	current := map[line][]string{}
-	for _, l := range a.lines {
+	for _, l := range c.lines {
 		current[key(l)] = append(current[key(l)], l.detail)
 	}
-	for _, l := range recorded {
+	for _, l := range c.released {
 		accepted := []line{l}
 		for _, e := range equivalents {
-			if e.Why != "" && e.Current != "" && e.Surface == a.Name && e.Name == l.name && e.Recorded == l.detail {
+			if e.Why != "" && e.Current != "" && e.Surface == c.Name && e.Name == l.name && e.Recorded == l.detail {
 				accepted = append(accepted, line{l.kind, l.name, e.Current})
 			}
 		}
 		details := current[key(l)]
 		kept := slices.ContainsFunc(accepted, func(old line) bool {
-			return slices.ContainsFunc(details, func(detail string) bool { return extends(a.Name, old, detail) })
+			return slices.ContainsFunc(details, func(detail string) bool { return extends(c.Name, old, detail) })
 		})
-		switch {
-		case kept:
-		case len(details) == 0:
-			findings = append(findings, fmt.Sprintf("%s: removed: %v", a.Name, l))
-		default:
-			findings = append(findings, fmt.Sprintf("%s: changed: %v\n    is: %s", a.Name, l, strings.Join(details, "\n    or: ")))
+		if !kept {
+			all = append(all, difference{l, details})
 		}
 	}
-	return findings
-}
-
-// deletedFromRecord returns a finding for each line that some commit added to the record and that it no longer has.
-func (a api) deletedFromRecord(ctx context.Context, recorded []line) (findings []string, err error) {
-	history, err := gitOutput(ctx, "log", "--format=", "--patch", "--unified=0", "--text", "--no-renames", "--no-color",
-		"--no-ext-diff", "--", a.recordFile())
-	if err != nil {
-		return nil, err
-	}
-	seen := map[string]bool{}
-	for _, l := range recorded {
-		seen[l.String()] = true
-	}
-	for text := range strings.Lines(history) {
-		text, added := strings.CutPrefix(strings.TrimSpace(text), "+")
-		if added && strings.Contains(text, "\t") && !seen[text] { // the version and the head of a patch have no tab
-			seen[text] = true
-			findings = append(findings, fmt.Sprintf("%s: a record only grows, but it has lost: %s", a.recordFile(), text))
-		}
-	}
-	return findings, nil
+	return all
 }
 
 func gitOutput(ctx context.Context, args ...string) (string, error) {

@@ -1,12 +1,12 @@
 // Command sdkparity packs the SDKs, reads the API of each package, and prints one matrix of all of them. It fails when
 // they differ in more than the idioms of their languages and the entries of exceptions.yaml. It also fails when an SDK
-// or a program lacks something that a release offered, as recorded in the folder released, and when the reference of
-// methods and options in the manual is stale. It runs in the root of the source tree.
+// or a program breaks what the last release's user docs showed and the changelog has no upgrade step for that, and when
+// the reference of methods and options in the manual is stale. It runs in the root of the source tree.
 //
-//	sdkparity [--quiet] [--record] [--write-reference] [--only go,python,programs]
+//	sdkparity [--quiet] [--write-reference] [--only go,python,programs]
 //	sdkparity release [--version V] [--only go,python,programs] [COMMIT]
 //
-// The second form records a commit as a release: its surfaces, its spec, its data fixtures and its scaffold.
+// The second form records a commit as a release: its SDKs' APIs, its spec, its data fixtures and its scaffold.
 //
 // The program in sdk-templates/<language>/api prints an API as lines of kind, name and detail, with tabs between them
 // and with names as that language has them:
@@ -46,7 +46,6 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	c := command{out: os.Stdout, version: wire.SpecVersion, exceptions: exceptionsFile, equivalents: equivalentsFile}
-	c.readPrograms = readPrograms
 	if err := c.dispatch(ctx, os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "sdkparity:", err)
 		os.Exit(1)
@@ -54,14 +53,14 @@ func main() {
 }
 
 type command struct {
-	out           io.Writer
-	version       string
-	exceptions    []byte
-	equivalents   []byte
-	only          string
-	readPrograms  func(context.Context) ([]line, error)
-	reuse         *reuse // nil reads every surface
-	quiet, record bool
+	out         io.Writer
+	version     string
+	exceptions  []byte
+	equivalents []byte
+	only        string
+	reuse       *reuse // nil reads every SDK
+	quiet       bool
+	recording   bool // a release, which needs every toolchain
 
 	withReference  bool // compare the reference page with the SDKs
 	writeReference bool // write it instead
@@ -73,7 +72,6 @@ func (c *command) dispatch(ctx context.Context, args []string) error {
 	flags.StringVar(&c.only, "only", "", "read only these `surfaces`, separated by commas: languages, or programs")
 	if len(args) == 0 || args[0] != "release" {
 		flags.BoolVar(&c.quiet, "quiet", false, "do not print the matrix")
-		flags.BoolVar(&c.record, "record", false, "add the surfaces to the records of the releases")
 		flags.BoolVar(&c.writeReference, "write-reference", false, "write "+referencePage+" instead of checking it")
 		_ = flags.Parse(args)
 		c.withReference = true
@@ -107,17 +105,20 @@ type api struct {
 	reused bool   // the lines are those of an earlier run with the same inputs
 }
 
-// readSurfaces returns the selected surfaces of the tree in the working directory.
-func (c *command) readSurfaces(ctx context.Context) ([]api, error) {
-	names := strings.Split(cmp.Or(c.only, languages.All+","+programs), ",")
-	withPrograms := slices.Contains(names, programs)
-	names = slices.DeleteFunc(names, func(name string) bool { return name == programs })
+// selected returns the names of the surfaces that --only selects.
+func (c *command) selected() []string {
+	return strings.Split(cmp.Or(c.only, languages.All+","+programs), ",")
+}
+
+// readSDKs returns the APIs of the selected SDKs of the tree in the working directory.
+func (c *command) readSDKs(ctx context.Context) ([]api, error) {
+	names := slices.DeleteFunc(c.selected(), func(name string) bool { return name == programs })
 	chosen, missing, err := languages.Choose(ctx, names)
 	if err != nil {
 		return nil, err
 	}
 	if len(missing) > 0 {
-		if c.record {
+		if c.recording {
 			return nil, fmt.Errorf("a release needs every toolchain: %s", missing[0])
 		}
 		fmt.Fprintln(c.out, "left out:", strings.Join(missing, ", "))
@@ -129,14 +130,7 @@ func (c *command) readSurfaces(ctx context.Context) ([]api, error) {
 			apis[i], failures[i] = c.reuse.surface(ctx, l.Name, func() ([]line, error) { return c.read(ctx, l) })
 		})
 	}
-	var others api
-	if withPrograms {
-		others, err = c.reuse.surface(ctx, programs, func() ([]line, error) { return c.readPrograms(ctx) })
-	}
 	group.Wait()
-	if withPrograms {
-		apis = append(apis, others)
-	}
 	var reused []string
 	for _, a := range apis {
 		if a.reused {
@@ -146,16 +140,15 @@ func (c *command) readSurfaces(ctx context.Context) ([]api, error) {
 	if len(reused) > 0 {
 		fmt.Fprintln(c.out, "note: reused the surfaces of", strings.Join(reused, ", "))
 	}
-	return apis, errors.Join(append(failures, err)...)
+	return apis, errors.Join(failures...)
 }
 
-// run compares the SDKs with each other, and every surface with its record.
+// run compares the SDKs with each other, and every surface with the last release.
 func (c *command) run(ctx context.Context) error {
-	apis, err := c.readSurfaces(ctx)
+	sdks, err := c.readSDKs(ctx)
 	if err != nil {
 		return err
 	}
-	sdks := slices.DeleteFunc(slices.Clone(apis), func(a api) bool { return a.Name == programs })
 	m, err := compare(sdks, c.exceptions, len(sdks) == len(languages.Table))
 	if err != nil {
 		return err
@@ -173,15 +166,12 @@ func (c *command) run(ctx context.Context) error {
 		}
 		m.findings = append(m.findings, stale...)
 	}
-	broken, err := c.guard(ctx, apis)
+	broken, err := c.guard(ctx, sdks)
 	if err != nil {
 		return err
 	}
 	if findings := append(m.findings, broken...); len(findings) > 0 {
 		return fmt.Errorf("failed:\n  %s", strings.Join(findings, "\n  "))
-	}
-	if c.record {
-		return c.write(apis, c.version)
 	}
 	return nil
 }
@@ -221,7 +211,7 @@ func parse(source, text string) ([]line, error) {
 	for _, one := range slices.Compact(slices.Sorted(strings.SplitSeq(strings.TrimSpace(text), "\n"))) {
 		kind, rest, _ := strings.Cut(strings.TrimSpace(one), "\t")
 		name, detail, _ := strings.Cut(rest, "\t")
-		if _, known := sectionOf[kind]; !known && !slices.Contains(programKinds, kind) || name == "" {
+		if _, known := sectionOf[kind]; !known && kind != "sample" || name == "" {
 			return nil, fmt.Errorf("%s: %q is no line of an API", source, one)
 		}
 		lines = append(lines, line{kind, name, detail})

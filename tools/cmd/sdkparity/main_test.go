@@ -2,7 +2,10 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -37,7 +40,6 @@ constant|MaxFrame|1000000
 class|KvException
 value|StaleReason.NoPass
 error|kv.busy|7 KvException Backoff Rejected`,
-	programs: "flag|fitz --url|value",
 }
 
 const sampleExceptions = `[{why: Platform., only: {go: [connect_options.hooks, hooks, timer.*]},
@@ -51,18 +53,56 @@ func git(t *testing.T, line string) {
 	}
 }
 
-// tree enters a repository with two languages, whose programs print a file, and with a record of the samples.
+// sampleDocs are the pages of the sample release. Its user docs show kit.Start, WithOwnerID and Deadline.
+var sampleDocs = map[string]string{
+	"docs/guides/a.md":            "Stop it with `owner_id` and `Deadline`.\n\n```go\nkit.Start()\n```\n",
+	"docs/operating/upgrading.md": "`Timer.Stop` is deprecated.",
+	"docs/development/style.md":   "`Timer.Stop`",
+	releases.ChangelogFile: "## 0.10.0\n### Before you upgrade\n| sees | do |\n|---|---|\n| `Start` is gone | call `Begin` |\n" +
+		"## 0.9.0\n",
+	releases.BreaksFile: "",
+}
+
+func writeFile(t *testing.T, file, text string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// tree enters a repository with two languages, whose programs print a file. The samples are recorded as 0.9.0.
 func tree(t *testing.T) {
 	t.Chdir(t.TempDir())
+	for _, files := range []map[string]string{sampleDocs, sampleReference} {
+		for file, text := range files {
+			writeFile(t, file, text)
+		}
+	}
 	git(t, "init")
-	git(t, "commit --allow-empty -m empty")
-	writeFile(t, releases.File, "0.9.0 commit digest\n")
+	git(t, "add .")
+	git(t, "commit -m docs")
+	git(t, "tag released")
+	writeFile(t, releases.File, "0.9.0 released digest\n")
 	before, show := languages.Table, []string{"cat", "lines"}
 	t.Cleanup(func() { languages.Table = before })
 	languages.Table = []languages.Language{{Name: "go", API: show}, {Name: "dotnet", API: show}}
-	expect(t, command{version: "0.9.0", record: true}, "", "", true, "wrote")
+	record(t, "", "")
 	git(t, "add .")
 	git(t, "commit -m first")
+}
+
+// record records the samples, in which a text is replaced, as 0.9.0.
+func record(t *testing.T, old, new string) {
+	t.Helper()
+	writeSamples(t, old, new)
+	c := command{out: io.Discard}
+	apis, err := c.readSDKs(t.Context())
+	if err := errors.Join(err, c.write(apis, "0.9.0")); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // writeSamples writes the samples, in which a text is replaced.
@@ -80,14 +120,10 @@ func expect(t *testing.T, c command, old, new string, passes bool, want string) 
 	writeSamples(t, old, new)
 	var out bytes.Buffer
 	c.out, c.exceptions = &out, []byte(sampleExceptions)
-	if c.equivalents == nil {
-		c.equivalents = equivalentsFile
-	}
-	c.readPrograms = samplePrograms
 	err := c.run(t.Context())
 	if got := strings.Join(strings.Fields(fmt.Sprint(&out, err)), " "); (err == nil) != passes ||
 		!strings.Contains(got, want) {
-		t.Errorf("%q for %q in version %q: want %q, got %v\n%s", new, old, c.version, want, err, &out)
+		t.Errorf("%q for %q: want %q, got %v\n%s", new, old, want, err, &out)
 	}
 }
 
@@ -118,48 +154,12 @@ func TestParity(t *testing.T) {
 	}
 }
 
-func TestGuardAllowsOnlyAdditionsInEveryVersion(t *testing.T) {
-	tree(t)
-	for _, version := range []string{"0.9.0", "0.10.0", "1.0.0"} {
-		c := command{version: version}
-		expect(t, c, "other|", "other|kit.Stop\nother|", true, "go: 0 of 13 lines removed or changed")
-		expect(t, c, "\nother|kit.Start|func()", "", false, "go: removed: other kit.Start")
-		expect(t, c, "func(string)", "func(int)", false, "go: changed: member WithOwnerID func(string) is: func(int)")
-		expect(t, c, "flag|fitz --url", "flag|fitz --address", false, "programs: removed: flag fitz --url")
-		expect(t, command{version: version, record: true}, "kit.Start", "kit.Begin", false, "go: removed: other kit.Start")
-	}
-	expect(t, command{only: "programs"}, "kit.Start", "kit.Begin", true, "programs: 0 of 1 lines")
-	expect(t, command{only: "cobol"}, "", "", false, `no SDK for the language "cobol"`)
-
-	c := command{equivalents: []byte(`[{why: An alias., surface: go, name: WithOwnerID,
-  recorded: func(string), current: func(ID)}]`)}
-	expect(t, c, "func(string)", "func(ID)", true, "")
-	expect(t, c, "func(string)", "func(int)", false, "go: changed")
-}
-
-func TestRecordOnlyGrows(t *testing.T) {
-	tree(t)
-	git(t, "tag v0.10.0")
-	expect(t, command{}, "", "", false, "go: the API of v0.10.0 was not recorded")
-	expect(t, command{version: "0.10.0", record: true}, "other|", "other|kit.Stop\nother|", true, "wrote")
-	expect(t, command{}, "", "", false, "go: removed: other kit.Stop")
-	git(t, "add .")
-	git(t, "commit -m second")
-
-	git(t, "checkout v0.10.0 -- "+recordFolder)
-	expect(t, command{}, "", "", false, "a record only grows, but it has lost: other kit.Stop")
-	git(t, "commit -m third")
-	expect(t, command{record: true}, "", "", false, "a record only grows, but it has lost: other kit.Stop")
-	git(t, "rm "+recordFolder+"/dotnet.txt")
-	expect(t, command{}, "", "", false, "dotnet: the record "+recordFolder+"/dotnet.txt is missing")
-}
-
 func TestMissingToolchain(t *testing.T) {
 	tree(t)
 	languages.Table[0].Tools = []languages.Tool{{Name: "no-such-tool"}}
 	t.Setenv("CI", "")
 	expect(t, command{}, "", "", true, "left out: go: no-such-tool not found")
-	expect(t, command{record: true}, "", "", false, "a release needs every toolchain")
+	expect(t, command{recording: true}, "", "", false, "a release needs every toolchain")
 	t.Setenv("CI", "true")
 	expect(t, command{}, "", "", false, "go: no-such-tool not found")
 }

@@ -1,257 +1,192 @@
 package main
 
 import (
-	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
+	"io/fs"
+	"regexp"
 	"slices"
 	"strings"
-
-	"gopkg.in/yaml.v3"
-
-	"github.com/fitzwire/fitz/internal/dev/taskfile"
 )
 
-// programs is the name of the surface that is no SDK: what scripts, configurations and dashboards depend on.
+// programs is the name of the surface that is no SDK: what scripts, configurations and dashboards depend on. It is read
+// from the generated reference, so it needs no record, and the user docs show all of it.
 const programs = "programs"
 
-// programKinds are the kinds of its lines. The detail of a command, a route or a document lists what a caller must
-// supply. That of a sample is what a program makes of a fixed input, and that of allows lists the constraints
-// of a JSON schema.
-var programKinds = []string{
-	"command", "arguments", "flag", "choice", "exit", "json", "variable", "setting", "limit", "minimum",
-	"route", "parameter", "field", "metric", "label", "task", "package", "document", "key", "maximum", "sample",
-	"role", "telemetry", "allows", "name",
+// referenceReaders has the function that reads a table's row, for each page of the generated reference.
+var referenceReaders = map[string]func(*surface, tableRow){
+	"docs/reference/commands/fitz.md":  (*surface).flag,
+	"docs/reference/commands/fitzd.md": (*surface).flag,
+	"generated/docs/settings.md":       (*surface).setting,
+	"generated/docs/limits.md":         (*surface).limit,
+	"generated/docs/metrics.md":        (*surface).metric,
+	"generated/docs/telemetry.md":      (*surface).telemetry,
+	"generated/docs/http.md":           (*surface).endpointMember,
 }
 
+var (
+	commandHeading = regexp.MustCompile(`(?m)^#+ (fitzd?( .*)?)$`)
+	endpointLine   = regexp.MustCompile("(?m)^`[A-Z]+ /v1/(\\S+)`$")
+	variableName   = regexp.MustCompile(`\bFITZ_[A-Z0-9_]+`)
+	codeSpan       = regexp.MustCompile("`([^`]+)`")
+)
+
 // surface collects the lines of the surface programs.
-type surface struct{ strings.Builder }
+type surface struct{ lines []line }
 
 // add adds a line whose name consists of words.
 func (s *surface) add(kind, detail string, words ...string) {
-	fmt.Fprintf(s, "%s\t%s\t%s\n", kind, strings.Join(words, " "), detail)
+	s.lines = append(s.lines, line{kind, strings.Join(words, " "), detail})
 }
 
-// readPrograms returns the surface programs of the tree in the working directory.
-func readPrograms(ctx context.Context) ([]line, error) {
+// comparePrograms reads the surface programs from a release's files and from today's.
+func comparePrograms(released, today fs.FS) (comparison, error) {
+	before, oldErr := readPrograms(released)
+	after, err := readPrograms(today)
+	return comparison{api{Name: programs, lines: withInheritedFlags(after)}, before}, errors.Join(oldErr, err)
+}
+
+func readPrograms(files fs.FS) ([]line, error) {
 	var s surface
-	if err := errors.Join(s.declarations(), s.commandLines(ctx), s.generatedNames(ctx)); err != nil {
-		return nil, err
+	for page, read := range referenceReaders {
+		content, err := fs.ReadFile(files, page)
+		if err != nil {
+			return nil, err
+		}
+		text, before := string(content), len(s.lines)
+		for _, row := range tableRows(text) {
+			read(&s, row)
+		}
+		if len(s.lines) == before {
+			return nil, fmt.Errorf("%s has no table that the guard can read", page)
+		}
+		for _, m := range commandHeading.FindAllStringSubmatch(text, -1) {
+			s.add("command", "", m[1])
+		}
+		for _, m := range endpointLine.FindAllStringSubmatch(text, -1) {
+			s.add("endpoint", "", "endpoint", m[1])
+		}
+		for _, name := range variableName.FindAllString(text, -1) {
+			s.add("variable", "", name)
+		}
 	}
-	return parse(programs, s.String())
+	err := s.admin(files)
+	slices.SortFunc(s.lines, func(a, b line) int { return strings.Compare(a.String(), b.String()) })
+	return slices.Compact(s.lines), err
 }
 
-// declarations adds what the specification and the Taskfile declare.
-func (s *surface) declarations() error {
-	return errors.Join(s.settings(), s.limits(), s.clientVariables(), s.telemetry(), s.metrics(), s.tasks(),
-		s.admin(), s.adminRequests(), s.httpAPI())
-}
-
-func readYAML(file string, into any) error {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	if err := yaml.Unmarshal(text, into); err != nil {
-		return fmt.Errorf("%s: %w", file, err)
-	}
-	return nil
-}
-
-// readRows reads a shared file of the spec, and adds to its maps the rows that domain files declare.
-func readRows[T any](file string, into *T) error {
-	domains, err := filepath.Glob("spec/domains/*.yaml")
-	err = errors.Join(err, readYAML(file, into))
-	for _, domain := range domains {
-		err = errors.Join(err, readYAML(domain, &struct{ Declares *T }{into}))
-	}
-	return err
-}
-
-func (s *surface) settings() error {
-	var spec struct {
-		Listeners, Settings map[string]struct {
-			Env, Address, Default string
-			Aliases, Values       []string
+// withInheritedFlags gives each command the flags of its parents too, so that a flag may move up.
+func withInheritedFlags(lines []line) []line {
+	all := slices.Clone(lines)
+	for _, flag := range lines {
+		if flag.kind != "flag" {
+			continue
 		}
-		Aliases map[string]any
-	}
-	err := readYAML("spec/broker.yaml", &spec)
-	for name, listener := range spec.Listeners {
-		s.add("setting", "", name)
-		s.add("default", listener.Address, name)
-		s.add("variable", name, "fitzd", listener.Env)
-	}
-	for name, setting := range spec.Settings {
-		s.add("setting", "", name)
-		if setting.Default != "" {
-			s.add("default", setting.Default, name)
-		}
-		for _, variable := range append(setting.Aliases, setting.Env) {
-			s.add("variable", name, "fitzd", variable)
-		}
-		for _, value := range setting.Values {
-			s.add("choice", "", name, value)
-		}
-	}
-	for name := range spec.Aliases {
-		s.add("variable", "", "fitzd", name)
-	}
-	return err
-}
-
-func (s *surface) limits() error {
-	var spec struct {
-		Bounds map[string]struct {
-			Settable bool `yaml:"operator_may_change"`
-			Least    string
-		}
-	}
-	err := readRows("spec/bounds.yaml", &spec)
-	for name, bound := range spec.Bounds {
-		if bound.Settable {
-			s.add("limit", "", name)
-			s.add("minimum", cmp.Or(bound.Least, "1"), name)
-		}
-	}
-	return err
-}
-
-func (s *surface) clientVariables() error {
-	var spec yaml.Node
-	err := readYAML("spec/sdk.yaml", &spec)
-	var walk func(*yaml.Node)
-	walk = func(n *yaml.Node) {
-		if m := variableName.FindStringSubmatch(n.Value); m != nil {
-			s.add("variable", "", "clients", m[1])
-		}
-		for _, child := range n.Content {
-			walk(child)
-		}
-	}
-	walk(&spec)
-	return err
-}
-
-// telemetry adds the names of the SDKs' spans, attributes, metrics and events.
-func (s *surface) telemetry() error {
-	type names map[string]struct{ Name, Kind, Unit string }
-	var spec struct {
-		Telemetry struct {
-			System                                  string
-			Operations, Attributes, Metrics, Events names
-		}
-	}
-	err := readYAML("spec/sdk.yaml", &spec)
-	t := spec.Telemetry
-	s.add("telemetry", t.System, "system")
-	for kind, all := range map[string]names{"span": t.Operations, "attribute": t.Attributes, "metric": t.Metrics, "event": t.Events} {
-		for _, one := range all {
-			s.add("telemetry", one.Kind+" "+one.Unit, kind, one.Name)
-		}
-	}
-	return err
-}
-
-func (s *surface) metrics() error {
-	var spec struct {
-		Metrics map[string][]struct {
-			Name, Type string
-			Labels     []string
-		}
-	}
-	err := readRows("spec/metrics.yaml", &spec)
-	for _, group := range spec.Metrics {
-		for _, metric := range group {
-			s.add("metric", metric.Type, metric.Name)
-			for _, label := range metric.Labels {
-				s.add("label", "", metric.Name, label)
+		parent, name, _ := strings.Cut(flag.name, " -")
+		for _, command := range lines {
+			if command.kind == "command" && strings.HasPrefix(command.name, parent+" ") {
+				all = append(all, line{flag.kind, command.name + " -" + name, flag.detail})
 			}
 		}
 	}
-	return err
+	return all
 }
 
-func (s *surface) tasks() error {
-	tasks, err := taskfile.Read(os.DirFS("."))
-	for name := range tasks {
-		s.add("task", "", name)
-	}
-	return err
+// tableRow is a row of a table in Markdown.
+type tableRow struct {
+	heading string            // of its section
+	cells   map[string]string // by the title of their column
 }
 
-// schema is a JSON schema of the OpenAPI description.
-type schema struct {
-	Ref            string `yaml:"$ref"`
-	Type           string
-	Properties     map[string]schema
-	Items          *schema
-	Required, Enum []string
+func tableRows(page string) (rows []tableRow) {
+	var heading string
+	var columns []string
+	for text := range strings.Lines(page) {
+		text = strings.TrimSpace(text)
+		cells := strings.Split(strings.Trim(text, "|"), " | ")
+		switch {
+		case strings.HasPrefix(text, "#"):
+			heading, columns = strings.TrimLeft(text, "# "), nil
+		case !strings.HasPrefix(text, "|"):
+			columns = nil
+		case columns == nil:
+			columns = cells
+		case !strings.HasPrefix(text, "|---"):
+			row := tableRow{heading, map[string]string{}}
+			for i, cell := range cells[:min(len(cells), len(columns))] {
+				row.cells[strings.TrimSpace(columns[i])] = strings.TrimSpace(cell)
+			}
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }
 
-func (s *surface) admin() error {
-	var api struct {
-		Paths map[string]map[string]struct {
-			LeastRole  string `yaml:"x-least-role"`
-			Parameters []struct {
-				Name     string
-				Required bool
-			}
-			Responses map[string]struct {
-				Content map[string]struct{ Schema schema }
-			}
-		}
-		Components struct{ Schemas map[string]schema }
+// names returns what a cell sets as code. A table without the column has none.
+func (r tableRow) names(column string) (names []string) {
+	for _, m := range codeSpan.FindAllStringSubmatch(r.cells[column], -1) {
+		names = append(names, m[1])
 	}
-	err := readYAML(adminDocument, &api)
-	// Fields are named by their path in the response, because clients do not see the names of schemas.
-	var fields func(response, path string, of schema, enclosing []string)
-	fields = func(response, path string, of schema, enclosing []string) {
-		if of.Ref != "" {
-			if slices.Contains(enclosing, of.Ref) {
-				return
-			}
-			enclosing = append(enclosing, of.Ref)
-			of = api.Components.Schemas[strings.TrimPrefix(of.Ref, "#/components/schemas/")]
+	return names
+}
+
+func (s *surface) flag(r tableRow) {
+	for _, usage := range r.names("flag or argument") {
+		spellings, _, hasValue := strings.Cut(usage, "=")
+		form := "switch"
+		if hasValue {
+			form = "value"
 		}
-		s.add("field", of.Type, response, path)
-		for _, value := range of.Enum {
-			s.add("choice", "", response, path, value)
-		}
-		for _, name := range of.Required {
-			s.add("field", "required", response, path+"."+name)
-		}
-		for name, property := range of.Properties {
-			fields(response, path+"."+name, property, enclosing)
-		}
-		if of.Items != nil {
-			fields(response, path+"[]", *of.Items, enclosing)
-		}
-	}
-	for path, methods := range api.Paths {
-		for method, operation := range methods {
-			route, required := strings.ToUpper(method)+" "+path, []string{"requires"}
-			for _, parameter := range operation.Parameters {
-				s.add("parameter", "", route, parameter.Name)
-				if parameter.Required {
-					required = append(required, parameter.Name)
-				}
-			}
-			s.add("route", strings.Join(required, " "), route)
-			s.add("role", operation.LeastRole, route)
-			for status, response := range operation.Responses {
-				for _, content := range response.Content {
-					if status < "300" {
-						fields(route+" "+status, "$", content.Schema, nil)
-					} else if content.Schema.Ref != "" {
-						fields("failure", "$", content.Schema, nil)
-					}
-				}
+		for name := range strings.SplitSeq(spellings, ", ") {
+			if strings.HasPrefix(name, "-") { // a caller does not use the name of an argument
+				s.add("flag", form, r.heading, name)
 			}
 		}
 	}
-	return err
+}
+
+func (s *surface) setting(r tableRow) {
+	for _, name := range r.names("name") {
+		s.add("setting", "", "setting", name)
+		s.add("default", "is "+r.cells["default"]+r.cells["default address"], "setting", name)
+		for _, value := range r.names("type or values") {
+			s.add("choice", "", "setting", name, value)
+		}
+	}
+}
+
+// limit adds a limit that users can set. sdkbehaviour compares the defaults.
+func (s *surface) limit(r tableRow) {
+	if !strings.HasSuffix(r.cells["name"], `\*`) {
+		return
+	}
+	_, least, found := strings.Cut(r.cells["default"], "from ")
+	if !found {
+		least = "1"
+	}
+	s.add("minimum", strings.ReplaceAll(least, ",", ""), "limit", r.names("name")[0])
+}
+
+func (s *surface) metric(r tableRow) {
+	for _, name := range r.names("name") {
+		s.add("metric", r.cells["type"], "metric", name)
+		for _, label := range r.names("labels") {
+			s.add("label", "", "metric", name, label)
+		}
+	}
+}
+
+func (s *surface) telemetry(r tableRow) {
+	for _, name := range r.names("name") {
+		s.add("telemetry", strings.TrimSpace(r.cells["kind"]+r.cells["type"]+" "+r.cells["unit"]), "telemetry", name)
+	}
+}
+
+// endpointMember adds a member of a request or reply of the HTTP API. fitzgen breaking compares the types.
+func (s *surface) endpointMember(r tableRow) {
+	for _, column := range []string{"request", "query", "reply"} {
+		for _, name := range r.names(column) {
+			s.add("field", "", "endpoint", r.heading, column, name)
+		}
+	}
 }

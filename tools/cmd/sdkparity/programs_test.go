@@ -1,157 +1,98 @@
 package main
 
 import (
-	"errors"
-	"fmt"
 	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
+
+	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
-func TestRenamedDeclarationsAreFound(t *testing.T) {
-	renames := map[string]struct{ old, want string }{
-		"spec/metrics.yaml":           {"name: fitz_ready", "removed: metric fitz_ready gauge"},
-		"spec/broker.yaml":            {"FITZ_JWT_JWKS_MAP", "removed: variable fitzd FITZ_JWT_JWKS_MAP"},
-		"spec/bounds.yaml":            {"\n  connect_wait_ms", "removed: limit connect_wait_ms"},
-		"spec/sdk.yaml":               {"FITZ_CA_FILE", "removed: variable clients FITZ_CA_FILE"},
-		"generated/docs/openapi.json": {`"uptime_seconds`, "removed: field GET /v1/status 200 $.uptime_seconds"},
-		httpDocument:                  {`"/v1/kv.get`, "removed: route http POST /v1/kv.get requires"},
-		"Taskfile.yml":                {"\n  gen:notices", "removed: task gen:notices"},
-		"tools/tasks/check.yml":       {"\n  check:drift", "removed: task check:drift"},
-	}
-	renamed := t.TempDir()
-	t.Chdir("../../..")
-	_, recorded, err := api{Name: programs}.readRecord()
-	if err != nil {
-		t.Fatal(err)
-	}
-	findings := func() string {
-		var s surface
-		if err := s.declarations(); err != nil {
-			t.Fatal(err)
-		}
-		lines, err := parse(programs, s.String())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return strings.ReplaceAll(strings.Join(api{Name: programs, lines: lines}.broken(recorded, nil), "\n"), "\t", " ")
-	}
-	before := findings()
-	if err := os.CopyFS(filepath.Join(renamed, "tools/tasks"), os.DirFS("tools/tasks")); err != nil {
-		t.Fatal(err)
-	}
-	for file, rename := range renames {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		writeFile(t, filepath.Join(renamed, file), strings.ReplaceAll(string(text), rename.old, rename.old+"2"))
-	}
-	t.Chdir(renamed)
-	after := findings()
-	for file, rename := range renames {
-		if strings.Contains(before, rename.want) || !strings.Contains(after, rename.want) {
-			t.Errorf("%s: want %q after the rename, and only then", file, rename.want)
-		}
-	}
+// table returns a table in Markdown, whose rows have quotes for backticks.
+func table(columns string, rows ...string) string {
+	return strings.ReplaceAll("\n| "+columns+" |\n|---|\n| "+strings.Join(rows, " |\n| ")+" |\n\n", "'", "`")
 }
 
-func TestChangedValuesAreFound(t *testing.T) {
-	t.Chdir("../../..")
-	_, recorded, err := api{Name: programs}.readRecord()
-	if err != nil {
-		t.Fatal(err)
-	}
-	changed := t.TempDir()
-	edit := strings.NewReplacer("least: 1000,", "least: 1001,", "localhost:4191", "localhost:5191", "default: tid", "default: org",
-		"name: fitz.reconnects", "name: fitz.sessions", `"x-least-role": "viewer"`, `"x-least-role": "operator"`)
-	for _, file := range []string{"spec/bounds.yaml", "spec/broker.yaml", "spec/sdk.yaml", "generated/docs/openapi.json"} {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		writeFile(t, filepath.Join(changed, file), edit.Replace(string(text)))
-	}
-	t.Chdir(changed)
-	var s surface
-	if err := errors.Join(s.settings(), s.limits(), s.telemetry(), s.admin()); err != nil {
-		t.Fatal(err)
-	}
-	lines, err := parse(programs, s.String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	findings := strings.Join(api{Name: programs, lines: lines}.broken(recorded, nil), "\n")
-	for _, want := range []string{
-		"changed: minimum\tconnect_wait_ms\t1000", "changed: default\ttcp\t", "changed: default\tfamily_claim\ttid",
-		"changed: role\tGET /v1/leases\tviewer", "removed: telemetry\tmetric fitz.reconnects\t",
-	} {
-		if !strings.Contains(findings, want) {
-			t.Errorf("no finding for %q", want)
-		}
-	}
+// sampleReference is a generated reference with one name of each kind.
+var sampleReference = map[string]string{
+	"docs/reference/commands/fitz.md": "# fitz\nSee FITZ_TOKEN." + table("flag or argument", "'--help, -h'") +
+		"## fitz kv" + table("flag or argument", "'--ttl=DURATION'", "'key'"),
+	"docs/reference/commands/fitzd.md": "# fitzd" + table("flag or argument", "'--tcp=HOST'"),
+	"generated/docs/settings.md":       table("name | type or values | default", "'auth' | 'open', 'token' | 'open'"),
+	"generated/docs/limits.md":         table("name | default", `'a_max' \* | 9,000, from 1,000`, "'fixed_max' | 1"),
+	"generated/docs/metrics.md":        table("name | type | labels", "'fitz_jobs' | gauge | 'state'"),
+	"generated/docs/telemetry.md":      table("name | kind", "'fitz.send' | producer"),
+	"generated/docs/http.md":           "### kv.get\n`POST /v1/kv.get`" + table("reply | type", "'value' | bytes"),
+	adminDocument: `{"paths": {"/v1/status": {"get": {"x-least-role": "viewer", "parameters": [{"name": "family"}],
+		"responses": {"200": {"content": {"json": {"schema": {"properties": {"ready": {"type": "boolean"}}}}}}}}}}}`,
 }
 
-func TestFieldsAndExitCodesAreReadFromSource(t *testing.T) {
-	dir := t.TempDir()
-	writeFile(t, filepath.Join(dir, "main.go"), `package main
-const exitLost = 75
-type item struct { ID int "json:\"id,omitempty\"" }
-type getCmd struct{}
-func show(any) {}
-func withBytes(object map[string]any, name string) {}
-func other() { show(map[string]any{"unreachable": 1}) }
-func environment() string { return "FITZ_ROUTE=" }
-func (getCmd) Run() int {
-	object := map[string]any{"route": environment(), "items": []item{}}
-	object["ok"] = true
-	withBytes(object, "body")
-	return exitLost
-}`)
-	p := goPackage{ImportPath: rootModule + "/tools/cmd/fitz", Name: "main", Dir: dir, GoFiles: []string{"main.go"}}
-	code, err := loadSource([]goPackage{p})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var s surface
-	code.describe(&s, "fitz get", []string{"(*" + p.ImportPath + ".getCmd).Run"}, nil)
-	lines, err := parse(programs, s.String())
-	var got []string
-	for _, l := range lines {
-		got = append(got, strings.ReplaceAll(strings.TrimPrefix(l.String(), "json\tfitz get "), "\t", " "))
-	}
-	const want = "exit fitz 75 exitLost, body, body_base64, id, items, ok, route, variable fitz FITZ_ROUTE"
-	if strings.Join(got, ", ") != want {
-		t.Errorf("%q, %v", got, err)
-	}
-}
-
-func writeFile(t *testing.T, file, text string) {
+// editReference writes the sample reference with pairs of replacements.
+func editReference(t *testing.T, pairs ...string) {
 	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
+	for file, text := range sampleReference {
+		writeFile(t, file, strings.NewReplacer(pairs...).Replace(text))
 	}
 }
 
-func TestSurfaceHasTheRowsThatADomainFileDeclares(t *testing.T) {
-	t.Chdir(t.TempDir())
-	err := os.CopyFS("spec", fstest.MapFS{
-		"bounds.yaml":    {Data: []byte("bounds: {shared_max: {default: 1}}")},
-		"domains/a.yaml": {Data: []byte("declares: {bounds: {own_max: {default: 2}}}")},
-		"domains/b.yaml": {Data: []byte("domain: b")},
-	})
+func TestNameOfTheReleasedReferenceMustStay(t *testing.T) {
+	tree(t)
+	c := command{only: programs}
+	for _, change := range []struct{ old, new, want string }{
+		{"fitz kv", "fitz keys", "removed: command fitz kv"},
+		{"--ttl", "--lifetime", "removed: flag fitz kv --ttl"},
+		{"=DURATION", "", "changed: flag fitz kv --ttl value is: switch"},
+		{", -h", "", "removed: flag fitz -h"},
+		{"--tcp", "--listen", "removed: flag fitzd --tcp"},
+		{"FITZ_TOKEN", "FITZ_JWT", "removed: variable FITZ_TOKEN"},
+		{"`auth`", "`access`", "removed: setting setting auth"},
+		{"`token`", "`jwt`", "removed: choice setting auth token"},
+		{"| `open` |", "| `token` |", "changed: default setting auth"},
+		{`\*`, "", "no table that the guard can read"},
+		{"a_max", "b_max", "removed: minimum limit a_max"},
+		{"1,000", "1,001", "changed: minimum limit a_max"},
+		{"gauge", "counter", "changed: metric metric fitz_jobs"},
+		{"`state`", "", "removed: label metric fitz_jobs state"},
+		{"fitz.send", "fitz.put", "removed: telemetry telemetry fitz.send"},
+		{"/v1/kv.get", "/v1/kv.read", "removed: endpoint endpoint kv.get"},
+		{"`value`", "`body`", "removed: field endpoint kv.get reply value"},
+		{"/v1/status", "/v1/state", "removed: route GET /v1/status"},
+		{"viewer", "admin", "changed: role GET /v1/status"},
+		{`"family"`, `"family", "required": true`, "changed: route GET /v1/status"},
+		{`"ready"`, `"up"`, "removed: field GET /v1/status 200 $.ready"},
+	} {
+		editReference(t, change.old, change.new)
+		expect(t, c, "", "", false, change.want)
+	}
+	for _, pairs := range [][]string{
+		{"`key`", "`name`"}, {"fixed_max", "other_max"}, {"1,000", "999"},
+		{"`--ttl=DURATION`", "", "`--help, -h`", "`--help, -h` `--ttl=DURATION`"},
+	} {
+		editReference(t, pairs...)
+		expect(t, c, "", "", true, "0 removed or changed")
+	}
+	editReference(t, "fitz kv", "fitz keys")
+	writeFile(t, releases.BreaksFile, "[{step: is gone, programs: [fitz kv]}]")
+	expect(t, c, "", "", true, "2 removed or changed as allowed")
+}
+
+// A change of a page's layout must not make the guard miss its names.
+func TestProjectsReferenceIsRead(t *testing.T) {
+	lines, err := readPrograms(os.DirFS("../../.."))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var rows struct {
-		Bounds map[string]struct{ Default int }
-	}
-	if err := readRows("spec/bounds.yaml", &rows); err != nil || fmt.Sprint(rows.Bounds) != "map[own_max:{2} shared_max:{1}]" {
-		t.Errorf("%v, %v", rows.Bounds, err)
+	for _, want := range []line{
+		{"flag", "fitz lease acquire --ttl", "value"}, {"flag", "fitzd --config", "value"}, {"variable", "FITZ_URL", ""},
+		{"default", "setting storage", "is `local`"}, {"default", "setting tcp", "is `localhost:4191`"},
+		{"choice", "setting storage memory", ""}, {"minimum", "limit queue_depth_max", "1"},
+		{"metric", "metric fitz_ready", "gauge"}, {"label", "metric fitz_build_info version", ""},
+		{"telemetry", "telemetry fitz.rpc.process", "server"}, {"endpoint", "endpoint kv.get", ""},
+		{"field", "endpoint kv.get request route", ""}, {"route", "GET /healthz", "requires"},
+	} {
+		if !slices.Contains(lines, want) {
+			t.Errorf("missing: %v", want)
+		}
 	}
 }

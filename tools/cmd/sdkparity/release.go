@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"os/exec"
@@ -20,6 +21,7 @@ import (
 )
 
 const (
+	rootModule    = "github.com/fitzwire/fitz"
 	releasedSpecs = "spec/released"
 	fixtureWriter = "broker/internal/datafixture"
 	// checkouts has a folder for each commit that is being recorded. A run that is partial, or fails once it has
@@ -29,8 +31,8 @@ const (
 
 var versionForm = regexp.MustCompile(`^(0|[1-9]\d{0,8})(\.(0|[1-9]\d{0,8})){2}$`)
 
-// release records a commit's surfaces, spec, data fixtures and scaffold in the working tree. It only adds what is missing.
-// The revision defaults to HEAD, and the version to that of the commit.
+// release records a commit in the working tree. Its SDKs' APIs, spec and scaffold replace those of the release before,
+// and its data fixtures join the others. The revision defaults to HEAD, and the version to that of the commit.
 func (c *command) release(ctx context.Context, revision, version string) error {
 	list, err := releases.Read(".")
 	if err != nil {
@@ -53,29 +55,35 @@ func (c *command) release(ctx context.Context, revision, version string) error {
 		return errors.Join(err, os.RemoveAll(tree))
 	}
 	fmt.Fprintf(c.out, "recording %.8s as %s, in %s\n", commit, r.Version, tree)
-	c.record = true
+	c.recording = true
 	apis, err := c.readCheckout(ctx, tree, spec.Version)
 	if err != nil {
 		return err
 	}
-	broken, err := c.guard(ctx, apis)
+	broken, err := c.guardCandidate(ctx, tree, list, r, apis)
 	if err != nil {
 		return err
 	}
 	if len(broken) > 0 {
-		return fmt.Errorf("%.8s does not keep the record, so nothing was written:\n  %s", commit, strings.Join(broken, "\n  "))
+		return fmt.Errorf("%.8s breaks the release before it, so nothing was written:\n  %s", commit, strings.Join(broken, "\n  "))
 	}
 	if err := c.writeSpec(r, spec.Sources); err != nil {
+		return err
+	}
+	if err := c.removeOthers(releasedSpecs, r.Version); err != nil {
 		return err
 	}
 	if err := c.write(apis, r.Version); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(apis, func(a api) bool { return a.Name == programs }) {
+	if slices.Contains(c.selected(), programs) {
 		if err := c.writeFixtures(ctx, tree, r); err != nil {
 			return err
 		}
 		if err := c.writeScaffold(ctx, tree, r.Version); err != nil {
+			return err
+		}
+		if err := c.removeOthers(scaffolds, r.Version); err != nil {
 			return err
 		}
 	}
@@ -83,6 +91,48 @@ func (c *command) release(ctx context.Context, revision, version string) error {
 		return nil
 	}
 	return os.RemoveAll(tree)
+}
+
+// guardCandidate returns what the checkout of the release r breaks of the release before it. It omits the surfaces that
+// an earlier run has compared and recorded.
+func (c *command) guardCandidate(
+	ctx context.Context, tree string, list []releases.Release, r releases.Release, apis []api,
+) ([]string, error) {
+	var pending []comparison
+	for _, a := range apis {
+		version, recorded, err := a.readRecord()
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // a new SDK
+		case err != nil:
+			return nil, err
+		case version != r.Version:
+			pending = append(pending, comparison{a, recorded})
+		}
+	}
+	earlier := slices.DeleteFunc(slices.Clone(list), func(l releases.Release) bool { return l == r })
+	isNew := len(earlier) == len(list)
+	if len(earlier) == 0 || len(pending) == 0 && !isNew {
+		return nil, nil
+	}
+	return c.compareWith(ctx, earlier[len(earlier)-1], tree, pending, isNew)
+}
+
+// removeOthers deletes the folders of other releases from a folder of records.
+func (c *command) removeOthers(folder, version string) error {
+	entries, err := os.ReadDir(folder)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if e.Name() == version || !versionForm.MatchString(e.Name()) {
+			continue
+		}
+		if err := os.RemoveAll(filepath.Join(folder, e.Name())); err != nil {
+			return err
+		}
+		fmt.Fprintln(c.out, "removed", path.Join(folder, e.Name()))
+	}
+	return nil
 }
 
 // resolve returns the hash of the commit to record. It must be in the history, from which tests build the last release.
@@ -158,7 +208,7 @@ func checkOut(ctx context.Context, commit, tree string) error {
 	return nil
 }
 
-// readCheckout returns the surfaces of another source tree, whose packages have the given version.
+// readCheckout returns the SDKs' APIs of another source tree, whose packages have the given version.
 func (c command) readCheckout(ctx context.Context, tree, version string) (apis []api, err error) {
 	root, err := os.Getwd()
 	if err != nil {
@@ -169,7 +219,7 @@ func (c command) readCheckout(ctx context.Context, tree, version string) (apis [
 	}
 	defer func() { err = errors.Join(err, os.Chdir(root)) }()
 	c.version = version
-	return c.readSurfaces(ctx)
+	return c.readSDKs(ctx)
 }
 
 // writeSpec copies the spec of a new release, and then lists the release. A listed release is left as it is.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,18 +12,18 @@ import (
 )
 
 // candidate enters a repository whose commit "candidate" adds kit.Stop to release 0.9.0, and whose HEAD adds kit.Later.
-// Its spec is that of the real first release, which it returns.
+// Its spec is that of the real last release, which it returns.
 func candidate(t *testing.T) releases.Release {
 	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := releases.Read(root)
+	last, err := releases.Last(root)
 	if err != nil {
 		t.Fatal(err)
 	}
 	tree(t)
-	if err := os.CopyFS("spec", os.DirFS(filepath.Join(root, releasedSpecs, list[0].Version))); err != nil {
+	if err := os.CopyFS("spec", os.DirFS(filepath.Join(root, releasedSpecs, last.Version))); err != nil {
 		t.Fatal(err)
 	}
 	writeFile(t, ".gitignore", ".task\n")
@@ -48,7 +47,7 @@ func main() {
 	commitWith(t, "other|", "other|kit.Stop\nother|")
 	git(t, "tag candidate")
 	commitWith(t, "other|", "other|kit.Stop\nother|kit.Later\nother|")
-	return list[0]
+	return last
 }
 
 func commitWith(t *testing.T, old, new string) {
@@ -61,19 +60,11 @@ func commitWith(t *testing.T, old, new string) {
 func expectRelease(t *testing.T, only, revision, version string, passes bool, want string) {
 	t.Helper()
 	var out bytes.Buffer
-	c := command{out: &out, only: only, equivalents: equivalentsFile, readPrograms: samplePrograms}
+	c := command{out: &out, only: only}
 	err := c.release(t.Context(), revision, version)
 	if (err == nil) != passes || !strings.Contains(fmt.Sprint(&out, err), want) {
 		t.Errorf("%q as %q: want %q, got %v\n%s", revision, version, want, err, &out)
 	}
-}
-
-func samplePrograms(context.Context) ([]line, error) {
-	text, err := os.ReadFile("sdk-templates/programs/lines")
-	if err != nil {
-		return nil, err
-	}
-	return parse(programs, string(text))
 }
 
 func expectClean(t *testing.T) {
@@ -84,19 +75,18 @@ func expectClean(t *testing.T) {
 }
 
 func TestReleaseRecordsTheNamedCommitOnce(t *testing.T) {
-	first := candidate(t)
+	real := candidate(t)
 	expectRelease(t, "go", "candidate", "0.10.0", true, "wrote spec/released/0.10.0")
-	expect(t, command{}, "other|", "other|kit.Stop\nother|", false, "dotnet: the API of v0.10.0 was not recorded")
+	expect(t, command{}, "other|", "other|kit.Stop\nother|", false, "dotnet: the API of 0.10.0 was not recorded")
 	expectRelease(t, "", "candidate", "", true, "fixture by fitzd 0.10.0")
 	if text, err := os.ReadFile(scaffolds + "/0.10.0/domain.yaml"); string(text) != "counter" {
 		t.Errorf("the recorded scaffold is %q, %v", text, err)
 	}
-	if last, err := releases.Last("."); err != nil || last.Version != "0.10.0" || last.Digest != first.Digest {
-		t.Errorf("%+v, %v; want the digest %s", last, err, first.Digest)
+	if last, err := releases.Last("."); err != nil || last.Version != "0.10.0" || last.Digest != real.Digest {
+		t.Errorf("%+v, %v; want the digest %s", last, err, real.Digest)
 	}
 	git(t, "diff --no-index --exit-code spec/domains spec/released/0.10.0/domains")
-	expect(t, command{}, "", "", false, "go: removed: other kit.Stop")
-	expect(t, command{}, "other|", "other|kit.Stop\nother|", true, "go: 0 of 14 lines")
+	expect(t, command{}, "other|", "other|kit.Stop\nother|", true, "go: 14 lines of 0.10.0, 0 removed")
 	git(t, "add .")
 	git(t, "commit -m record")
 
@@ -104,6 +94,28 @@ func TestReleaseRecordsTheNamedCommitOnce(t *testing.T) {
 	expectRelease(t, "", "candidate", "0.11.0", false, "is already recorded as 0.10.0")
 	expectRelease(t, "", "HEAD", "0.10.0", false, "a release is never rewritten")
 	expectClean(t)
+}
+
+func TestReleaseReplacesTheRecordOfTheOneBefore(t *testing.T) {
+	candidate(t)
+	earlier := []string{releasedSpecs + "/0.9.0/fitz.yaml", scaffolds + "/0.9.0/domain.yaml"}
+	for _, file := range earlier {
+		writeFile(t, file, "")
+	}
+	writeFile(t, releases.BreaksFile, "[{step: is gone, go: [kit.Start]}]")
+	commitWith(t, "kit.Start", "kit.Begin")
+	expectRelease(t, "", "", "0.10.0", true, "wrote "+recordFolder+"/go.txt")
+	if text, err := os.ReadFile(recordFolder + "/go.txt"); err != nil || strings.Contains(string(text), "kit.Start") {
+		t.Errorf("the record is %q, %v", text, err)
+	}
+	for _, file := range earlier {
+		if _, err := os.Stat(filepath.Dir(file)); !os.IsNotExist(err) {
+			t.Errorf("the folder of %s: %v", file, err)
+		}
+	}
+	expect(t, command{}, "kit.Start", "kit.Begin", false, `the step "is gone" must quote one row`)
+	writeFile(t, releases.BreaksFile, "")
+	expect(t, command{}, "kit.Start", "kit.Begin", true, "go: 13 lines of 0.10.0, 0 removed")
 }
 
 func TestRejectedVersionOrSpecLeavesNoCheckout(t *testing.T) {
@@ -118,9 +130,11 @@ func TestRejectedVersionOrSpecLeavesNoCheckout(t *testing.T) {
 }
 
 func TestRejectedReleaseWritesNothing(t *testing.T) {
-	candidate(t)
+	real := candidate(t)
+	writeFile(t, releases.File, "0.99.0 released digest\n")
+	expectRelease(t, "", "HEAD", "", false, "cannot be "+real.Version+": 0.99.0 is recorded")
+	git(t, "checkout "+releases.File)
 	expectRelease(t, "", "nowhere", "1.0.0", false, `"nowhere" is not a commit`)
-	expectRelease(t, "", "", "", false, "cannot be 0.1.0: 0.9.0 is recorded")
 	expectRelease(t, "", "", "1.0.0/../..", false, "is not a version")
 	writeSamples(t, "kit.Start", "kit.Begin")
 	expectRelease(t, "", "", "1.0.0", false, "commit them")

@@ -18,11 +18,11 @@ func TestSurfaceIsReadAgainAfterAnEditOfItsInputs(t *testing.T) {
 		what, mode, old, new string
 		read                 []string
 	}{
-		{"the first run", "true", "", "", []string{"go", "dotnet", programs}},
+		{"the first run", "true", "", "", []string{"go", "dotnet"}},
 		{"no edit", "true", "", "", nil},
-		{"an edit of one SDK", "true", "1500ms", "1501ms", []string{"go", programs}},
-		{"REUSE=false", "false", "", "", []string{"go", "dotnet", programs}},
-		{"a run outside of CI", "", "", "", []string{"go", "dotnet", programs}},
+		{"an edit of one SDK", "true", "1500ms", "1501ms", []string{"go"}},
+		{"REUSE=false", "false", "", "", []string{"go", "dotnet"}},
+		{"a run outside of CI", "", "", "", []string{"go", "dotnet"}},
 	} {
 		t.Setenv(passes.ReuseVariable, step.mode)
 		writeSamples(t, step.old, step.new)
@@ -30,8 +30,8 @@ func TestSurfaceIsReadAgainAfterAnEditOfItsInputs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := command{out: io.Discard, readPrograms: samplePrograms, reuse: earlier}
-		apis, err := c.readSurfaces(t.Context())
+		c := command{out: io.Discard, reuse: earlier}
+		apis, err := c.readSDKs(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,59 +15,21 @@ import (
 
 const root = "../../../.."
 
-// firstClusterRelease is the first release with clusters.
-const firstClusterRelease = "0.2.0"
-
-// buildRelease builds a release's fitzd from the Git history, and keeps it for later runs.
-func buildRelease(t *testing.T, release releases.Release) string {
-	program, err := releases.Broker(root, release)
-	must(t, err)
-	return program
-}
-
-// withEarlierReleases runs a test for each release with clusters before the last, because operators may skip versions.
-func withEarlierReleases(t *testing.T, test func(*testing.T, releases.Release)) {
-	list, err := releases.Since(root, firstClusterRelease)
-	must(t, err)
-	for _, release := range list[:len(list)-1] {
-		t.Run(release.Version, func(t *testing.T) { test(t, release) })
-	}
-}
-
-func lastRelease(t *testing.T) releases.Release {
+// buildLastRelease builds the last release's fitzd from the Git history, and keeps it for later runs.
+func buildLastRelease(t *testing.T) string {
 	last, err := releases.Last(root)
 	must(t, err)
-	return last
+	program, err := releases.Broker(root, last)
+	must(t, err)
+	return program
 }
 
 //fitz:tier upgrade
 func TestLastReleaseIsUpgradedNodeByNodeUnderWrites(t *testing.T) {
 	t.Parallel()
-	upgradeNodeByNode(t, lastRelease(t))
-}
-
-func TestEarlierReleasesAreUpgradedNodeByNodeUnderWrites(t *testing.T) {
-	t.Parallel()
-	withEarlierReleases(t, upgradeNodeByNode)
-}
-
-func TestLastReleaseAndThisOneSurviveEachOthersFailures(t *testing.T) {
-	onlyInFull(t)
-	t.Parallel()
-	failInTurn(t, lastRelease(t))
-}
-
-func TestEarlierReleasesAndThisOneSurviveEachOthersFailures(t *testing.T) {
-	onlyInFull(t)
-	t.Parallel()
-	withEarlierReleases(t, failInTurn)
-}
-
-// upgradeNodeByNode replaces a release with this tree's program on three nodes, under writes.
-func upgradeNodeByNode(t *testing.T, release releases.Release) {
 	c := newCluster(t, 3)
 	current := c.Program
-	c.Program = buildRelease(t, release)
+	c.Program = buildLastRelease(t)
 	must(t, c.Secure(t.Context()))
 	leader := c.found()
 	work := startWorkload(c)
@@ -78,7 +40,7 @@ func upgradeNodeByNode(t *testing.T, release releases.Release) {
 		work.awaitWrite()
 		c.whole()
 		if i == 0 {
-			relayBothWays(work, release, n)
+			relayBothWays(work, n)
 		}
 		work.awaitWrites(20)
 	}
@@ -95,11 +57,13 @@ func upgradeNodeByNode(t *testing.T, release releases.Release) {
 	work.verify()
 }
 
-// failInTurn lets a release and this tree's program each lead, send the other one a snapshot, and die.
-func failInTurn(t *testing.T, release releases.Release) {
+// The last release and this tree's program each lead, send the other one a snapshot, and die.
+func TestLastReleaseAndThisOneSurviveEachOthersFailures(t *testing.T) {
+	onlyInFull(t)
+	t.Parallel()
 	c := newCluster(t, 3)
 	current := c.Program
-	c.Program = buildRelease(t, release)
+	c.Program = buildLastRelease(t)
 	c.found()
 	work := startWorkload(c)
 	upgraded, old := c.Nodes[0], c.Nodes[1]
@@ -126,20 +90,14 @@ func failInTurn(t *testing.T, release releases.Release) {
 }
 
 // relayBothWays writes through the only upgraded node to an old leader, and the other way round.
-func relayBothWays(w *workload, release releases.Release, upgraded *localcluster.Node) {
-	relay := func(follower, leader, old *localcluster.Node) {
-		warns := func(line string) bool {
-			return strings.Contains(line, "listeners cannot be compared") && strings.HasSuffix(line, "node="+old.Name)
-		}
+func relayBothWays(w *workload, upgraded *localcluster.Node) {
+	relay := func(follower, leader *localcluster.Node) {
 		w.await(func() error { // an election can undo a handover
 			if w.cluster.whole() != leader {
 				output, err := w.cli("cluster", "handover", leader.Name, "--admin", follower.AdminURL()).CombinedOutput()
 				return fmt.Errorf("node %s does not lead; handover: %v: %s", leader.Name, err, output)
 			}
 			w.mark(follower, "relayed")
-			if release.Version == "0.2.0" && !slices.ContainsFunc(upgraded.Log(), warns) { // later releases compare listeners
-				return fmt.Errorf("node %s has not warned of node %s", upgraded.Name, old.Name)
-			}
 			return nil
 		})
 		w.awaitWrites(20)
@@ -148,6 +106,6 @@ func relayBothWays(w *workload, release releases.Release, upgraded *localcluster
 	if w.cluster.whole() == old[1] {
 		slices.Reverse(old)
 	}
-	relay(upgraded, old[0], old[0])
-	relay(old[1], upgraded, old[1])
+	relay(upgraded, old[0])
+	relay(old[1], upgraded)
 }

@@ -48,11 +48,11 @@ func (r *rig) generateClient(document string) string {
 	return client + "/target/classes:" + client + "/target/dependency/*"
 }
 
-// releasedDocument returns the OpenAPI document of a release.
-func (r *rig) releasedDocument(version string) string {
-	since, err := releases.Since(root, version)
+// releasedDocument returns the OpenAPI document of the last release.
+func (r *rig) releasedDocument() string {
+	last, err := releases.Last(root)
 	r.must(err)
-	document, err := exec.Command("git", "show", since[0].Commit+":generated/go/endpoints/openapi.json").Output()
+	document, err := exec.Command("git", "show", last.Commit+":generated/go/endpoints/openapi.json").Output()
 	r.must(err)
 	return string(document)
 }
@@ -65,11 +65,11 @@ type java struct {
 }
 
 func TestJava(t *testing.T) {
-	for _, release := range []string{"current", "0.4.0"} {
+	for _, release := range []string{"current", "released"} {
 		t.Run(release, func(t *testing.T) {
 			r, document := newRig(t, 1), endpoints.OpenAPI
 			if release != "current" {
-				document = r.releasedDocument(release)
+				document = r.releasedDocument()
 			}
 			j := java{rig: r, classes: r.generateClient(document) + ":classes", base: r.startSingle(), jobs: r.queues()}
 			sources, err := filepath.Glob(r.absolute(root + "tools/examples/java/*.java"))

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/fitzwire/fitz/conformance/engine"
+)
+
+// differences are the reasons with which a case fails if only an expectation differs. Every scenario expects that the
+// broker holds nothing at its end.
+var differences = []string{engine.ReasonExpectation, engine.ReasonMissing, engine.ReasonBrokerLeft}
+
+// checkScenarios runs the release's client scenarios in the folder work.
+func (c *command) checkScenarios(ctx context.Context, broker engine.BrokerSource, work string) ([]string, error) {
+	built, err := buildSuite(ctx, c.release, c.out)
+	if err != nil {
+		return nil, err
+	}
+	s := suite{built: built, root: work, broker: broker, environment: c.breaks.Environment(), log: c.out}
+	if err := s.prepare(); err != nil {
+		return nil, err
+	}
+	cases, err := s.run(ctx, c.matches)
+	if err != nil {
+		return nil, err
+	}
+	if len(cases) == 0 {
+		return nil, fmt.Errorf("no client scenario matches %q", c.scenario)
+	}
+	findings, excused := c.scenarioFindings(cases)
+	fmt.Fprintf(c.out, "behaviour: %d client scenarios, %d differ with an upgrade step, %d findings; reports in %s\n",
+		len(cases), excused, len(findings), work)
+	return findings, nil
+}
+
+// scenarioFindings describes each failed case, except for a listed one in which only an expectation differs.
+func (c *command) scenarioFindings(cases []engine.Case) (findings []string, excused int) {
+	for _, one := range cases {
+		switch {
+		case one.Verdict == engine.Pass:
+		case one.Verdict == engine.Fail && slices.Contains(differences, one.Reason) && c.breaks.Excuse("scenarios", one.ID):
+			excused++
+		default:
+			findings = append(findings, one.Describe())
+		}
+	}
+	return append(findings, c.unusedBreaks("scenarios")...), excused
+}
