@@ -18,6 +18,7 @@
 
 - step: "`recheck_access` is on by default"
   programs: [setting recheck_access]
+  scenarios: [OB-37-EXPIRED, TOKEN-EXPIRED-RECONNECT]
 
 - step: "`protect_connectors` is on by default"
   programs: [setting protect_connectors]
@@ -30,3 +31,7 @@
 
 - step: "fencing tokens start at the Unix time"
   output: [guide_lease.py, lease.ts]
+  scenarios: [HANDLE-LIFETIME]
+
+- step: "After a crash, a broker that had granted a lease"
+  scenarios: [CLIENT-RESTART, HANDLE-WAIT-AWAY, OBS-041, PAGER-CURSOR]
