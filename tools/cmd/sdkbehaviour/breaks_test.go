@@ -47,6 +47,17 @@ func TestListedScenarioMustDifferInAnExpectation(t *testing.T) {
 	}
 }
 
+func TestOnlyAScenarioThatTheReleasedDriverCannotRunIsLeftOut(t *testing.T) {
+	var out strings.Builder
+	ran := (&command{out: &out}).withoutUnsupported([]engine.Case{
+		{ID: "A", Verdict: engine.Unsupported, Reason: engine.ReasonFeature},
+		{ID: "B", Verdict: engine.Unsupported, Reason: engine.ReasonNoTransport},
+	})
+	if len(ran) != 1 || ran[0].ID != "B" || !strings.Contains(out.String(), "A did not run") {
+		t.Errorf("kept %+v, and printed %q", ran, &out)
+	}
+}
+
 func TestOnlyAListedLimitOrCapacityMayShrink(t *testing.T) {
 	breaks := listing(t, "limits: [a_max], capacity: [flow]").breaks
 	found := lowered(map[string]bound{"a_max": {Default: 2}, "b_max": {Default: 2}},

@@ -26,6 +26,7 @@ func (c *command) checkScenarios(ctx context.Context, broker engine.BrokerSource
 	if err != nil {
 		return nil, err
 	}
+	cases = c.withoutUnsupported(cases)
 	if len(cases) == 0 {
 		return nil, fmt.Errorf("no client scenario matches %q", c.scenario)
 	}
@@ -33,6 +34,19 @@ func (c *command) checkScenarios(ctx context.Context, broker engine.BrokerSource
 	fmt.Fprintf(c.out, "behaviour: %d client scenarios, %d differ with an upgrade step, %d findings; reports in %s\n",
 		len(cases), excused, len(findings), work)
 	return findings, nil
+}
+
+// withoutUnsupported names and drops the cases that need a feature which the release's Go driver lacks. Today's broker
+// has no part in that verdict.
+func (c *command) withoutUnsupported(cases []engine.Case) (ran []engine.Case) {
+	for _, one := range cases {
+		if one.Verdict == engine.Unsupported && one.Reason == engine.ReasonFeature {
+			fmt.Fprintf(c.out, "behaviour: %s did not run: %s\n", one.ID, one.Message)
+			continue
+		}
+		ran = append(ran, one)
+	}
+	return ran
 }
 
 // scenarioFindings describes each failed case, except for a listed one in which only an expectation differs.
