@@ -34,6 +34,7 @@ steps:
     err: {code: request.timeout, outcome: rejected}
   - pending: waiting
   - start_broker: b1
+  - advance: {s: 31, only: broker} # it grants nothing while the earlier holder may trust its lease
   - advance: {s: 5, only: driver}
   - join: waiting
   - do: lease.status
