@@ -30,7 +30,9 @@ const programTimeout = 3 * time.Minute
 // notRun lists the examples that do not run to their end with only a broker. TypeScript still compiles them.
 var notRun = []string{
 	"balance", "leader", "worker", "celery_shop", "fastapi_jobs", // services, which run until a signal
-	"share",      // a module of balance
+	"share",                // a module of balance
+	"flow_samples", "saga", // modules of handlers
+	"flow_test", "flow_samples.test", // their tests, which start brokers of their own
 	"sql_outbox", // needs a database
 	"client",     // needs brokers with JWTs and TLS
 }

@@ -52,7 +52,8 @@ func buildTypeScript(ctx context.Context, generated, tools, into string) error {
 	if err := os.Symlink(filepath.Join(tools, "node_modules"), filepath.Join(generated, "node_modules")); err != nil {
 		return err
 	}
-	if err := tsc(ctx, tools, filepath.Join(generated, "tsconfig.esm.json")); err != nil {
+	// The release was checked against the types of its own Node, and users install it compiled.
+	if err := tsc(ctx, tools, filepath.Join(generated, "tsconfig.esm.json"), "--noCheck"); err != nil {
 		return err
 	}
 	manifest := os.Rename(filepath.Join(generated, "package.json"), filepath.Join(into, "package.json"))
@@ -93,8 +94,8 @@ func compileTypeScript(ctx context.Context, s side) error {
 	return tsc(ctx, s.tools, project)
 }
 
-func tsc(ctx context.Context, tools, project string) error {
-	cmd := exec.CommandContext(ctx, filepath.Join(tools, "node_modules/.bin/tsc"), "-p", project)
+func tsc(ctx context.Context, tools, project string, flags ...string) error {
+	cmd := exec.CommandContext(ctx, filepath.Join(tools, "node_modules/.bin/tsc"), append(flags, "-p", project)...)
 	if text, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%v: %w\n%s", cmd, err, text)
 	}
