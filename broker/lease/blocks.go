@@ -48,25 +48,25 @@ func (x *failover) exhausted(last uint64) bool {
 // available, and otherwise a channel that closes with the commit.
 func (x *failover) reserveTokens() <-chan struct{} {
 	last := x.domain.tokens.Load()
-	pending := x.reserveAbove(last + bounds.ClusterTokenBlock/2)
+	pending := x.reserveAbove(last, bounds.ClusterTokenBlock/2)
 	if last < x.blocks.committed.Load() {
 		return nil
 	}
 	return pending
 }
 
-// reserveAbove returns nil if a token above a floor is reserved, and otherwise a channel that closes with the next commit.
-// A full disk also gives nil.
-func (x *failover) reserveAbove(floor uint64) <-chan struct{} {
+// reserveAbove returns nil if more than spare tokens above a floor are reserved, and otherwise a channel that closes with the
+// next commit. A full disk also gives nil.
+func (x *failover) reserveAbove(floor, spare uint64) <-chan struct{} {
 	t := &x.blocks
-	if t.committed.Load() > floor {
+	if t.committed.Load() > floor+spare {
 		return nil
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.pending == nil && t.committed.Load() <= floor && !x.disk.full() {
+	if limit := t.committed.Load(); t.pending == nil && limit <= floor+spare && !x.disk.full() {
 		// The next lifetime begins above the clock anyway, so the tokens up to it cost nothing and save writes.
-		x.submitBlock(max(floor+bounds.ClusterTokenBlock, x.domain.clockFloor()))
+		x.submitBlock(max(max(floor, limit)+bounds.ClusterTokenBlock, x.domain.clockFloor()))
 	}
 	return t.pending
 }
@@ -83,7 +83,7 @@ func (x *failover) submitBlock(limit uint64) {
 func (d *Domain) RaiseTokens(floor uint64) error {
 	floor = min(floor, floorMax)
 	if x := d.failover; x != nil {
-		for pending := x.reserveAbove(floor); pending != nil; pending = x.reserveAbove(floor) {
+		for pending := x.reserveAbove(floor, 0); pending != nil; pending = x.reserveAbove(floor, 0) {
 			if err := x.store.Await(pending); err != nil {
 				return err
 			}

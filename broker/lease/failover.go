@@ -41,10 +41,15 @@ func (x *failover) Load() error {
 		return err
 	}
 	d := x.domain
-	d.raiseCounter(max(rows.tokenLimit, x.store.CounterFloor()))
+	d.raiseCounter(max(rows.tokenLimit, x.store.CounterFloor(), d.clockFloor()))
 	x.blocks.committed.Store(d.tokens.Load())
+	var longest time.Duration
 	for number, length := range rows.horizons {
 		d.With(number, func(f *family) { f.horizon.inherit(length, x.opensAt.Add(peer.WithDrift(length))) })
+		longest = max(longest, length)
+	}
+	if longest > 0 {
+		d.log.Info("leases wait until earlier holders have stopped", "families", len(rows.horizons), "seconds", peer.WithDrift(longest).Seconds())
 	}
 	return nil
 }

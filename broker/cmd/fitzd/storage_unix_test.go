@@ -384,10 +384,19 @@ func (v *virtual) advance(d time.Duration) {
 	}
 }
 
-// A broker that serves only leases, notices and calls writes nothing after its start.
+// acquireFirstLease takes the one lease that waits for the disk, because it stores the family's horizon.
+func (c *caller) acquireFirstLease() {
+	c.call(wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: "lease://r/a/first", OwnerID: "o", TTL: 30}, nil)
+	c.expectSuccess()
+}
+
+// A broker that serves only leases, notices and calls writes nothing after its first lease.
 func TestNothingIsWrittenWithoutDurableDomains(t *testing.T) {
 	var operations atomic.Int64
 	v := startVirtual(t, func() { operations.Add(1) })
+	v.awaitVersion()
+	v.dial().acquireFirstLease()
+	v.advance(time.Minute)
 	v.awaitVersion()
 	atStart := operations.Load()
 	v.dial().useVolatile()
@@ -432,6 +441,7 @@ func TestSlowFlush(t *testing.T) {
 		defer slow.RUnlock()
 	})
 	c, begin := v.dial(), &wire.KVBeginRequest{Route: kvRoute, Mode: wire.KVTxModeReadWrite, Persistence: wire.KVPersistenceSync}
+	c.acquireFirstLease()
 	var begun wire.KVBeginReply
 	c.call(wire.TypeKVBegin, begin, &begun)
 	c.call(wire.TypeKVPut, &wire.KVPutRequest{Tx: begun.Tx, Route: kvRoute}, nil)
