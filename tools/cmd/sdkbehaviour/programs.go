@@ -27,11 +27,12 @@ import (
 // programTimeout ends a program that hangs.
 const programTimeout = 3 * time.Minute
 
-// notRun lists the examples that do not run to their end with only a broker. TypeScript still compiles them.
+// notRun lists the examples that do not run to their end with only a broker, by stem or file. TypeScript still compiles
+// them.
 var notRun = []string{
 	"balance", "leader", "worker", "celery_shop", "fastapi_jobs", // services, which run until a signal
-	"share",                // a module of balance
-	"flow_samples", "saga", // modules of handlers
+	"share",                   // a module of balance
+	"flow_samples", "saga.ts", // modules of handlers
 	"flow_test", "flow_samples.test", // their tests, which start brokers of their own
 	"sql_outbox", // needs a database
 	"client",     // needs brokers with JWTs and TLS
@@ -166,7 +167,7 @@ func (c *command) preparePrograms(ctx context.Context, l *languages.Language, wo
 		} else {
 			fmt.Fprintf(c.out, "behaviour: %s needs its upgrade step, so it runs only with its own SDK\n", name)
 		}
-		if c.matches(name) && !slices.Contains(notRun, stem(name)) {
+		if c.matches(name) && !slices.Contains(notRun, stem(name)) && !slices.Contains(notRun, name) {
 			programs = append(programs, p)
 		}
 	}
