@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { API, SymbolFlags } from 'typescript/unstable/sync';
+import { API, SymbolFlags } from 'typescript/sync';
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'fitz-api-')));
 const built = (name) => join(folder, 'package/dist/esm', name);
@@ -99,7 +99,7 @@ try {
   const files = entries.map((entry) => built(`${entry}.d.ts`));
   const config = join(folder, 'tsconfig.json');
   writeFileSync(config, JSON.stringify({ extends: resolve('tsconfig.json'), files, include: [] }));
-  const [project] = api.updateSnapshot({ openProject: config }).getProjects();
+  const [project] = api.createSnapshot({ openProjects: [config] }).getProjects();
   for (const [i, entry] of entries.entries()) {
     const other = (_, name, detail) => print('other', `${entry}.${name}`, detail);
     declarations(project, files[i], compared.includes(entry) ? print : other);
