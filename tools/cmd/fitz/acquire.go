@@ -31,7 +31,7 @@ type acquireCmd struct {
 // Help is the long help text.
 func (*acquireCmd) Help() string {
 	return `The lease is renewed while the command runs, and released when it has finished. The command's environment has FITZ_ROUTE, FITZ_FENCING_TOKEN,
-FITZ_BROKER_LIFETIME and FITZ_OWNER_ID. Compare fencing tokens only within one broker lifetime. "fitz commit --fence" uses these
+FITZ_BROKER_LIFETIME and FITZ_OWNER_ID. "fitz commit --fence" uses these
 variables to write only while the lease is held.
 
 ` + holdingGroupHelp + `
@@ -39,7 +39,6 @@ variables to write only while the lease is held.
 If the lease cannot be renewed, the group gets SIGTERM at --kill-after before the local deadline, and SIGKILL at the deadline.
 If the connection drops, the broker may free the lease at once, so SIGTERM follows immediately. In both cases the exit status is 75.
 
-If fitz itself is killed, the command and its children get SIGKILL.
 While fitz is stopped (SIGSTOP, a debugger), the command keeps running unless it is stopped too. If fitz continues after
 the deadline, it sends SIGKILL to the group at once, and a command that is still stopped never runs again.` + suspension + `
 
@@ -48,9 +47,16 @@ Without a command the lease is held until the program is interrupted.`
 
 // holdingGroupHelp is the part of the help of "lease acquire" and "kv hold" that describes the command's processes.
 const holdingGroupHelp = `The command has finished when every process of its process group has exited. Start a daemon that should outlive it with setsid.
+` + otherGroupsHelp + `
 INT, TERM, HUP, QUIT, USR1 and USR2 are forwarded to the group. Once the first process has exited, INT and TERM send SIGTERM to the
 rest, and if fitz has had one of them before, SIGKILL follows after --kill-after. The exit status is that of the first process, or
-128+N if that was 0 and signal N then interrupted the rest.`
+128+N if that was 0 and signal N then interrupted the rest.
+
+If fitz itself is killed, the group gets SIGKILL. On Linux the other groups get it too, unless standard input is the terminal.`
+
+// otherGroupsHelp says which processes count as part of a command's group.
+const otherGroupsHelp = `On Linux, the groups that its descendants start, as timeout and "set -m" do, count as part of its group, and it can open /dev/tty
+only if its standard input is the terminal. On macOS and the BSDs, fitz neither signals nor waits for those other groups.`
 
 // suspension defines what the deadline does while the machine sleeps, where that matters (L-103): the SDK has a clock that counts it on Linux.
 var suspension = func() string {

@@ -35,7 +35,7 @@ over restarts. With the line "kv check ROUTE KEY TOKEN", "fitz commit" writes on
 If the key cannot be extended, the group gets SIGTERM at --kill-after before the local deadline, and SIGKILL at the deadline. If another client
 writes or removes the key, SIGTERM follows at the next extension, within about a third of the ttl. In both cases the exit status is 75.
 
-If fitz itself is killed, the command and its children get SIGKILL, and the key stays until its ttl has passed. A fitz that is stopped
+After fitz is killed, the key stays until its ttl has passed. A fitz that is stopped
 behaves as "fitz lease acquire" does.` + suspension + `
 
 Without a command the key is held until the program is interrupted.`

@@ -181,3 +181,26 @@ func TestStopKeyStopsWhatAScriptHasLeft(t *testing.T) {
 	send(t, cmd.Process.Pid, unix.SIGCONT)
 	awaitState(t, program, 'S')
 }
+
+// timeout starts a process group of its own, which the terminal's keys do not reach.
+func TestStopKeyAndSignalsReachAnotherGroup(t *testing.T) {
+	t.Parallel()
+	text := `timeout 1000 sh -c 'echo $$; exec sleep 1000'; echo done`
+	cmd, v := onTerminal(t, "", newSite(t).args("lease acquire "+leased+" --ttl 1h"+script(text))...)
+	program, err := strconv.Atoi(strings.TrimSpace(v.until("\n")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	v.write("\x1a")
+	awaitState(t, program, 'T')
+	awaitState(t, cmd.Process.Pid, 'T')
+	send(t, cmd.Process.Pid, unix.SIGCONT)
+	awaitState(t, program, 'S')
+	send(t, cmd.Process.Pid, unix.SIGTERM)
+	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != terminatedCode {
+		t.Error(err)
+	}
+	if unix.Kill(program, 0) == nil {
+		t.Error("the program has outlived the lease")
+	}
+}

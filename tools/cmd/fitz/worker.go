@@ -43,7 +43,8 @@ are reported on standard error; with --json, every result is. An interrupt lets 
 
 // workerGroupHelp is the part of a worker's help that says when a command has finished.
 const workerGroupHelp = `A command has finished when every process of its process group has exited and its standard output is closed. Its exit status
-is that of its first process. Start a daemon that should outlive it with setsid, and redirect the daemon's output.`
+is that of its first process. Start a daemon that should outlive it with setsid, and redirect the daemon's output.
+` + otherGroupsHelp
 
 // work runs serve with a worker of a command.
 func (a *app) work(command []string, serve func(*worker) error) (err error) {

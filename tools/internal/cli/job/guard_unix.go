@@ -45,6 +45,9 @@ func killGroupsAtEOF(input io.Reader) {
 	for group := range groups {
 		_ = unix.Kill(-group, unix.SIGKILL) // the group may have ended by itself
 	}
+	for group := range groups {
+		killOtherGroups(new(descendants), group)
+	}
 }
 
 // guard is a second process that kills the groups of running commands when this one dies. A death signal would reach

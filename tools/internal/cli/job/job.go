@@ -1,5 +1,6 @@
 // Package job runs one command in a process group of its own, passes signals on to the whole group, and hands the terminal over like a
-// shell does. The command lasts until every process of the group has exited.
+// shell does. The command lasts until every process of the group has exited. On Linux that includes the groups
+// that its descendants start: see descendants.
 // The group is killed when this process dies, however that happens. On Windows a job object takes the group's place.
 package job
 

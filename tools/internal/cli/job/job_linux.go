@@ -31,13 +31,8 @@ func (c *census) onlyZombies(group int) bool {
 
 // search returns the members of a group if all are zombies, and otherwise nil.
 func (c *census) search(group int) (zombies []int) {
-	entries, err := os.ReadDir("/proc")
-	if err != nil {
-		return nil
-	}
-	for _, entry := range entries {
-		pid, err := strconv.Atoi(entry.Name())
-		if err != nil || !isMember(pid, group) {
+	for _, pid := range processes() {
+		if !isMember(pid, group) {
 			continue
 		}
 		if !isZombie(pid) {

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"runtime"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -50,10 +51,12 @@ type Job struct {
 	pid      int // of the first process and of its group
 	terminal *terminal
 
-	mu     sync.Mutex
-	census census
-	reaped bool // the first process
-	gone   bool // the group has ended, and its number may belong to another
+	mu        sync.Mutex
+	census    census
+	others    descendants
+	reaped    bool // the first process
+	groupGone bool // the first process's group has ended, and its number may belong to another
+	gone      bool // the other groups have ended too
 }
 
 // Start starts the command. The error is that of the operating system.
@@ -76,7 +79,11 @@ func Start(o Options) (*Job, error) {
 func (j *Job) run(started chan<- error) {
 	runtime.LockOSThread() // for ever: the thread ends with the goroutine
 	command := j.command()
-	if err := command.Start(); err != nil {
+	err := j.others.track(command.SysProcAttr, j.terminal != nil)
+	if err == nil {
+		err = command.Start()
+	}
+	if err != nil {
 		started <- err
 		return
 	}
@@ -95,15 +102,37 @@ func (j *Job) run(started chan<- error) {
 	}
 	j.terminal.takeBack()
 	close(j.exited)
-	awaitGroup(fmt.Sprint("process group ", j.pid), j.running, func(d time.Duration) { j.pause(d, stops) }, j.options.Waiting)
+	awaitGroup(j.awaitedGroup, j.running, func(d time.Duration) { j.pause(d, stops) }, j.options.Waiting)
 	theGuard.forget(j.pid)
 }
 
-// awaitFirstProcess returns when the first process has been reaped, here or by running.
+// awaitedGroup names a group that keeps the command running.
+func (j *Job) awaitedGroup() string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	group := j.pid
+	if others := j.otherGroups(); j.groupGone && len(others) > 0 {
+		group = others[0]
+	}
+	return fmt.Sprint("process group ", group)
+}
+
+// anyChild makes Wait4 wait for every child of this process.
+const anyChild = -1
+
+// awaitFirstProcess returns when the first process has been reaped, here or by running. It reaps adopted orphans
+// meanwhile.
 func (j *Job) awaitFirstProcess() {
+	awaited := j.pid
+	if j.others.adopts() {
+		awaited = anyChild
+	}
 	for {
 		var status unix.WaitStatus
-		_, err := ignoringEINTR(func() (int, error) { return unix.Wait4(j.pid, &status, unix.WUNTRACED, nil) })
+		pid, err := ignoringEINTR(func() (int, error) { return unix.Wait4(awaited, &status, unix.WUNTRACED, nil) })
+		if err == nil && pid != j.pid {
+			continue
+		}
 		if err == nil && status.Stopped() {
 			j.onStop()
 			continue
@@ -131,7 +160,7 @@ func (j *Job) pause(d time.Duration, stops <-chan os.Signal) {
 	}
 }
 
-// running reports whether a process of the group has not exited yet.
+// running reports whether a process of the command has not exited yet.
 func (j *Job) running() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -139,6 +168,9 @@ func (j *Job) running() bool {
 		return false
 	}
 	if !j.reaped {
+		if j.others.adopts() {
+			return true // awaitFirstProcess waits for any child, so it would not notice that this one was reaped here
+		}
 		var status unix.WaitStatus
 		switch pid, _ := unix.Wait4(j.pid, &status, unix.WNOHANG, nil); pid {
 		case 0:
@@ -148,23 +180,47 @@ func (j *Job) running() bool {
 		}
 		j.reaped = true
 	}
-	if j.numberIsReused() {
+	if j.sessionIsReused() {
 		j.gone = true
 		return false
 	}
 	j.reapOrphans()
-	j.gone = !exists(-j.pid) || j.census.onlyZombies(j.pid)
+	defer j.reapOrphans() // those that exit during the checks
+	if !j.groupGone {
+		j.groupGone = j.numberIsReused() || !exists(-j.pid) || j.census.onlyZombies(j.pid)
+		if j.groupGone && j.others.adopts() {
+			theGuard.forget(j.pid) // no session keeps the number from being reused
+		}
+	}
+	j.gone = j.groupGone && !j.others.running(j.pid)
 	return !j.gone
+}
+
+// sessionIsReused is numberIsReused for a command whose other groups, if any, keep the number in use as their session's.
+// The caller holds mu.
+func (j *Job) sessionIsReused() bool { return !j.others.adopts() && j.numberIsReused() }
+
+// otherGroups returns the groups that the command's descendants have started. The caller holds mu.
+func (j *Job) otherGroups() []int {
+	if j.gone || j.sessionIsReused() {
+		return nil
+	}
+	return j.others.groups(j.pid)
 }
 
 // numberIsReused reports whether a new process has the group's number, which the kernel allows only after the group
 // has ended. The caller holds mu.
 func (j *Job) numberIsReused() bool { return j.reaped && exists(j.pid) }
 
-// reapOrphans removes the group's zombies that this process has inherited as the first process of a container.
+// reapOrphans removes the group's zombies that this process has inherited as the first process of a container, and
+// those that it has adopted.
 func (j *Job) reapOrphans() {
+	awaited := -j.pid
+	if j.others.adopts() {
+		awaited = anyChild
+	}
 	for {
-		if pid, _ := unix.Wait4(-j.pid, nil, unix.WNOHANG, nil); pid <= 0 {
+		if pid, _ := unix.Wait4(awaited, nil, unix.WNOHANG, nil); pid <= 0 {
 			return
 		}
 	}
@@ -195,7 +251,7 @@ func (j *Job) command() *exec.Cmd {
 	return command
 }
 
-// Signal sends a signal to every process of the group. A group that has ended is no error.
+// Signal sends a signal to every process of the command. A command that has ended is no error.
 func (j *Job) Signal(s os.Signal) error {
 	number, ok := s.(syscall.Signal)
 	if !ok {
@@ -203,10 +259,41 @@ func (j *Job) Signal(s os.Signal) error {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.gone || j.numberIsReused() {
+	if j.gone || j.sessionIsReused() {
 		return nil
 	}
-	err := unix.Kill(-j.pid, number)
+	var groups []int
+	if !j.groupGone && !j.numberIsReused() {
+		groups = append(groups, j.pid)
+	}
+	if number == unix.SIGKILL {
+		defer killOtherGroups(&j.others, j.pid)
+	} else {
+		groups = append(groups, j.otherGroups()...) // found first, so that a group which a signal handler starts is spared
+	}
+	var err error
+	for _, group := range groups {
+		err = errors.Join(err, signalGroup(group, number))
+	}
+	return err
+}
+
+// killOtherGroups kills the groups that a command's descendants have started, including those that appear meanwhile.
+func killOtherGroups(others *descendants, first int) {
+	for killed := []int(nil); ; {
+		groups := others.groups(first)
+		for _, group := range groups {
+			_ = signalGroup(group, unix.SIGKILL) // a valid signal has no other errors than those that it ignores
+		}
+		if !slices.ContainsFunc(groups, func(group int) bool { return !slices.Contains(killed, group) }) {
+			return
+		}
+		killed = append(killed, groups...)
+	}
+}
+
+func signalGroup(group int, number syscall.Signal) error {
+	err := unix.Kill(-group, number)
 	if errors.Is(err, unix.ESRCH) || errors.Is(err, unix.EPERM) { // EPERM: only zombies are left, on some systems
 		return nil
 	}
@@ -228,6 +315,11 @@ func (j *Job) onStop() {
 		return // the command was stopped on purpose
 	}
 	j.terminal.takeBack()
+	j.mu.Lock()
+	for _, group := range j.otherGroups() { // the terminal stops only one group
+		_ = signalGroup(group, unix.SIGSTOP)
+	}
+	j.mu.Unlock()
 	if !j.stopUntilResumed() {
 		return
 	}

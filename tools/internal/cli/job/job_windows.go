@@ -64,7 +64,7 @@ func (j *Job) run(waiting func(group string)) {
 	_ = windows.GetExitCodeProcess(j.process, &code)
 	j.status = Status{Code: int(code)}
 	close(j.exited)
-	awaitGroup(fmt.Sprint("the job object of process ", j.group), j.running, time.Sleep, waiting)
+	awaitGroup(func() string { return fmt.Sprint("the job object of process ", j.group) }, j.running, time.Sleep, waiting)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	_, _ = windows.CloseHandle(j.object), windows.CloseHandle(j.process)

@@ -44,12 +44,12 @@ func (l *lifetime) Wait() Status {
 
 // awaitGroup returns when running reports false, and calls pause between the checks. If that takes longer than
 // Patience, it calls waiting, which may be nil or block, once with the group's name.
-func awaitGroup(name string, running func() bool, pause func(time.Duration), waiting func(group string)) {
+func awaitGroup(name func() string, running func() bool, pause func(time.Duration), waiting func(group string)) {
 	began := time.Now()
 	for interval := time.Duration(0); running(); pause(interval) {
 		interval = min(cmp.Or(2*interval, pollMin), pollMax)
 		if waiting != nil && time.Since(began) >= Patience {
-			go waiting(name)
+			go waiting(name())
 			waiting = nil
 		}
 	}
