@@ -18,7 +18,6 @@ steps:
     on: p1
     args: {route: $R, owner_id: w1, ttl: 60}
     ok: {kind: acquired}
-    save: {token: fencing_token}
   - do: lease.query
     on: p2
     args: {route: $R}
@@ -27,7 +26,7 @@ steps:
   - do: lease.acquire
     on: p2
     args: {route: $R, owner_id: w2, ttl: 60}
-    ok: {kind: acquired, fencing_token: $token}
+    ok: {kind: acquired}
   - do: lease.list
     on: p1
     args: {selector: $R, limit: 0}

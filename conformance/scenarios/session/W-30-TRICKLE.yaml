@@ -6,6 +6,7 @@ subject: broker
 time: virtual
 exclusive: true # it counts every timer of the broker
 labels: [on, off]
+broker: {settings: {recheck_access: false}} # which has a timer of its own
 vars: {most: {$sum: [$bound.session_read_timeout_ms, -2]}}
 steps:
   - peer: p1

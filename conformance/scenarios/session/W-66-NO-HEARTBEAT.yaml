@@ -4,7 +4,7 @@ title: with heartbeat_ms 0 the hello says so and no silence ends a session
 proves: [W-66]
 subject: broker
 time: virtual
-broker: {settings: {limits: {heartbeat_ms: 0}}}
+broker: {settings: {recheck_access: false, limits: {heartbeat_ms: 0}}} # so that the session outlasts its JWT
 steps:
   - peer: silent
     save: {hello: .}

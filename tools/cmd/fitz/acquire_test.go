@@ -28,12 +28,13 @@ func command(url string, flags ...string) []string {
 // The command runs while the lease is held, finds it in its environment, and its exit status is that of fitz.
 func TestAcquireRunsACommand(t *testing.T) {
 	eachTransport(t, func(t *testing.T, url string) {
+		c := other(t, url)
+		before := take(t, c, "lease://r/a/other", "other")
 		p := runFitz(t, "env", command(url, "--ttl", "30s", "--owner", "me")...)
 		p.line("FITZ_ROUTE " + leased)
-		p.line("FITZ_FENCING_TOKEN 1")
+		p.line(fmt.Sprint("FITZ_FENCING_TOKEN ", before.FencingToken()+1))
 		p.line("FITZ_OWNER_ID me")
-		c := other(t, url)
-		p.line("FITZ_BROKER_LIFETIME " + take(t, c, "lease://r/a/other", "other").BrokerLifetime())
+		p.line("FITZ_BROKER_LIFETIME " + before.BrokerLifetime())
 		p.expectExit(0)
 
 		p = runFitz(t, "wait", command(url, "--ttl", "30s", "--owner", "me")...)
@@ -236,8 +237,9 @@ func TestFitzIsKilled(t *testing.T) {
 func TestHoldUntilInterrupted(t *testing.T) {
 	eachTransport(t, func(t *testing.T, url string) {
 		c := other(t, url)
+		before := take(t, c, "lease://r/a/other", "other").FencingToken()
 		f := runFitz(t, "", "lease", "acquire", leased, "--url", url, "--ttl", "30s", "--owner", "me")
-		f.line("acquired " + leased + " as me, fencing token 1")
+		f.line(fmt.Sprint("acquired ", leased, " as me, fencing token ", before+1))
 		if got := query(t, c, leased); !got.Held {
 			t.Fatalf("%+v", got)
 		}

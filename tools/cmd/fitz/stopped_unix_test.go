@@ -21,12 +21,13 @@ func TestStoppedBeyondTheTTL(t *testing.T) {
 	t.Parallel() // it mostly waits
 	url := tcpURL(startBroker(t))
 	c := other(t, url)
+	before := take(t, c, "lease://r/a/other", "other").FencingToken()
 	f := runFitz(t, "signals", command(url, "--ttl", "2s")...)
 	var pid int
 	_, _ = fmt.Sscanf(f.line("ready"), "ready %d", &pid)
 	f.line("listening")
 	f.signal(unix.SIGSTOP)
-	if token := take(t, c, leased, "next").FencingToken(); token != 2 { // as soon as the ttl is over
+	if token := take(t, c, leased, "next").FencingToken(); token != before+2 { // as soon as the ttl is over
 		t.Errorf("fencing token %d", token)
 	}
 	if err := unix.Kill(pid, unix.SIGUSR1); err != nil {
