@@ -19,6 +19,7 @@ func ParseRecipients(text []byte) ([]age.Recipient, error) {
 	if bytes.Contains(text, []byte("AGE-SECRET-KEY-")) {
 		return nil, errors.New("this is a private key; age-keygen -y prints its public key")
 	}
+	//lint:ignore SA1019 Operators have X25519 keys, which the successor rejects. This one accepts post-quantum keys too.
 	recipients, err := age.ParseRecipients(bytes.NewReader(trimLines(text)))
 	if err != nil {
 		return nil, errors.New("want public keys of age, which start with age1, one a line; a mistyped key fails its checksum")

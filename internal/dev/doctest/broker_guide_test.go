@@ -40,7 +40,7 @@ func TestBrokerGuide(t *testing.T) {
 
 	// The same broker behind a command that the runner does not know: it can be restarted, and takes no settings.
 	command := fitzd + " --tcp {tcp} --http {http} --admin {admin}"
-	code, printed, found := c.run(t.TempDir(), "--subject", "broker", "--auth", "anonymous", "--broker", command, "--scenario", "LEASE-GRANT,LEASE-RESTART")
+	code, printed, found := c.run(t.TempDir(), "--subject", "broker", "--auth", "anonymous", "--broker", command, "--scenario", "LEASE-GRANT,LIVE-RESTART")
 	if code != 0 || len(found.Cases) == 0 {
 		t.Errorf("exit code %d\n%s", code, printed)
 	}

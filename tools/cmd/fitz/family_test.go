@@ -1,3 +1,5 @@
+//lint:file-ignore SA1019 Operators have X25519 keys, and older releases of age know no others.
+
 package main
 
 import (
