@@ -202,25 +202,19 @@ func TestLeasesKeepWorkingOnAFullOrHungDisk(t *testing.T) {
 
 	s.advance(time.Second)
 	disk.full.Store(false)
-	before, granted := s.clock.Now(), make(chan struct{})
-	go func() {
-		defer close(granted)
-		c.Request(1, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route, OwnerID: "holder", TTL: 10})
-		_, _ = c.Read()
-	}()
+	c.Request(1, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route, OwnerID: "holder", TTL: 25})
 	eventually(t, "nothing is written once there is space", func() bool { return disk.writes.Load() > 0 })
-	eventually(t, "the grant waits for ever", func() bool {
-		select {
-		case <-granted:
-			return true
-		default:
-			s.clock.Advance(500 * time.Millisecond)
-			return false
-		}
-	})
-	if waited := s.clock.Now().Sub(before); waited < bounds.LeaseStoreWaitMs*time.Millisecond {
-		t.Errorf("the grant has waited only %v for its horizon", waited)
+	if s.clock.Advance((bounds.LeaseStoreWaitMs - 1) * time.Millisecond); s.Load().Leases > 0 {
+		t.Fatal("the grant has not waited for its horizon")
 	}
-	c.Request(2, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route + "2", OwnerID: "holder", TTL: 20})
+	eventually(t, "the grant waits for ever", func() bool {
+		if s.Load().Leases > 0 {
+			return true
+		}
+		s.clock.Advance(10 * time.Millisecond)
+		return false
+	})
+	expectGrant(t, c, 1, wire.LeaseGrantKindAcquired)
+	c.Request(2, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route + "2", OwnerID: "holder", TTL: 30})
 	expectGrant(t, c, 2, wire.LeaseGrantKindAcquired)
 }
