@@ -185,7 +185,7 @@ func TestRestartIsAnotherLifetimeAtTheSameAddresses(t *testing.T) {
 	for range 3 {
 		tcp, http := b.Address(brokerproc.TCP), b.Address(brokerproc.HTTP)
 		c := connect(t, b)
-		if _, err := c.Lease().Acquire(ctx, "lease://acme/renderers/a", 30*time.Second, nil); err != nil {
+		if _, err := c.Lease().Query(ctx, "lease://acme/renderers/a"); err != nil {
 			t.Fatal(err)
 		}
 		lifetime := c.Status().BrokerLifetime
