@@ -56,6 +56,8 @@ class Side:
     """Lets time pass, and what it causes happen."""
     began: datetime
     """Wall clock at the start."""
+    token_floor: int = 0
+    """The number above which fencing tokens begin."""
 
 
 def in_memory() -> Side:
@@ -76,7 +78,8 @@ async def real() -> AsyncGenerator[Side, None]:
             assert "error" not in json.loads(await reader.readline())
 
         port = int(addresses["tcp"].rsplit(":", 1)[1])
-        yield Side(lambda: RawSession.open(dial, port), advance, datetime(2030, 1, 1, tzinfo=UTC))
+        began = datetime(2030, 1, 1, tzinfo=UTC)
+        yield Side(lambda: RawSession.open(dial, port), advance, began, int(began.timestamp()) * 1_000_000)
         writer.close()
 
 
@@ -110,6 +113,8 @@ class Peer:
 
         def plain(fields: list[tuple[str, Any]]) -> dict[str, Any]:
             out = {name: field for name, field in fields if name != "snapshot_id"}
+            if "fencing_token" in out:
+                out["fencing_token"] -= self._side.token_floor
             if "holder_incarnation" in out:
                 out["holder_incarnation"] = self._incarnations[out["holder_incarnation"]]
                 out["acquired_at"] = round(
@@ -134,7 +139,8 @@ class Peer:
         """Does one random thing."""
         route, selector, owner = chance.choice(ROUTES), chance.choice(SELECTORS), f"w{chance.below(2)}"
         ttl = 1 + chance.below(3 if chance.one(2) else 100)
-        token = 1 if chance.one(8) else self._tokens.get((route, owner), 7)
+        floor = self._side.token_floor
+        token = floor + 1 if chance.one(8) else self._tokens.get((route, owner), floor + 7)
         match chance.below(12):
             case 0 | 1 | 2 | 3:
 

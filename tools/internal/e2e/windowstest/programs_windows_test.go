@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -68,7 +69,10 @@ func TestCommandsRunUnderAHoldAndEndWithIt(t *testing.T) {
 	s := newSite(t)
 	broker := s.serve()
 	const acquire = "lease acquire lease://acme/renderers/1 --wait 1m --" // the README's first command
-	s.prints("lease://acme/renderers/1 1", acquire, "cmd", "/c", "echo", "%FITZ_ROUTE%", "%FITZ_FENCING_TOKEN%")
+	printed := s.fitz(acquire, "cmd", "/c", "echo", "%FITZ_ROUTE%", "%FITZ_FENCING_TOKEN%").exits(0)
+	if !regexp.MustCompile(`^lease://acme/renderers/1 \d{16}$`).MatchString(printed) {
+		t.Errorf("the command printed %q", printed)
+	}
 	s.fitz("kv hold kv://acme/config/web leader --", "cmd", "/c", "exit 300").exits(300)
 
 	holder := s.fitz(acquire, "cmd", "/c", os.Args[0], "sleep")
