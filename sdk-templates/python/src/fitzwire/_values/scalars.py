@@ -15,7 +15,8 @@ from uuid import UUID
 
 Convert: TypeAlias = Callable[[Any], Any]
 
-RFC_3339: Final = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)", re.ASCII)
+# fromisoformat also accepts the hour 24, which RFC 3339 and the other SDKs reject.
+RFC_3339: Final = re.compile(r"\d{4}-\d\d-\d\dT(?!24)\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)", re.ASCII)
 STEP_SHOWN_CHARS: Final = 64
 
 
