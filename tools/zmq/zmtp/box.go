@@ -3,11 +3,10 @@ package zmtp
 import (
 	"bytes"
 	"crypto/rand"
-	"crypto/subtle"
 	"encoding/binary"
 	"fmt"
-	"sync"
 
+	"golang.org/x/crypto/curve25519"
 	"golang.org/x/crypto/nacl/box"
 )
 
@@ -30,18 +29,13 @@ const (
 // sharedKey seals and opens the boxes between two key pairs.
 type sharedKey [keySize]byte
 
-// weakKey is what every secret key shares with a public key of small order, so anyone can compute it.
-var weakKey = sync.OnceValue(func() (key sharedKey) {
-	box.Precompute((*[keySize]byte)(&key), new([keySize]byte), new([keySize]byte))
-	return key
-})
-
+// share rejects a public key of small order, because anyone can compute its shared key and Precompute panics on it.
 func share(public PublicKey, secret SecretKey) (*sharedKey, error) {
-	key, weak := new(sharedKey), weakKey()
-	box.Precompute((*[keySize]byte)(key), (*[keySize]byte)(&public), (*[keySize]byte)(&secret))
-	if subtle.ConstantTimeCompare(key[:], weak[:]) == 1 {
+	if _, err := curve25519.X25519(secret[:], public[:]); err != nil {
 		return nil, fmt.Errorf("%w: the public key %v has a small order", ErrKey, public)
 	}
+	key := new(sharedKey)
+	box.Precompute((*[keySize]byte)(key), (*[keySize]byte)(&public), (*[keySize]byte)(&secret))
 	return key, nil
 }
 

@@ -129,7 +129,7 @@ func TestClientMustOwnTheKeyThatItClaims(t *testing.T) {
 		_, server := shake(clientEnd, serverEnd, forger{curveClient, func(transient, serverTransient PublicKey) []byte {
 			key, _ := share(serverTransient, c.signer)
 			if c.claimed == (PublicKey{}) {
-				*key = weakKey()
+				*key = weakKey
 			}
 			vouch := key.sealRandom(nonceVouch,
 				cmp.Or(c.transient, &transient)[:], cmp.Or(c.server, &curveClient.ServerKey)[:])
@@ -139,4 +139,10 @@ func TestClientMustOwnTheKeyThatItClaims(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, server.err, c.want)
 		}
 	}
+}
+
+// weakKey is what every secret key shares with a public key of small order: HSalsa20 of zeros.
+var weakKey = sharedKey{
+	0x35, 0x1f, 0x86, 0xfa, 0xa3, 0xb9, 0x88, 0x46, 0x8a, 0x85, 0x01, 0x22, 0xb6, 0x5b, 0x0a, 0xce,
+	0xce, 0x9c, 0x48, 0x26, 0x80, 0x6a, 0xee, 0xe6, 0x3d, 0xe9, 0xc0, 0xda, 0x2b, 0xd7, 0xf9, 0x1e,
 }
