@@ -191,9 +191,11 @@ slow:
   broker/queue:
     - TestChargesOfJobsMatchTheHeap
     - TestEveryActionInEveryState
+    - TestManyDeadLettersAreSupersededAcrossACrash
   broker/schedule:
     - TestPowerCutsLoseAndDoubleNoJob
   broker/store:
+    - TestOverlayReadsLikePebbleAlone
     - TestPowerCutDuringMigration
   broker/transport/quic:
     - TestBlockedUDPIsOneClearErrorAndTheNextAddressIsTried
