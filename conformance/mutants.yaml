@@ -1336,11 +1336,11 @@
   killed_by: [SCOPED-RELEASE]
   edits:
   - file: generated/go/fitz/lease_client.go
-    find: working, end, began := lease.scope(ctx, route, functionHolder)
+    find: working, end, began := x.scope(ctx, x.Route(), functionHolder)
     put: |-
-      working, end, began := lease.scope(ctx, route, functionHolder)
+      working, end, began := x.scope(ctx, x.Route(), functionHolder)
       if fault("sdk.scoped-releases-early") {
-      	context.AfterFunc(ctx, func() { _ = lease.Release(context.WithoutCancel(ctx)) })
+      	context.AfterFunc(ctx, func() { _ = x.Release(context.WithoutCancel(ctx)) })
       }
 
 - id: sdk.unknown-outcome-sent-again
@@ -6228,9 +6228,33 @@
   edits:
   - file: generated/go/fitz/shutdown.go
     find: |-
-      holders.awaitWork(patience.Done())
+      holders.awaitWork(patience.Done(), (*holder).isAwaited)
     put: |-
-      if !fault("sdk.drain-releases-under-body") { holders.awaitWork(patience.Done()) }
+      if !fault("sdk.drain-releases-under-body") { holders.awaitWork(patience.Done(), (*holder).isAwaited) }
+
+- id: sdk.goaway-leaves-under-body
+  side: sdk
+  breaks: [L-109]
+  what: does not wait after GOAWAY for the body of a scoped form
+  killed_by: [SCOPED-GOAWAY]
+  edits:
+  - file: generated/go/fitz/shutdown.go
+    find: |-
+      holders.awaitWork(late.Done(), (*holder).isParting)
+    put: |-
+      if !fault("sdk.goaway-leaves-under-body") { holders.awaitWork(late.Done(), (*holder).isParting) }
+
+- id: sdk.body-begins-after-goaway
+  side: sdk
+  breaks: [L-109]
+  what: starts the body of a scoped form in a session whose bodies it has cancelled
+  killed_by: [SCOPED-GOAWAY]
+  edits:
+  - file: generated/go/fitz/durable_holders.go
+    find: |-
+      set.goaway); loss != nil {
+    put: |-
+      set.goaway); loss != nil && !fault("sdk.body-begins-after-goaway") {
 
 - id: queue.sdk-closing-not-sent
   side: sdk

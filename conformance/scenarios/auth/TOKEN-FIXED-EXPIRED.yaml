@@ -11,8 +11,7 @@ auth: [token]
 auth_reason: it is about tokens
 vars:
   R: "lease://$REALM/jobs/a"
-  # The rejection itself, or an error that has it as its cause.
-  closed: {code: {$oneof: [auth.rejected, conn.closed]}}
+  closed: {code: conn.closed, message: {$contains: expired}}
 steps:
   - {mint: short, expires_in_ms: 2000}
   - {connect: c1, args: {owner_id: w1, token: $short}}

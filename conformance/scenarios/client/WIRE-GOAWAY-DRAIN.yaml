@@ -13,6 +13,7 @@ steps:
     script:
       rules:
         - {on: {message: lease.acquire}, do: [{reply: {message: lease.acquire, value: {kind: 0, fencing_token: 5}}}]}
+        - {on: {message: lease.release}, do: [{reply: {message: lease.release, value: {}}}]}
   - link: c1
     to: f1
   - connect: c1

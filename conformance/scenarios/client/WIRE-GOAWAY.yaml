@@ -14,6 +14,7 @@ steps:
     script:
       rules:
         - {on: {message: lease.acquire}, do: [{reply: {message: lease.acquire, value: {kind: 0, fencing_token: 5}}}]}
+        - {on: {message: lease.release}, do: [{reply: {message: lease.release, value: {}}}]}
         - {on: {message: lease.query, where: {route: $R/slow}}, do: [{wait: finish}, {reply: {message: lease.query, value: {held: false, pending_waiters: 4}}}]}
         - {on: {message: lease.query}, do: [{reply: {message: lease.query, value: {held: false, pending_waiters: 0}}}]}
   - link: c1
@@ -32,12 +33,9 @@ steps:
   - act: f1
     actions: [{send: {message: session.goaway, value: {grace_ms: 10000, code: GOAWAY_SHUTDOWN, reason: stop}}}]
   - event: {of: c1, ev: client.state, where: {state: draining}}
-  - do: lease.status
-    of: l1
-    ok: {state: held}
+  - settle: all
   - advance: {s: 5, only: driver}
   - pending: slow
-  - events: {of: l1, ev: lease.lost, is: 0}
   - count: {link: c1, dir: up, message: session.connect, is: 1}
   # What came too late for the old session waits for the next one.
   - start: lease.query

@@ -283,12 +283,29 @@ func (c *engine) background(f func()) bool {
 // ready returns the session for new calls, or waits for one, at most for the request timeout behind that wait. bytes is
 // the size of the request.
 func (c *engine) ready(ctx context.Context, bytes int, wait time.Duration) (*session, error) {
-	return c.readyWithin(ctx, bytes, min(wait, math.MaxInt64/2)+c.options.limits.RequestTimeout)
+	return c.readyWithin(ctx, bytes, c.readyLimit(wait))
+}
+
+// readyLimit returns how long a request with that wait may be without a session.
+func (c *engine) readyLimit(wait time.Duration) time.Duration {
+	return min(wait, math.MaxInt64/2) + c.options.limits.RequestTimeout
 }
 
 // readyWithin is ready with the whole time limit.
 func (c *engine) readyWithin(ctx context.Context, bytes int, limit time.Duration) (*session, error) {
-	s, changed, err := c.usable()
+	return c.readyExcept(ctx, bytes, limit, func(*session) bool { return false })
+}
+
+// readyExcept is readyWithin for a call that cannot use every session. It waits for the successor of an unfit one.
+func (c *engine) readyExcept(ctx context.Context, bytes int, limit time.Duration, unfit func(*session) bool) (*session, error) {
+	usable := func() (*session, <-chan struct{}, error) {
+		s, changed, err := c.usable()
+		if s != nil && unfit(s) {
+			s = nil
+		}
+		return s, changed, err
+	}
+	s, changed, err := usable()
 	if s != nil || err != nil {
 		return s, err
 	}
@@ -302,7 +319,7 @@ func (c *engine) readyWithin(ctx context.Context, bytes int, limit time.Duration
 	for s == nil && err == nil {
 		select {
 		case <-changed:
-			s, changed, err = c.usable()
+			s, changed, err = usable()
 		case <-ctx.Done():
 			err = ctx.Err()
 		case <-overdue:
@@ -353,14 +370,14 @@ func (c *engine) queue(bytes int) (leave func(), err error) {
 	}, nil
 }
 
-// usable returns the session for new calls. When there is none, changed is closed as soon as there may be one.
+// usable returns the session for new calls. The channel is closed as soon as there may be another.
 func (c *engine) usable() (s *session, changed <-chan struct{}, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed != nil || c.current == nil || c.current.hasEnded() {
 		return nil, c.changed, c.closed
 	}
-	return c.current, nil, nil
+	return c.current, c.changed, nil
 }
 
 // live returns the latest session unless it has ended, also while it takes no new calls.

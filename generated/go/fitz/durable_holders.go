@@ -11,13 +11,16 @@ import (
 
 // holders knows which leases and held keys protect running work: the function of LeaseClient.Run, or the code between a
 // handle's Context and its cancel function. A shutdown cancels that work and keeps renewing until it has ended, so that
-// the next holder does not start while this one still writes (L-108).
+// the next holder does not start while this one still writes (L-108). A GOAWAY does the same to the work under leases
+// (L-109).
 type holders struct {
 	baseService
 
 	mu        sync.Mutex
 	working   map[*tenure]*holder
 	stopping  bool          // the work was cancelled, and no more begins
+	parted    *session      // the latest one whose work a GOAWAY has cancelled; no more begins under its leases
+	goaway    error         // the reason of that GOAWAY
 	releasing int           // releases that await their reply
 	changed   chan struct{} // closed when a holder or a release ends; made on demand
 }
@@ -30,8 +33,12 @@ type holder struct {
 	goroutine string // that has called Run or Context
 	shutsDown bool   // it has called Drain or Close, which must not wait for it
 	brief     bool   // its cancel function may be called only after the drain, which gives it just the close timeout
+	parting   bool   // a GOAWAY has cancelled it
 	unwatch   func() bool
 }
+
+func (h *holder) isAwaited() bool { return !h.shutsDown }
+func (h *holder) isParting() bool { return h.parting && !h.shutsDown }
 
 type holderKind int
 
@@ -49,8 +56,8 @@ func newHolders(base baseService) *holders {
 
 func (c *engine) holders() *holders { return serviceOf[*holders](c) }
 
-// scope is within for work that a shutdown waits for, until the returned function is called. If a shutdown has already
-// cancelled the holders, began is false and the context has ended.
+// scope is within for work that a shutdown waits for, until the returned function is called. If a shutdown or a GOAWAY
+// has already cancelled the holders, began is false and the context has ended.
 func (t *tenure) scope(parent context.Context, route string, kind holderKind) (_ context.Context, end func(), began bool) {
 	set := t.engine.holders()
 	began = set.begin(t, route, kind, goroutineID())
@@ -64,12 +71,16 @@ func (t *tenure) scope(parent context.Context, route string, kind holderKind) (_
 	}), true
 }
 
-// begin counts a scope. During a shutdown it signals the loss instead, and returns false.
+// begin counts a scope. After a cancellation it signals the loss instead, and returns false.
 func (set *holders) begin(t *tenure, route string, kind holderKind, goroutine string) bool {
 	set.mu.Lock()
 	defer set.mu.Unlock()
 	if set.stopping {
 		t.signalLoss(t.keeper.lostToClose())
+		return false
+	}
+	if loss := t.keeper.lostToGoaway(set.parted, set.goaway); loss != nil {
+		t.signalLoss(loss)
 		return false
 	}
 	if set.working[t] == nil {
@@ -85,7 +96,7 @@ func (set *holders) begin(t *tenure, route string, kind holderKind, goroutine st
 	return true
 }
 
-// end counts a scope as ended. During a shutdown, the last one of a tenure releases it.
+// end counts a scope as ended. After a cancellation, the last one of a tenure releases it.
 func (set *holders) end(t *tenure) {
 	set.mu.Lock()
 	defer set.mu.Unlock()
@@ -97,7 +108,7 @@ func (set *holders) end(t *tenure) {
 	if h.scopes > 0 {
 		return
 	}
-	if set.stopping {
+	if set.stopping || h.parting {
 		set.release(t)
 	}
 	set.forget(t)
@@ -178,11 +189,32 @@ func (set *holders) stop() {
 	}
 }
 
-// awaitWork waits until all work but the shutdown's caller has ended, at most until late.
-func (set *holders) awaitWork(late <-chan struct{}) {
+// part signals the loss to the work under a session's leases, and lets no more begin. It reports whether there is any.
+func (set *holders) part(s *session, goaway error) (working bool) {
+	set.mu.Lock()
+	defer set.mu.Unlock()
+	set.parted, set.goaway = s, goaway
+	for t, h := range set.working {
+		if loss := t.keeper.lostToGoaway(s, goaway); loss != nil && !h.shutsDown {
+			t.signalLoss(loss)
+			h.parting, working = true, true
+		}
+	}
+	return working
+}
+
+// hasParted reports whether a GOAWAY has cancelled the work under a session's leases.
+func (set *holders) hasParted(s *session) bool {
+	set.mu.Lock()
+	defer set.mu.Unlock()
+	return set.parted == s
+}
+
+// awaitWork waits until the chosen work has ended, at most until late.
+func (set *holders) awaitWork(late <-chan struct{}, chosen func(*holder) bool) {
 	set.await(late, nil, func() bool {
 		for _, h := range set.working {
-			if !h.shutsDown {
+			if chosen(h) {
 				return false
 			}
 		}

@@ -42,18 +42,25 @@ func (s *session) leases() heldLeases {
 // ended loses the leases of a session.
 func (*LeaseClient) ended(s *session, reason error) {
 	s.mu.Lock()
-	leases, goaway := slices.Collect(maps.Keys(s.leases())), s.goaway
+	leases := slices.Collect(maps.Keys(s.leases()))
 	s.mu.Unlock()
-	why := LeaseLostReason(sdk.LeaseLostDisconnected)
-	switch {
-	case reason == errClosed:
-		why = sdk.LeaseLostClientClosed
-	case goaway == wire.CodeGoawayShutdown:
-		why = sdk.LeaseLostBrokerRestarted
-	}
+	why := s.lossReason(reason)
 	for _, l := range leases {
 		l.lose(why, reason)
 	}
+}
+
+// lossReason returns why the leases are lost when the session ends with an error.
+func (s *session) lossReason(err error) LeaseLostReason {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case err == errClosed:
+		return sdk.LeaseLostClientClosed
+	case s.goaway == wire.CodeGoawayShutdown:
+		return sdk.LeaseLostBrokerRestarted
+	}
+	return sdk.LeaseLostDisconnected
 }
 
 // hold makes a lease of a grant that was asked for or confirmed at that instant.
@@ -186,8 +193,15 @@ func (h *held) newRelease() *release {
 
 func (h *held) lostToClose() error { return h.lost(sdk.LeaseLostClientClosed, h.engine.closeError()) }
 
+func (h *held) lostToGoaway(s *session, reason error) error {
+	if h.session != s {
+		return nil
+	}
+	return h.lost(s.lossReason(reason), reason)
+}
+
 func (h *held) releaseToClose() (await func()) {
-	if !h.over(h.lostToClose()) {
+	if !h.over(cmp.Or(context.Cause(h.signal), h.lostToClose())) {
 		return nil
 	}
 	answered := h.newRelease().start()
@@ -258,8 +272,8 @@ func (x *Lease) State() LeaseState { return x.state() }
 
 // Context returns a context that ends with parent or with the lease. Its cause is then that of parent or Err.
 //
-// Call the cancel function when the work under the lease has ended. Until then, Client.Drain and Client.Close treat that
-// work like the function of LeaseClient.Run: they cancel the context, and wait before they release the lease.
+// Call the cancel function when the work under the lease has ended. Until then, Client.Drain, Client.Close and a stopping
+// broker treat that work like the function of LeaseClient.Run: the context is cancelled, and the release waits.
 func (x *Lease) Context(parent context.Context) (context.Context, context.CancelFunc) {
 	ctx, end, _ := x.scope(parent, x.Route(), handleHolder)
 	return ctx, end

@@ -81,32 +81,41 @@ func (l *LeaseClient) TryAcquire(
 // then, and when fn has none, it returns *LeaseLost if the lease was lost (L-105, L-106).
 //
 // Client.Drain and Client.Close cancel fn with that loss, and keep renewing until it has returned or their time is up.
-// From then on, Run fails with conn.closed and does not call fn.
+// From then on, Run fails with conn.closed and does not call fn. When the broker stops in order, the client cancels fn
+// too, and keeps its session until fn has returned (L-109).
 func (l *LeaseClient) Run(
 	ctx context.Context, route string, ttl time.Duration, o *AcquireOptions, fn func(context.Context, *Lease) error,
 ) error {
-	if l.engine.holders().isStopping() {
-		return in(sdk.OpLeaseAcquire, route, l.engine.closeError())
+	asked, wait := l.engine.clock.Now(), o.complete().Wait
+	for left := wait; !l.engine.holders().isStopping(); left = max(wait-(l.engine.clock.Now()-asked).Truncate(time.Second), 0) {
+		lease, err := l.acquire(ctx, route, ttl, left, o)
+		if err != nil {
+			return err
+		}
+		if called, err := lease.run(ctx, fn); called {
+			return err
+		}
 	}
-	lease, err := l.Acquire(ctx, route, ttl, o)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = lease.Release(context.WithoutCancel(ctx)) }() // also when fn panics; a failure is an event
-	working, end, began := lease.scope(ctx, route, functionHolder)
+	return in(sdk.OpLeaseAcquire, route, l.engine.closeError())
+}
+
+// run calls fn unless a shutdown or a GOAWAY has cancelled the holders, and then releases the lease.
+func (x *Lease) run(ctx context.Context, fn func(context.Context, *Lease) error) (called bool, err error) {
+	defer func() { _ = x.Release(context.WithoutCancel(ctx)) }() // also when fn panics; a failure is an event
+	working, end, began := x.scope(ctx, x.Route(), functionHolder)
 	defer end()
 	if !began {
-		return in(sdk.OpLeaseAcquire, route, l.engine.closeError())
+		return false, nil
 	}
-	err = fn(working, lease)
-	over := lease.Err()
+	err = fn(working, x)
+	over := x.Err()
 	if over == nil || over == ErrReleased {
-		return err
+		return true, err
 	}
 	if err == nil || errors.Is(err, over) || errors.Is(err, context.Canceled) && context.Cause(working) == over {
-		return over
+		return true, over
 	}
-	return err
+	return true, err
 }
 
 func checkTTL(ttl time.Duration) error {
@@ -224,7 +233,7 @@ func (a *acquire) run(ctx context.Context) (*Lease, error) {
 	c := a.engine
 	left := a.wait // in whole seconds
 	for useless := 0; ; {
-		s, err := c.ready(ctx, 0, max(a.wait-(c.clock.Now()-a.began), 0)) // however long the broker is away (L-101)
+		s, err := a.awaitSession(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -247,6 +256,10 @@ func (a *acquire) run(ctx context.Context) (*Lease, error) {
 			return nil, err
 		}
 		token := grant.FencingToken
+		if queued && c.holders().hasParted(s) { // its work could not begin any more (L-109)
+			a.discard(s, token)
+			continue
+		}
 		if queued { // the moment of the grant is not known, so that it is confirmed before it is relied on (L-95)
 			sent = c.clock.Now()
 			var renewed wire.LeaseRenewReply
@@ -274,6 +287,13 @@ func (a *acquire) run(ctx context.Context) (*Lease, error) {
 		}
 		useless++
 	}
+}
+
+// awaitSession returns a session in which work can begin under a new lease. It waits as long as the acquire would in the
+// wait queue, however long the broker is away (L-101, L-109).
+func (a *acquire) awaitSession(ctx context.Context) (*session, error) {
+	c := a.engine
+	return c.readyExcept(ctx, 0, c.readyLimit(max(a.wait-(c.clock.Now()-a.began), 0)), c.holders().hasParted)
 }
 
 // ask sends one ACQUIRE. queued reports whether it has waited in the line of the broker.

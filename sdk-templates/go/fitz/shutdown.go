@@ -33,12 +33,34 @@ func (c *Client) leave(s *session, m wire.Goaway) error {
 			return err
 		}
 	}
+	c.partHolders(s, reason, max(end-c.clock.Now(), 0)) // while their last writes can still use the session
 	c.use(nil)
 	if err := c.until(s, s.quiet(), max(end-c.clock.Now(), 0)); err != nil {
 		return err
 	}
 	s.shutWindow(late)
 	return reason
+}
+
+// partHolders cancels the work under a session's leases, and waits for it as a drain does, at most for the rest of the
+// grace period (L-109).
+func (c *Client) partHolders(s *session, reason error, grace time.Duration) {
+	holders := c.holders()
+	if !holders.part(s, reason) {
+		return
+	}
+	late, stop := withTimeout(c.life, c.clock, min(grace, c.holderTimeout()), errLate)
+	defer stop()
+	holders.awaitWork(late.Done(), (*holder).isParting)
+	holders.abandon((*holder).isParting)
+	holders.awaitReleases(s, late.Done())
+}
+
+// holderTimeout returns how long cancelled work under a lease or a held key may take to end, unless the program has set
+// a deadline.
+func (c *Client) holderTimeout() time.Duration {
+	const longest = math.MaxInt64 / 2 / sdk.DefaultDrainHolderFactor // so that the deadline cannot overflow
+	return min(c.options.limits.CloseTimeout, longest) * sdk.DefaultDrainHolderFactor
 }
 
 // Drain closes the client in order: its workers and consumers are drained; the work under leases and held keys is
@@ -91,21 +113,20 @@ func (c *Client) drain(ctx context.Context, afterSignal bool) error {
 func (c *Client) drainHolders(ctx context.Context) {
 	holders, patience := c.holders(), ctx
 	if _, limited := ctx.Deadline(); !limited {
-		const longest = math.MaxInt64 / 2 / sdk.DefaultDrainHolderFactor // so that the deadline cannot overflow
 		var cancel context.CancelFunc
-		patience, cancel = withTimeout(ctx, c.clock, min(c.options.limits.CloseTimeout, longest)*sdk.DefaultDrainHolderFactor, errLate)
+		patience, cancel = withTimeout(ctx, c.clock, c.holderTimeout(), errLate)
 		defer cancel()
 	}
 	holders.stop()
 	briefly, stop := withTimeout(patience, c.clock, c.options.limits.CloseTimeout, errLate)
 	defer stop()
-	holders.awaitWork(briefly.Done())
+	holders.awaitWork(briefly.Done(), (*holder).isAwaited)
 	if ctx.Err() == nil {
 		holders.abandon(func(h *holder) bool { return h.brief && !h.shutsDown })
 	}
-	holders.awaitWork(patience.Done())
+	holders.awaitWork(patience.Done(), (*holder).isAwaited)
 	if ctx.Err() == nil {
-		holders.abandon(func(h *holder) bool { return !h.shutsDown })
+		holders.abandon((*holder).isAwaited)
 	}
 }
 
@@ -173,7 +194,7 @@ func (c *Client) closeHolders() <-chan struct{} {
 	go func() {
 		defer close(ended)
 		defer stop()
-		holders.awaitWork(late)
+		holders.awaitWork(late, (*holder).isAwaited)
 		holders.abandon(func(*holder) bool { return true })
 	}()
 	return ended
