@@ -1142,6 +1142,7 @@ types:
       - {name: waiters, type: u64, doc: Requests waiting for a lease.}
       - {name: subscriptions, type: u64, doc: Registrations for notifications.}
       - {name: snapshots, type: u64, doc: Snapshots kept for listings that are not finished.}
+      - {name: withheld_ms, type: u64, optional: true, doc: "How much longer leases wait for earlier holders to stop, after a crash, failover or restore."}
   family:
     doc: What one family holds.
     fields:

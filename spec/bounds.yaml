@@ -642,9 +642,9 @@ bounds:
      beyond: "page ends, has_next 1, possibly empty",
      because: "the rest follows on the next page"}
   lease_store_wait_ms:
-    {default: 2000, unit: "ms", scope: "write of a single broker that a grant waits for", chosen_by: local, reaction: none,
-     beyond: "leases are granted without waiting until that write has finished, and the broker logs a warning (L-03)",
-     because: "a disk that hangs must not stop leases"}
+    {default: 2000, unit: "ms", scope: "write of a single broker that a grant waits for", chosen_by: local, reaction: refuse, codes: [LEASE_QUEUE_FULL],
+     beyond: "5007 for each request that needs a write, until that one has finished (L-03)",
+     because: "the session's renewals wait behind the request"}
   lease_snapshots_per_session_max:
     {default: 64, unit: "retained snapshots", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "one that lease_snapshot_yield_ms allows is evicted (LC-07), else 5007",

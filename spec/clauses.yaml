@@ -345,7 +345,7 @@ clauses:
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
-  L-03: {proof: [{test: broker/internal/e2e TestCrashGivesNoLeaseTwoHolders}, {test: broker/internal/e2e TestLeasesKeepWorkingOnAFullOrHungDisk}, {test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: tools/internal/e2e/quictest TestLeaseIsWithheldAfterACrashButNotAfterAShutdown}, {scenario: lease/LEASE-RESTART}]}
+  L-03: {proof: [{test: broker/internal/e2e TestCrashGivesNoLeaseTwoHolders}, {test: broker/internal/e2e TestLeaseIsNotGrantedWithoutItsRecord}, {test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: tools/internal/e2e/quictest TestLeaseIsWithheldAfterACrashButNotAfterAShutdown}, {scenario: lease/LEASE-RESTART}]}
   L-04: {proof: [{test: broker/lease TestListOnlyHeld}, {scenario: listing/LIST-HELD}]}
   L-05: {proof: [{test: broker/lease TestObservationChangesNothing}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OBSERVE}]}
   L-06: {proof: [{test: broker/lease TestOneCommandAtATime}, {test: broker/lease TestLinearizable}]}
@@ -443,7 +443,7 @@ clauses:
   L-106: {proof: [{scenario: client/SCOPED-ENDS}]}
   L-107: {proof: [{scenario: client/HANDLE-RELEASE}, {scenario: client/HANDLE-REFUSED}]}
   L-108: {proof: [{scenario: client/SCOPED-CLOSE}, {scenario: client/SCOPED-DRAIN}, {test: sdk-templates/go/package/tests TestShutdownFromAHolderWaitsOnlyForTheOthers}]}
-  L-109: {proof: [{scenario: client/SCOPED-GOAWAY}]}
+  L-109: {proof: [{scenario: client/SCOPED-GOAWAY}, {test: tools/cmd/fitz TestStoppingBrokerWaitsForTheCommand}]}
   L-102: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {scenario: client/HANDLE-WHOLE-SECONDS}]}
   LI-01: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-REVISION}]}
   LI-02: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-RESTART}]}
@@ -783,7 +783,7 @@ clauses:
   ST-20: {proof: [{test: broker/internal/e2e TestFamilyDeletesItsWayOutOfItsQuota}, {test: broker/internal/e2e TestOverwritesDoNotUseUpAQuota}, {test: broker/internal/e2e TestParkedWritesObeyTheQuota}, {test: broker/config TestStorageQuotas}]}
   ST-21: {proof: [{test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit}, {test: broker/internal/e2e TestLargestFamilyIsRejectedFirst}]}
   ST-30: {proof: [{test: broker/store TestRestoreChangesTheIdentity}]}
-  ST-31: {proof: [{test: broker/store TestRestoreRaisesMessageIDs}]}
+  ST-31: {proof: [{test: broker/store TestRestoreRaisesMessageIDs}, {test: broker/internal/e2e TestRestoreGivesNoLeaseTwoHolders}]}
   ST-40: {proof: [{test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNothingRunsInAFrozenFamily}, {test: broker/families TestFreezeWaitsUntilNoClientTrustsALease}, {test: broker/families TestAcknowledgedWritesOutlastFreezesUnderLoad}, {test: broker/families TestClusterWithAnOlderNodeRejectsEveryChange}]}
   ST-41: {proof: [{test: broker/families TestFamilyWithoutRowsIsImportedAndThawed}, {test: broker/families TestImportWithoutRowsSurvivesAPowerCut}, {test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNewLeaderHasTheQueuesOfAnImportedFamily}]}
   ST-42: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}]}

@@ -30,6 +30,7 @@ metrics:
     - {name: fitz_lease_latency_seconds, type: histogram, labels: [operation], buckets: [0.000002, 0.000005, 0.00001, 0.00002, 0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.005, 0.02, 0.1], doc: Time from the start of a request in the domain to its enqueued reply.}
     - {name: fitz_lease_held, type: gauge, doc: Leases held.}
     - {name: fitz_lease_waiters, type: gauge, doc: Requests waiting for a lease.}
+    - {name: fitz_lease_withheld_seconds, type: gauge, doc: "How much longer leases wait for earlier holders to stop, after a crash, failover or restore."}
     - {name: fitz_lease_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
     - {name: fitz_lease_match_patterns_examined_total, type: counter, doc: Index probes and registrations examined for changes.}
     - {name: fitz_lease_list_identities_examined_total, type: counter, doc: Leases examined for LIST pages.}

@@ -39,24 +39,26 @@ func (d *Domain) raiseCounter(floor uint64) {
 	}
 }
 
-// exhausted reports whether a cluster has not reserved the token that follows last. x may be nil.
+// exhausted reports whether the token that follows last is not reserved. x may be nil.
 func (x *failover) exhausted(last uint64) bool {
-	return x != nil && x.disk == nil && last >= x.blocks.committed.Load()
+	return x != nil && last >= x.blocks.committed.Load()
 }
 
 // reserveTokens submits the next block when half a block is left. It returns nil if a token is
 // available, and otherwise a channel that closes with the commit.
 func (x *failover) reserveTokens() <-chan struct{} {
 	last := x.domain.tokens.Load()
-	pending := x.reserveAbove(last, bounds.ClusterTokenBlock/2)
-	if last < x.blocks.committed.Load() {
-		return nil
+	if x.exhausted(last) {
+		return x.reserveAbove(last, 0)
 	}
-	return pending
+	if spare := uint64(bounds.ClusterTokenBlock / 2); x.exhausted(last+spare) && x.disk.trouble() == "" {
+		x.reserveAbove(last, spare)
+	}
+	return nil
 }
 
 // reserveAbove returns nil if more than spare tokens above a floor are reserved, and otherwise a channel that closes with the
-// next commit. A full disk also gives nil.
+// next commit.
 func (x *failover) reserveAbove(floor, spare uint64) <-chan struct{} {
 	t := &x.blocks
 	if t.committed.Load() > floor+spare {
@@ -64,7 +66,7 @@ func (x *failover) reserveAbove(floor, spare uint64) <-chan struct{} {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if limit := t.committed.Load(); t.pending == nil && limit <= floor+spare && !x.disk.full() {
+	if limit := t.committed.Load(); t.pending == nil && limit <= floor+spare {
 		// The next lifetime begins above the clock anyway, so the tokens up to it cost nothing and save writes.
 		x.submitBlock(max(max(floor, limit)+bounds.ClusterTokenBlock, x.domain.clockFloor()))
 	}

@@ -85,7 +85,7 @@ func New(o Options) *Domain {
 func (d *Domain) newFamily(number uint32, b *mailbox) *family {
 	f := newFamily(&d.shared, number)
 	if d.failover != nil {
-		f.horizon = &horizon{store: d.failover.store, disk: d.failover.disk, mailbox: b, family: number}
+		f.horizon = d.failover.newHorizon(number, b)
 	}
 	return f
 }

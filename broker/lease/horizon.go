@@ -36,11 +36,14 @@ func (h *horizon) inherit(length time.Duration, until clock.Instant) {
 // withholds reports whether a holder of an earlier lifetime may still trust its lease. h may be nil.
 func (h *horizon) withholds(now clock.Instant) bool { return h != nil && h.inherited && now < h.until }
 
+// covers reports whether the stored horizon is at least a length.
+func (h *horizon) covers(length time.Duration) bool { return length <= h.safe }
+
 // cover raises the horizon to a length. It returns nil if that is committed, and otherwise a
 // channel that closes with the commit.
 func (h *horizon) cover(length time.Duration) <-chan struct{} {
 	h.needed = max(h.needed, length)
-	if length <= h.safe {
+	if h.covers(length) {
 		return nil
 	}
 	if length > h.submitted {
@@ -63,7 +66,7 @@ func (h *horizon) lower(now clock.Instant) {
 		return
 	}
 	h.inherited = false
-	if h.needed < h.submitted {
+	if h.needed < h.submitted && h.disk.trouble() == "" {
 		h.write(h.needed)
 	}
 }
@@ -71,16 +74,13 @@ func (h *horizon) lower(now clock.Instant) {
 // clear removes the horizon of a family that has neither holders nor waiters. It leaves a pending
 // one, for which a grant may be waiting.
 func (h *horizon) clear(now clock.Instant) {
-	if !h.withholds(now) && h.submitted > 0 && h.pending == nil {
+	if !h.withholds(now) && h.submitted > 0 && h.pending == nil && h.disk.trouble() == "" {
 		h.needed = 0
 		h.write(0)
 	}
 }
 
 func (h *horizon) write(length time.Duration) {
-	if h.disk.full() {
-		return // the next grant tries again
-	}
 	var batch store.Batch
 	if length == 0 {
 		batch.Delete(horizonKey(h.family))

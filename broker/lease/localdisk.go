@@ -8,39 +8,31 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// localDisk lets a single broker grant leases while its disk is full or hangs (L-03). A cluster has none, because
-// another node takes over from such a leader.
+// textDiskHangs is the reason why a grant cannot be recorded while a write is overdue.
+const textDiskHangs = "a write has taken longer than lease_store_wait_ms"
+
+// localDisk keeps a single broker's sessions from waiting for a disk that is full or hangs (L-03). A cluster has none,
+// because another node takes over from such a leader.
 type localDisk struct {
 	domain *Domain
 	store  *store.Store
 
-	wasFull atomic.Bool
 	overdue atomic.Pointer[<-chan struct{}] // the latest write that a grant has stopped waiting for
 }
 
-// full reports whether a write would wait for space, which would fail the shutdown. k may be nil.
-func (k *localDisk) full() bool {
+// trouble returns why no write should begin, or "". A write that waits for space would fail the shutdown. k may be nil.
+func (k *localDisk) trouble() string {
 	if k == nil {
-		return false
+		return ""
 	}
-	reason := k.store.SpaceRefusal()
-	if wasFull := k.wasFull.Swap(reason != ""); reason != "" && !wasFull {
-		k.warn(reason)
+	if overdue := k.overdue.Load(); overdue != nil {
+		select {
+		case <-*overdue:
+		default:
+			return textDiskHangs
+		}
 	}
-	return reason != ""
-}
-
-// hangs reports whether an overdue write is still unfinished. k may be nil.
-func (k *localDisk) hangs() bool {
-	if k == nil || k.overdue.Load() == nil {
-		return false
-	}
-	select {
-	case <-*k.overdue.Load():
-		return false
-	default:
-		return true
-	}
+	return k.store.SpaceRefusal()
 }
 
 // await waits for a write for at most lease_store_wait_ms.
@@ -50,13 +42,6 @@ func (k *localDisk) await(pending <-chan struct{}) {
 	select {
 	case <-pending:
 	case <-late:
-		if !k.hangs() {
-			k.warn("a write has taken longer than lease_store_wait_ms")
-		}
 		k.overdue.Store(&pending)
 	}
-}
-
-func (k *localDisk) warn(reason string) {
-	k.domain.log.Warn("leases are granted without a record on disk", "reason", reason)
 }

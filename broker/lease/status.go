@@ -14,6 +14,7 @@ func (d *Domain) Status(s *adminapi.Status) {
 		s.Leases.Waiters += uint64(f.waiting)
 		s.Leases.Subscriptions += uint64(f.registrations.Len())
 	}
+	s.Leases.WithheldMs = uint64(d.withheldFor().Milliseconds())
 	d.snapshots.mu.Lock()
 	defer d.snapshots.mu.Unlock()
 	s.Leases.Snapshots = uint64(len(d.snapshots.kept))
@@ -32,6 +33,7 @@ func (d *Domain) Sample() {
 		jobs += b.Family.fanout.Len()
 	}
 	m := d.metrics.m
+	m.WithheldSeconds.Set(d.withheldFor().Seconds())
 	m.Families.Set(float64(families))
 	m.ChargedBytes.Set(float64(charged))
 	m.MailboxCommands.Set(float64(commands))

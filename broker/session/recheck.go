@@ -194,7 +194,7 @@ func (s *Session) refreshToken(value []byte) bool {
 	}
 	// Many token sources return a cached JWT for a while, which is a problem only shortly before it expires.
 	if problem == "" && same && c.Expires.Sub(s.hub.clock.Wall()) <= milliseconds(bounds.TokenRefreshWarningMs) {
-		problem = "the token source returns a token that is about to expire"
+		problem = "the client has no new JWT, and its current one is about to expire"
 	}
 	if problem != "" || same {
 		s.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -12,7 +13,6 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -118,8 +118,48 @@ func TestCrashGivesNoLeaseTwoHolders(t *testing.T) {
 	s.crash(successionStart)
 	s.advance(3*time.Second - takeover)
 	s.expectWithheld()
+	s.expectWithheldFor(60 * time.Millisecond)
 	s.advance(60 * time.Millisecond)
 	s.hold(s.connect(true), 3)
+}
+
+// ST-31: a backup does not know the leases that were granted after it, so all wait for the longest horizon after a restore.
+func TestRestoreGivesNoLeaseTwoHolders(t *testing.T) {
+	const longest = 30600 * time.Millisecond
+	s := newRestarts(t)
+	backup := s.copyOfData()
+	s.hold(s.connect(false), 60)
+	if err := backup.Apply([]store.Batch{store.Restored(successionStart)}, true); err != nil {
+		t.Fatal(err)
+	}
+	s.data = backup
+	s.crash(successionStart.Add(-time.Hour)) // a clock that is behind does not lengthen the wait
+	s.expectWithheldFor(longest - takeover)
+	s.crash(successionStart.Add(10 * time.Second)) // and a restart does not end it
+	s.expectWithheldFor(longest - 10*time.Second - takeover)
+
+	waiter := s.connect(false)
+	waiter.Request(1, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route, OwnerID: "next", TTL: 1, Wait: 30})
+	expectGrant(t, waiter, 1, wire.LeaseGrantKindQueued)
+	s.advance(longest - 10*time.Second - takeover - time.Millisecond)
+	s.expectWithheld()
+	s.advance(time.Millisecond)
+	expectGrant(t, waiter, 1, wire.LeaseGrantKindAcquired)
+	s.expectWithheldFor(0)
+
+	s.hangUp()
+	s.Close()
+	s.lead(successionStart.Add(longest))
+	s.hold(s.connect(true), 1)
+}
+
+// expectWithheldFor checks the wait that the status and the metrics show.
+func (s *succession) expectWithheldFor(d time.Duration) {
+	s.Helper()
+	ms, seconds := s.Status().Leases.WithheldMs, metric(s, s.Broker, "fitz_lease_withheld_seconds")
+	if ms != uint64(d.Milliseconds()) || seconds != d.Seconds() {
+		s.Errorf("the status shows a wait of %d ms, and the metric %v s; want %v", ms, seconds, d)
+	}
 }
 
 // W-37: a client that gets no GOAWAY does not keep the broker for the grace period, nor the next one from granting.
@@ -184,37 +224,58 @@ func (d *troubledDisk) Apply(batches []store.Batch, flush bool) error {
 
 func (d *troubledDisk) Exhausted() bool { return d.full.Load() }
 
-// L-03: a grant waits for its horizon, but not on a full disk, and only once on one that hangs.
-func TestLeasesKeepWorkingOnAFullOrHungDisk(t *testing.T) {
-	disk := &troubledDisk{Engine: store.Memory(1 << 30), ctx: t.Context()}
+// L-03: on a disk that is full or hangs, a lease that needs a new record is rejected, and all others keep working.
+func TestLeaseIsNotGrantedWithoutItsRecord(t *testing.T) {
+	hanging, resume := context.WithCancel(t.Context())
+	defer resume()
+	disk := &troubledDisk{Engine: store.Memory(1 << 30), ctx: hanging}
 	s := &succession{T: t, clock: clock.NewManual(successionStart)}
 	s.Broker = startWith(t, "", []broker.Option{
 		broker.WithClock(s.clock), broker.WithDisk(func() (store.Engine, error) { return disk, nil }),
 	})
 	t.Cleanup(s.hangUp)
 	c := s.connect(false)
+	acquire := func(suffix string, ttl uint64) {
+		c.Request(1, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route + suffix, OwnerID: "holder", TTL: ttl})
+	}
+	expectRejection := func(cause string) {
+		t.Helper()
+		if text := c.ExpectRefusal(1, wire.TypeLeaseAcquire, wire.CodeLeaseQueueFull); !strings.Contains(text, cause) {
+			t.Errorf("the message %q does not name %q", text, cause)
+		}
+	}
+
+	disk.full.Store(true)
+	acquire("first", 10)
+	expectRejection("storage full")
+	disk.full.Store(false)
+	s.hold(c, 10)
+
 	disk.full.Store(true)
 	disk.hangs.Store(true)
-	s.hold(c, 1)
+	acquire("covered", 10)
+	expectGrant(t, c, 1, wire.LeaseGrantKindAcquired)
+	acquire("longer", 25)
+	expectRejection("storage full")
 	if s.settle(); disk.writes.Load() > 0 {
 		t.Fatal("a write waits for space on the full disk")
 	}
 
-	s.advance(time.Second)
 	disk.full.Store(false)
-	c.Request(1, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route, OwnerID: "holder", TTL: 25})
+	acquire("longer", 25)
 	eventually(t, "nothing is written once there is space", func() bool { return disk.writes.Load() > 0 })
-	if s.clock.Advance((bounds.LeaseStoreWaitMs - 1) * time.Millisecond); s.Load().Leases > 0 {
-		t.Fatal("the grant has not waited for its horizon")
-	}
-	eventually(t, "the grant waits for ever", func() bool {
-		if s.Load().Leases > 0 {
-			return true
-		}
+	eventually(t, "the request waits for ever", func() bool {
 		s.clock.Advance(10 * time.Millisecond)
-		return false
+		return metric(t, s.Broker, "fitz_lease_failures_total") == 3
 	})
+	expectRejection("lease_store_wait_ms")
+	acquire("longer", 25)
+	expectRejection("lease_store_wait_ms")
+	acquire("covered-too", 10)
 	expectGrant(t, c, 1, wire.LeaseGrantKindAcquired)
-	c.Request(2, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route + "2", OwnerID: "holder", TTL: 30})
-	expectGrant(t, c, 2, wire.LeaseGrantKindAcquired)
+
+	resume()
+	s.settle()
+	acquire("longer", 25)
+	expectGrant(t, c, 1, wire.LeaseGrantKindAcquired)
 }

@@ -115,6 +115,8 @@ type Counts struct {
 	Subscriptions uint64 `json:"subscriptions"`
 	// Snapshots kept for listings that are not finished.
 	Snapshots uint64 `json:"snapshots"`
+	// How much longer leases wait for earlier holders to stop, after a crash, failover or restore.
+	WithheldMs uint64 `json:"withheld_ms,omitempty"`
 }
 
 // Family is an object: what one family holds.

@@ -395,8 +395,8 @@ const (
 	LeaseListExaminedMax = 10000
 	// LeaseListSliceMs: ms, per page. An operator may change it. Beyond it: page ends, has_next 1, possibly empty.
 	LeaseListSliceMs = 5
-	// LeaseStoreWaitMs: ms, per write of a single broker that a grant waits for. Beyond it: leases are granted without
-	// waiting until that write has finished, and the broker logs a warning (L-03).
+	// LeaseStoreWaitMs: ms, per write of a single broker that a grant waits for. Beyond it: 5007 for each request that
+	// needs a write, until that one has finished (L-03).
 	LeaseStoreWaitMs = 2000
 	// LeaseSnapshotsPerSessionMax: retained snapshots, per session. An operator may change it. Beyond it: one that
 	// lease_snapshot_yield_ms allows is evicted (LC-07), else 5007.
@@ -1277,7 +1277,7 @@ var All = []Bound{
 	{Name: "lease_list_page_bytes_max", Default: LeaseListPageBytesMax, Unit: "item bytes", Scope: "410 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "page ends, has_next 1", Because: "the rest follows on the next page"},
 	{Name: "lease_list_examined_max", Default: LeaseListExaminedMax, Least: 1, Unit: "identities", Scope: "page", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_next 1, possibly empty", Because: "the rest follows on the next page"},
 	{Name: "lease_list_slice_ms", Default: LeaseListSliceMs, Least: 1, Unit: "ms", Scope: "page", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_next 1, possibly empty", Because: "the rest follows on the next page"},
-	{Name: "lease_store_wait_ms", Default: LeaseStoreWaitMs, Unit: "ms", Scope: "write of a single broker that a grant waits for", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "leases are granted without waiting until that write has finished, and the broker logs a warning (L-03)", Because: "a disk that hangs must not stop leases"},
+	{Name: "lease_store_wait_ms", Default: LeaseStoreWaitMs, Unit: "ms", Scope: "write of a single broker that a grant waits for", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "5007 for each request that needs a write, until that one has finished (L-03)", Because: "the session's renewals wait behind the request"},
 	{Name: "lease_snapshots_per_session_max", Default: LeaseSnapshotsPerSessionMax, Least: 1, Unit: "retained snapshots", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "one that lease_snapshot_yield_ms allows is evicted (LC-07), else 5007", Because: "only that request needs to fail"},
 	{Name: "lease_snapshots_max", Default: LeaseSnapshotsMax, Least: 1, Unit: "retained snapshots", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as lease_snapshots_per_session_max", Because: "only that request needs to fail"},
 	{Name: "lease_snapshot_yield_ms", Default: LeaseSnapshotYieldMs, Least: 1, Unit: "ms", Scope: "retained snapshot", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "can be evicted for a new listing at the snapshot limit", Because: "the oldest is the least useful, and its loss is reported or counted"},

@@ -111,6 +111,9 @@ type Lease struct {
 	Held prometheus.Gauge
 	// Waiters is fitz_lease_waiters: requests waiting for a lease.
 	Waiters prometheus.Gauge
+	// WithheldSeconds is fitz_lease_withheld_seconds: how much longer leases wait for earlier holders to stop, after a
+	// crash, failover or restore.
+	WithheldSeconds prometheus.Gauge
 	// Subscriptions is fitz_lease_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
 	// MatchPatternsExaminedTotal is fitz_lease_match_patterns_examined_total: index probes and registrations examined for
@@ -181,6 +184,7 @@ func NewLease(reg prometheus.Registerer) *Lease {
 		LatencySeconds:              factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_lease_latency_seconds", Help: "Time from the start of a request in the domain to its enqueued reply.", Buckets: []float64{2e-06, 5e-06, 1e-05, 2e-05, 5e-05, 0.0001, 0.0002, 0.0005, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Held:                        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_held", Help: "Leases held."}),
 		Waiters:                     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_waiters", Help: "Requests waiting for a lease."}),
+		WithheldSeconds:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_withheld_seconds", Help: "How much longer leases wait for earlier holders to stop, after a crash, failover or restore."}),
 		Subscriptions:               factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_lease_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		MatchPatternsExaminedTotal:  factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_match_patterns_examined_total", Help: "Index probes and registrations examined for changes."}),
 		ListIdentitiesExaminedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_identities_examined_total", Help: "Leases examined for LIST pages."}),

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0x8d32767b4460e741
+	SpecFingerprint uint64 = 0x83f4f841d2d1eb10
 	HelloVersion           = 1
 )
 

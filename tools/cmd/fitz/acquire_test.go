@@ -204,6 +204,25 @@ func TestBrokerGoesAway(t *testing.T) {
 	}
 }
 
+// L-109: a broker that stops keeps the lease while the command ends, so that its successor cannot grant it meanwhile.
+func TestStoppingBrokerWaitsForTheCommand(t *testing.T) {
+	b := startBroker(t)
+	f := runFitz(t, "stubborn", command(tcpURL(b), "--ttl", "1h", "--kill-after", "1m")...)
+	f.line("listening")
+	f.line("listening")
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		b.Shutdown(t.Context())
+	}()
+	f.terminated()
+	if held := b.Status().Leases.Held; held != 1 {
+		t.Errorf("%d leases are held while the command still runs", held)
+	}
+	f.signal(syscall.SIGKILL)
+	<-stopped
+}
+
 // Every signal reaches the command.
 func TestSignalsArePassedOn(t *testing.T) {
 	needsUnix(t, "Ctrl-Break for a process group")

@@ -49,6 +49,7 @@ type handle interface {
 	Done() <-chan struct{}
 	Err() error
 	Deadline() time.Time
+	Context(context.Context) (context.Context, context.CancelFunc)
 	Release(context.Context) error
 }
 
@@ -248,6 +249,8 @@ func (h *holding) withCommand(signals <-chan os.Signal) error {
 	stdout, _ := h.stdout.(*os.File)
 	stderr, _ := h.stderr.(*os.File)
 	lost := make(chan struct{})
+	_, finished := h.grant.Context(context.Background()) // so that the client stays with a stopping broker until then (L-109)
+	defer finished()
 	if !h.held() { // before anything relied on it
 		h.tellLost(h.grant.Err())
 		return ended(exitLost)

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.6.0";
-pub const SPEC_FINGERPRINT: u64 = 0x8d32767b4460e741;
+pub const SPEC_FINGERPRINT: u64 = 0x83f4f841d2d1eb10;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

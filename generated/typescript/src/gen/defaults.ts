@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x8d32767b4460e741n;
+export const specFingerprint = 0x83f4f841d2d1eb10n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -23,6 +23,7 @@ import (
 	"github.com/fitzwire/fitz/internal/plainjson"
 	"github.com/fitzwire/fitz/internal/version"
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
+	"github.com/fitzwire/fitz/tools/connect/internal/runner"
 	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
@@ -131,7 +132,7 @@ func Run(ctx context.Context, kinds []kind.Kind, args []string, stdout, stderr i
 	if err = parsed.Run(a); err == nil {
 		return 0
 	}
-	a.note(err.Error())
+	a.note(runner.ExplainDenial(err).Error())
 	switch fitz.CodeOf(err) {
 	case fitz.CodeConfigInvalid:
 		return exitUsage

@@ -145,7 +145,17 @@ func removedSince(known map[string]*connector, all []fitz.KVChange) (removed []f
 
 // loggable returns an error as one line without secrets. It may quote a foreign server.
 func (r *Runner) loggable(err error) string {
-	return display.Text(connectors.Cut(r.File.WithoutSecrets(err.Error()), 2000))
+	return display.Text(connectors.Cut(r.File.WithoutSecrets(ExplainDenial(err).Error()), 2000))
+}
+
+// ExplainDenial adds the permission that connectors need to an error that denies access to KV. A wildcard that covers
+// all other realms does not cover theirs, which the broker's error does not say.
+func ExplainDenial(err error) error {
+	if !errors.Is(err, fitz.ErrKVUnauthorized) {
+		return err
+	}
+	return fmt.Errorf("%w; with protect_connectors, only a permission that names the realm writes there, such as kv://%s/**",
+		err, connectors.Realm)
 }
 
 // backoff is a delay that doubles up to backoffMax, of which a random 50 to 100% is used.

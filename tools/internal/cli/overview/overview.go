@@ -29,6 +29,9 @@ func Lines(s *adminapi.Status) []string {
 		fmt.Sprintf("schedules %d definitions, %d subscriptions", s.Schedule.Definitions, s.Schedule.Subscriptions),
 		"store     " + store(s.Storage),
 	}
+	if ms := s.Leases.WithheldMs; ms > 0 {
+		lines = append(lines, fmt.Sprintf("withheld  leases wait up to %d s more, until the holders from before a crash, failover or restore have stopped", (ms+999)/1000))
+	}
 	if s.Queue.Blocked > 0 || s.Queue.Paused > 0 {
 		lines = append(lines, fmt.Sprintf("held      %d blocked messages, %d paused queues", s.Queue.Blocked,
 			s.Queue.Paused))

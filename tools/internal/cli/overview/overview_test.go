@@ -15,7 +15,7 @@ func TestLines(t *testing.T) {
 			{Name: "tcp", Transport: "tcp", Address: "127.0.0.1:4191", Auth: "token", Tls: true},
 			{Name: "a long\x1b[2J name", Transport: "admin", Address: "[::1]:4192", Auth: "anonymous"}},
 		Sessions: adminapi.Sessions{TCP: 1, Websocket: 2, Preauth: 3, Paused: 4},
-		Leases:   adminapi.Counts{Held: 5, Waiters: 6, Subscriptions: 7, Snapshots: 8},
+		Leases:   adminapi.Counts{Held: 5, Waiters: 6, Subscriptions: 7, Snapshots: 8, WithheldMs: 2001},
 		Notices:  adminapi.Notices{Subscriptions: 9, Jobs: 10},
 		RPC:      adminapi.RPC{Running: 11, Waiting: 12, Workers: 13, FreeCredit: 14},
 		KV:       adminapi.KVStatus{Transactions: 15, Subscriptions: 16},
@@ -37,6 +37,7 @@ queues    17 with 18 ready, 19 delayed, 20 reserved and 21 dead messages, 22 par
 streams   24 with 25 append sessions, 26 subscriptions
 schedules 27 definitions, 28 subscriptions
 store     local, 2.0 KiB in 29 files, 1.0 MiB free, reserve 1.0 GiB
+withheld  leases wait up to 3 s more, until the holders from before a crash, failover or restore have stopped
 problem   the reserve is reached
 corrupt   a bad block
 retention stream://**=age=72h
