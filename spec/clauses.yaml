@@ -443,7 +443,7 @@ clauses:
   L-106: {proof: [{scenario: client/SCOPED-ENDS}]}
   L-107: {proof: [{scenario: client/HANDLE-RELEASE}, {scenario: client/HANDLE-REFUSED}]}
   L-108: {proof: [{scenario: client/SCOPED-CLOSE}, {scenario: client/SCOPED-DRAIN}, {test: sdk-templates/go/package/tests TestShutdownFromAHolderWaitsOnlyForTheOthers}]}
-  L-109: {proof: [{scenario: client/SCOPED-GOAWAY}, {test: tools/cmd/fitz TestStoppingBrokerWaitsForTheCommand}]}
+  L-109: {proof: [{scenario: client/SCOPED-GOAWAY}, {test: tools/cmd/fitz TestStoppingBrokerWaitsForTheCommand}, {test: broker/internal/e2e TestHolderThatOutlastsTheGracePeriodIsOutwaited}]}
   L-102: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {scenario: client/HANDLE-WHOLE-SECONDS}]}
   LI-01: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-REVISION}]}
   LI-02: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-RESTART}]}

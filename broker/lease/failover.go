@@ -147,6 +147,21 @@ func (d *Domain) ClearHorizons() {
 	}
 }
 
+// KeepHorizons keeps ClearHorizons from each family in which a negotiated session still holds a lease. A draining broker
+// calls it when the grace period ends: such a client has stayed for a holder that may outlast its connection (L-109).
+func (d *Domain) KeepHorizons() {
+	if d.failover == nil {
+		return
+	}
+	for _, b := range d.All {
+		for _, s := range b.Family.sessions {
+			if s.held > 0 && s.peer.Negotiated() {
+				b.Family.horizon.kept = true
+			}
+		}
+	}
+}
+
 // WithheldUntil returns until when a holder of an earlier lifetime may trust a lease in a family, or 0.
 func (d *Domain) WithheldUntil(number uint32) (until clock.Instant) {
 	if d.failover != nil && d.failover.restoredUntil > d.clock.Now() {

@@ -20,6 +20,7 @@ type horizon struct {
 	submitted time.Duration // the latest value that was loaded or submitted
 	safe      time.Duration // neither the stored value nor a pending one is lower
 	pending   chan struct{} // closed when submitted is committed; nil afterwards
+	kept      bool          // a holder may have outlasted the drain, so the horizon stays for the next lifetime
 
 	// inherited is true until the horizon of earlier lifetimes has been lowered, which is due at until.
 	inherited bool
@@ -74,7 +75,7 @@ func (h *horizon) lower(now clock.Instant) {
 // clear removes the horizon of a family that has neither holders nor waiters. It leaves a pending
 // one, for which a grant may be waiting.
 func (h *horizon) clear(now clock.Instant) {
-	if !h.withholds(now) && h.submitted > 0 && h.pending == nil && h.disk.trouble() == "" {
+	if !h.kept && !h.withholds(now) && h.submitted > 0 && h.pending == nil && h.disk.trouble() == "" {
 		h.needed = 0
 		h.write(0)
 	}

@@ -206,6 +206,28 @@ func TestDrainWaitsForUnfinishedWorkAndClearsHorizonsMeanwhile(t *testing.T) {
 	<-stopped
 }
 
+// W-37, L-109: a client that keeps a lease through the whole grace period waits for its holder. The next broker waits too,
+// although that client closes its side in answer.
+func TestHolderThatOutlastsTheGracePeriodIsOutwaited(t *testing.T) {
+	for _, s := range []*succession{newRestarts(t), newSuccession(t)} {
+		holder := s.connect(true)
+		s.hold(holder, 60)
+		hurry, endGrace := context.WithCancel(t.Context())
+		stopped := make(chan struct{})
+		go func() {
+			defer close(stopped)
+			s.Shutdown(hurry)
+		}()
+		holder.Expect(0, wire.TypeGoaway)
+		endGrace()
+		holder.ExpectClose(wire.CloseGoingAway)
+		s.hangUp()
+		<-stopped
+		s.lead(successionStart)
+		s.expectWithheld()
+	}
+}
+
 // troubledDisk holds up every write once it hangs, until its context ends.
 type troubledDisk struct {
 	store.Engine

@@ -286,7 +286,8 @@ func (in *instance) Shutdown(ctx context.Context, why session.Farewell) {
 		stopLooking := in.lookDuringDrain()
 		in.hub.DrainThen(ctx, why, in.rpc.RejectCalls)
 		stopLooking()
-		in.hub.Disconnect() // a client that uses its whole grace has left too, once it answers the close
+		in.lease.KeepHorizons()
+		in.hub.Disconnect() // any other client that uses its whole grace has left too, once it answers the close
 		in.lease.ClearHorizons()
 		in.markCleanStop()
 	})

@@ -72,7 +72,7 @@ steps:
   - event: {of: c1, ev: client.state, where: {state: ready, sessions: 3}}
   - {do: lease.finish, of: late}
   - {join: lateRun, err: $disconnected}
-  # It gets no more than the grace period.
+  # When the grace period ends first, the client leaves the close to the broker.
   - {start: lease.run, on: c1, as: stuck, args: {route: $R/stuck, ttl_ms: 120000}, call: stuckRun}
   - event: {of: stuck, ev: lease.body}
   - act: f1
@@ -80,6 +80,12 @@ steps:
   - event: {of: stuck, ev: lease.lost, where: $disconnected}
   - settle: all
   - repeat: {times: 8, steps: [{advance: {s: 1, only: driver}}, {settle: all}]}
+  - {do: client.status, on: c1, ok: {state: draining}}
+  - count: {link: c1, dir: up, message: lease.release, where: {route: $R/stuck}, is: 0}
+  - cut: c1
+  - event: {of: c1, ev: client.state, where: {state: reconnecting}}
+  - settle: all
+  - repeat: {times: 6, steps: [{advance: {s: 1, only: driver}}, {settle: all}]}
   - event: {of: c1, ev: client.state, where: {state: ready, sessions: 4}}
   - {do: lease.finish, of: stuck}
   - {join: stuckRun, err: $disconnected}

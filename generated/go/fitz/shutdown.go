@@ -35,7 +35,7 @@ func (c *Client) leave(s *session, m wire.Goaway) error {
 			return err
 		}
 	}
-	c.partHolders(s, reason, max(end-c.clock.Now(), 0)) // while their last writes can still use the session
+	c.partHolders(s, reason) // while their last writes can still use the session
 	c.use(nil)
 	if err := c.until(s, s.quiet(), max(end-c.clock.Now(), 0)); err != nil {
 		return err
@@ -44,14 +44,14 @@ func (c *Client) leave(s *session, m wire.Goaway) error {
 	return reason
 }
 
-// partHolders cancels the work under a session's leases, and waits for it as a drain does, at most for the rest of the
-// grace period (L-109).
-func (c *Client) partHolders(s *session, reason error, grace time.Duration) {
+// partHolders cancels the work under a session's leases, and waits for it as a drain does (L-109). The grace period
+// is no limit: a broker that has to close the session makes its successor wait for the holders.
+func (c *Client) partHolders(s *session, reason error) {
 	holders := c.holders()
 	if !holders.part(s, reason) {
 		return
 	}
-	late, stop := withTimeout(c.life, c.clock, min(grace, c.holderTimeout()), errLate)
+	late, stop := withTimeout(c.life, c.clock, c.holderTimeout(), errLate)
 	defer stop()
 	holders.awaitWork(late.Done(), (*holder).isParting)
 	holders.abandon((*holder).isParting)
