@@ -441,14 +441,14 @@ internal static partial class Commands
         return terms with { Wait = Arguments.Time(call.Args.WaitMs, terms.Wait) };
     }
 
-    /// <summary>Keeps a lease and reports its loss. Unless it has a body, it releases it for a shutdown.</summary>
+    /// <summary>Keeps a lease and reports its loss. Unless it has a body, it then releases it.</summary>
     private static JsonObject Keep(Call call, Lease lease, bool hasBody = false)
     {
         call.Keep(lease);
         lease.LostToken.Register(() =>
         {
             if (lease.Lost is { } lost) call.Emit("lease.lost", Driver.Describe(lost));
-            if (!hasBody && lease.Lost?.Reason == LeaseLostReason.ClientClosed) _ = lease.DisposeAsync().AsTask();
+            if (!hasBody && lease.Lost is not null) _ = lease.DisposeAsync().AsTask();
         });
         return Write(lease);
     }

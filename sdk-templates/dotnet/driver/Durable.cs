@@ -73,8 +73,7 @@ internal static partial class Commands
         held.LostToken.Register(() =>
         {
             if (held.Lost is { } lost) call.Emit("kv.lost", Driver.Describe(lost));
-            bool isClosing = held.Lost?.InnerException is ConnectionClosedException or AuthException;
-            if (isClosing) _ = held.DisposeAsync().AsTask();
+            if (held.Lost is not null) _ = held.DisposeAsync().AsTask();
         });
         return new() { ["version"] = Text(held.Version) };
     }

@@ -119,9 +119,9 @@ internal sealed class Fleet(string url, string tokenFile, int number, int client
     private async Task WatchAsync(int index, Lease lease)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(_over.Token, lease.LostToken);
-        lease.LostToken.Register(() => // the client's close waits for the release, also after this method has returned
+        lease.LostToken.Register(() => // a close or GOAWAY waits for the release, also after this method has returned
         {
-            if (lease.Lost?.Reason == LeaseLostReason.ClientClosed) _ = lease.DisposeAsync().AsTask();
+            if (lease.Lost is not null) _ = lease.DisposeAsync().AsTask();
         });
         long from = Now;
         long until = 0;

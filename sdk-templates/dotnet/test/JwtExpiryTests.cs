@@ -35,6 +35,15 @@ public sealed class JwtExpiryTests : IDisposable
         Assert.Equal(ErrorCodes.TokenExpired, Assert.IsType<AuthException>(error.InnerException).Code);
     }
 
+    private static async Task AssertClosedAsync(Task task) =>
+        AssertClosed(await Assert.ThrowsAsync<ConnectionClosedException>(() => task.WaitAsync(Patience)));
+
+    private static void AssertClosed(Exception? error)
+    {
+        Assert.Contains("its JWT has expired", Assert.IsType<ConnectionClosedException>(error).Message);
+        AssertExpired(error.InnerException);
+    }
+
     private static Task<ReadOnlyMemory<byte>> EchoAsync(RpcRequest request, CancellationToken _) =>
         Task.FromResult(request.Body);
 
@@ -65,13 +74,13 @@ public sealed class JwtExpiryTests : IDisposable
         foreach (Task task in following)
         {
             var lost = await Assert.ThrowsAsync<SubscriptionLostException>(() => task.WaitAsync(Patience));
-            AssertExpired(lost.InnerException);
+            AssertClosed(lost.InnerException);
         }
         await AssertExpiredAsync(worker.DrainAsync());
-        await AssertExpiredAsync(client.Queue.SendAsync(Jobs, "late"));
+        await AssertClosedAsync(client.Queue.SendAsync(Jobs, "late"));
         await AssertExpiredAsync(client.RunUntilSignalAsync());
         Assert.Equal(LeaseState.Lost, lease.State);
-        AssertExpired(key.Lost?.InnerException);
+        AssertClosed(key.Lost?.InnerException);
         Assert.Equal(ConnState.Closed, client.Status.State);
         AssertExpired(client.Status.Reason);
         Assert.Matches(
@@ -88,8 +97,8 @@ public sealed class JwtExpiryTests : IDisposable
 
         await using var background = new FitzClient(options);
         Outbox outbox = background.Queue.Outbox(Jobs);
-        await AssertExpiredAsync(PutAsync());
-        await AssertExpiredAsync(background.Rpc.ServeAsync("rpc://a/b/c", EchoAsync));
+        await AssertClosedAsync(PutAsync());
+        await AssertClosedAsync(background.Rpc.ServeAsync("rpc://a/b/c", EchoAsync));
         await AssertExpiredAsync(background.RunUntilSignalAsync());
 
         async Task PutAsync() => await outbox.WaitAsync(await outbox.PutAsync("job"), Level.Accepted);

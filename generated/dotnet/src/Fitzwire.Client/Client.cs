@@ -54,8 +54,8 @@ public sealed record ClientStats
 /// <remarks>
 /// Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs
 /// to a session ends with it: leases are lost, and their subscriptions end. If the broker rejects a fixed
-/// <see cref="FitzClientOptions.Token"/> as expired, the client closes, and its calls and workers fail with that
-/// <see cref="AuthException"/>.
+/// <see cref="FitzClientOptions.Token"/> as expired, the client closes. Its workers fail with that
+/// <see cref="AuthException"/>, and its calls with a <see cref="ConnectionClosedException"/> that wraps it.
 /// </remarks>
 public partial class FitzClient : IAsyncDisposable, IDisposable
 {

@@ -22,9 +22,12 @@ internal sealed class Shutdown(Engine engine)
     /// <summary>How long a close waits for cancelled handlers, and for the work under leases and held keys.</summary>
     private TimeSpan Patience => engine.Options.CloseTimeout / 4;
 
+    /// <summary>How long a drain without a time limit waits for a watched handle. Functions get a multiple.</summary>
+    private static TimeSpan HandleTimeout(Engine engine) => Units.Min(engine.Options.CloseTimeout, Clock.Longest);
+
     /// <summary>
     /// Finishes the work of a session that the broker will close, within its grace period. Queue handlers are not
-    /// awaited: their reservations are stored, and they resume in the next session (W-67, Q-38).
+    /// awaited: their reservations are stored, and they resume in the next session (W-67, Q-38, L-109).
     /// </summary>
     public static async Task<Exception> LeaveAsync(Session session, Goaway announced)
     {
@@ -42,11 +45,17 @@ internal sealed class Shutdown(Engine engine)
         {
             await clock.AtMost(Rest(), Clock.First(session.Ended.Task, worker.IdleAsync()));
         }
+        // Before the session is retired, because the cancelled work may need it for its last writes.
+        TimeSpan timeout = HandleTimeout(engine);
+        TimeSpan most = Units.Min(timeout * Defaults.DrainHolderFactor, Rest());
+        await engine.State<Holders>().LeaveAsync(session, reason, most, timeout);
         if (consumers.Count > 0)
         {
             await clock.AtMost(Rest(), kept);
             await clock.AtMost(Rest(), Clock.All(consumers.Select(consumer => consumer.QuietAsync(session))));
         }
+        // A close that has begun needs the session for its releases, and then ends it.
+        if (engine.Closed is not null) await clock.AtMost(Rest(), session.Ended.Task);
         engine.Retire(session);
         if (session.Over is null)
         {
@@ -108,7 +117,7 @@ internal sealed class Shutdown(Engine engine)
     private async Task StopHoldersAsync(bool limitsHandles, CancellationToken cancellationToken)
     {
         _holders.Cancel();
-        TimeSpan timeout = Units.Min(engine.Options.CloseTimeout, Clock.Longest);
+        TimeSpan timeout = HandleTimeout(engine);
         TimeSpan? most = cancellationToken.CanBeCanceled ? null : timeout * Defaults.DrainHolderFactor;
         await _holders.WaitAsync(most, limitsHandles ? timeout : null, cancellationToken).Quietly();
     }
@@ -146,7 +155,7 @@ internal sealed class Shutdown(Engine engine)
             await transfers;
             await engine.Running;
             engine.State<Publisher>().FlushLog();
-            engine.SetStatus(ConnState.Closed, closed);
+            engine.SetStatus(ConnState.Closed, engine.Access.Reason ?? closed);
             engine.Telemetry.Close();
             // The process may exit next. With a manual clock, a blocked logger would hold this up forever.
             Task warned = engine.Telemetry.Warned;

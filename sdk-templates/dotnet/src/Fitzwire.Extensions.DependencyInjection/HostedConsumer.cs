@@ -51,6 +51,10 @@ internal sealed partial class HostedConsumer : IHostedService, IDisposable
             {
                 return await _consume(_client, cancellationToken).ConfigureAwait(false);
             }
+            catch (ConnectionClosedException error) when (error.InnerException is AuthException rejected)
+            {
+                throw rejected; // as a consumer that has started would
+            }
             catch (FitzException error) when (IsTransient(error))
             {
                 Exception cause = _client.Status.Reason ?? error;

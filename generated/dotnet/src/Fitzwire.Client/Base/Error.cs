@@ -11,8 +11,6 @@ internal sealed record ErrorInfo(Meaning Meaning, string Text)
 
     public bool FromBroker { get; init; }
 
-    public bool HasClosedClient { get; init; }
-
     public string? Operation { get; init; }
 
     public string? Route { get; init; }
@@ -69,8 +67,8 @@ public class FitzException : Exception
     /// <summary>The index, from 0, of the part that has failed a commit. It is null for any other error.</summary>
     public int? Part => _info.Part;
 
-    /// <summary>Whether it is the error of a closed client: <c>conn.closed</c>, or what has closed it .</summary>
-    internal bool IsClose => Code == ErrorCodes.ConnClosed || _info.HasClosedClient;
+    /// <summary>Whether it is the error of a closed client.</summary>
+    internal bool IsClose => Code == ErrorCodes.ConnClosed;
 
     /// <inheritdoc/>
     public override string Message

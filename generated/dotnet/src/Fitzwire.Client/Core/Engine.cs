@@ -98,7 +98,10 @@ internal sealed class Engine
     /// <summary>Why no new call begins any more. Null: the client accepts calls.</summary>
     public FitzException? Closed { get; private set; }
 
-    /// <summary>Ends when the broker has rejected a fixed JWT as expired. The client must then close .</summary>
+    /// <summary>
+    /// Ends when the broker has rejected a fixed JWT as expired. The client must then close. Its workers fail with the
+    /// reason, and its calls with <see cref="Closed"/> (A-05).
+    /// </summary>
     public Life Access { get; } = new();
 
     /// <summary>Completed when no session is kept or dialled any more, which follows the end of the life.</summary>
@@ -269,9 +272,11 @@ internal sealed class Engine
             return;
         }
         outage.Expired(error);
-        // Each call that fails with it adds its own operation and route.
-        Closed = error.With(info => info with { Operation = null, Route = null, HasClosedClient = true });
-        Access.End(Closed);
+        // Each worker that fails with it adds its own operation and route.
+        FitzException rejection = error.With(info => info with { Operation = null, Route = null });
+        Closed = Failures.Of(
+            ErrorCodes.ConnClosed, $"the client is closed because its JWT has expired: {rejection.Text}", rejection);
+        Access.End(rejection);
         throw error;
     }
 
@@ -420,18 +425,23 @@ internal sealed class Engine
 
     /// <summary>
     /// Returns the session for new calls, or waits for one, until an instant or for the request timeout plus a wait.
+    /// A call that cannot use every session waits for one that fits.
     /// </summary>
     public async Task<Session> ReadyAsync(
-        CancellationToken cancellationToken, int bytes = 0, TimeSpan wait = default, TimeSpan? until = null)
+        CancellationToken cancellationToken,
+        int bytes = 0,
+        TimeSpan wait = default,
+        TimeSpan? until = null,
+        Func<Session, bool>? fits = null)
     {
         ThrowIfClosed();
-        if (Current is { } now) return now;
+        if (Current is { } now && fits?.Invoke(now) != false) return now;
         using IDisposable place = SendQueue.Take(bytes);
         TimeSpan late = until ?? (Clock.Now + wait + Options.RequestTimeout);
         for (; ; )
         {
             ThrowIfClosed();
-            if (Current is { } session) return session;
+            if (Current is { } session && fits?.Invoke(session) != false) return session;
             if (Clock.Now >= late) throw Failures.Of(ErrorCodes.RequestTimeout, "no session").Rejected();
             var waiter = new Deferred();
             using IDisposable timer = Clock.After(late - Clock.Now, () => waiter.TrySetResult());

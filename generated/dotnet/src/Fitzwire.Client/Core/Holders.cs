@@ -5,7 +5,8 @@ namespace Fitzwire;
 /// <summary>
 /// The work under leases and held keys: the function of a scoped form, or a handle whose lost token the program has
 /// read. A shutdown cancels the work, and keeps each lease or key until the work releases it, or the next holder would
-/// start while this one still writes (L-108). All but <see cref="Enter"/> runs on the loop.
+/// start while this one still writes (L-108). A GOAWAY does the same to the work under leases (L-109). All but
+/// <see cref="Enter"/> runs on the loop.
 /// </summary>
 internal sealed class Holders(Engine engine) : Service
 {
@@ -25,6 +26,9 @@ internal sealed class Holders(Engine engine) : Service
 
         /// <summary>How many shutdowns its work has called. Waiting for it would be a deadlock.</summary>
         public int Shutdowns { get; set; }
+
+        /// <summary>Whether a GOAWAY has cancelled its work.</summary>
+        public bool DelaysLeave { get; set; }
     }
 
     public bool IsEmpty => _open.Count == 0;
@@ -54,14 +58,16 @@ internal sealed class Holders(Engine engine) : Service
 
     /// <summary>
     /// Adds a handle whose lost token the caller reads, until it ends. The caller does not count as its work, because
-    /// it often passes the token on. If a shutdown has begun to cancel work, the token is cancelled at once.
+    /// it often passes the token on. If a shutdown or a GOAWAY has cancelled work, the token is cancelled at once.
     /// </summary>
     public void Watch(ITenure tenure)
     {
         if (tenure.Life.IsCancellationRequested) return;
         bool isNew = !_open.ContainsKey(tenure);
         Scope scope = Open(tenure);
-        if (isNew && _closed is not null) Cancel(scope, _closed);
+        if (!isNew) return;
+        if (_closed is not null) Cancel(scope, _closed);
+        CancelIfLeaving(scope);
     }
 
     private Scope Open(ITenure tenure)
@@ -104,26 +110,53 @@ internal sealed class Holders(Engine engine) : Service
     }
 
     /// <summary>
+    /// Cancels the work under the leases of a session that the broker will close, and waits for it like
+    /// <see cref="WaitAsync(TimeSpan?, TimeSpan?, CancellationToken)"/> (L-109).
+    /// </summary>
+    public Task LeaveAsync(Session session, FitzException goaway, TimeSpan most, TimeSpan mostForHandles)
+    {
+        session.WorkCancelledBy = goaway;
+        foreach (Scope scope in Awaited) CancelIfLeaving(scope);
+        return WaitAsync(scope => scope.DelaysLeave, goaway, most, mostForHandles, default);
+    }
+
+    private static void CancelIfLeaving(Scope scope)
+    {
+        if (!scope.Tenure.AnnounceGoaway()) return;
+        scope.DelaysLeave = true;
+        _ = scope.Working?.CancelAsync();
+    }
+
+    /// <summary>
     /// Waits until the cancelled work has released its leases and keys. When a time is up, it releases them itself,
     /// with a warning.
     /// </summary>
     /// <param name="most">The time for all work. Null: there is no limit.</param>
     /// <param name="mostForHandles">A shorter time for handles without a function, if any.</param>
     /// <param name="cancellationToken">Cancels the wait, and releases nothing.</param>
-    public async Task WaitAsync(TimeSpan? most, TimeSpan? mostForHandles, CancellationToken cancellationToken)
+    public Task WaitAsync(TimeSpan? most, TimeSpan? mostForHandles, CancellationToken cancellationToken) =>
+        WaitAsync(_ => true, _closed!, most, mostForHandles, cancellationToken);
+
+    private async Task WaitAsync(
+        Func<Scope, bool> isChosen,
+        FitzException reason,
+        TimeSpan? most,
+        TimeSpan? mostForHandles,
+        CancellationToken cancellationToken)
     {
-        if (Awaited.Length == 0) return;
-        using IDisposable? all = ReleaseAfter(most, _ => true);
-        using IDisposable? handles = ReleaseAfter(mostForHandles, scope => scope.Working is null);
-        while (Awaited.Length > 0) await _changed.WaitAsync(cancellationToken);
+        if (!Awaited.Any(isChosen)) return;
+        using IDisposable? all = ReleaseAfter(most, reason, isChosen);
+        using IDisposable? handles =
+            ReleaseAfter(mostForHandles, reason, scope => isChosen(scope) && scope.Working is null);
+        while (Awaited.Any(isChosen)) await _changed.WaitAsync(cancellationToken);
     }
 
-    private IDisposable? ReleaseAfter(TimeSpan? time, Func<Scope, bool> isOverdue) =>
+    private IDisposable? ReleaseAfter(TimeSpan? time, FitzException reason, Func<Scope, bool> isOverdue) =>
         time is null ? null : engine.Clock.After(time.Value, () =>
         {
             foreach (Scope scope in Awaited.Where(isOverdue))
             {
-                if (!scope.Tenure.Close(_closed!)) continue;
+                if (!scope.Tenure.Close(reason)) continue;
                 engine.Telemetry.Warn(
                     scope.Tenure.LostEvent,
                     "lease is released although its function has not returned; another holder may start");

@@ -59,7 +59,8 @@ public class Lease : IAsyncDisposable
     /// <remarks>
     /// Once this has been read, a drain or a close of the client cancels the token and keeps the lease until you
     /// release or dispose it, so do that when your work has stopped. When the shutdown's time is up, the lease is
-    /// released with a warning. So release it before you close the client from its own work.
+    /// released with a warning. So release it before you close the client from its own work. A broker that stops in
+    /// order cancels the token too, and the client then keeps the lease for at most the close timeout.
     /// </remarks>
     public virtual CancellationToken LostToken => Held.WatchLoss();
 
@@ -75,6 +76,9 @@ public class Lease : IAsyncDisposable
     {
         if (_held is not null) Engine.State<Holders>().Enter(_held, working);
     }
+
+    /// <summary>Whether a GOAWAY has cancelled the work in its session, so that no more may begin (L-109).</summary>
+    internal bool IsLeaving => _held is not null && Look(held => !Acquire.AcceptsWork(held.Session));
 
     /// <summary>How the lease was lost, null when it was not.</summary>
     public virtual LeaseLostException? Lost => Look(held => held.Lost);
@@ -104,7 +108,7 @@ public class Lease : IAsyncDisposable
     /// <summary>
     /// Ends the lease. It has ended here at once, and the task waits for the answer of the broker; when the caller
     /// cancels first, the release goes on. A lease that is released or lost already needs nothing (L-107), unless it
-    /// was lost to a shutdown of the client, which waits for this call.
+    /// was lost to a shutdown of the client or the broker, which waits for this call.
     /// </summary>
     public virtual Task ReleaseAsync(CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(Operations.LeaseRelease, Route, async () =>

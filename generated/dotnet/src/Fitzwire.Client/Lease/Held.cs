@@ -143,6 +143,13 @@ internal sealed class Held : Tenure<LeaseLostException>
     public override void AnnounceClose(Exception closed) =>
         Announce(Failures.LeaseLost(Key.Route, LeaseLostReason.ClientClosed, closed));
 
+    public override bool AnnounceGoaway()
+    {
+        if (Session.WorkCancelledBy is not { } goaway) return false;
+        Announce(Failures.LeaseLost(Key.Route, Leases.LossReason(Session, goaway), goaway));
+        return true;
+    }
+
     public override bool Close(Exception closed)
     {
         AnnounceClose(closed);

@@ -52,10 +52,14 @@ internal sealed class Leases(Engine engine) : Service
     /// <summary>Loses the leases of the session (W-35).</summary>
     public override void Ended(Session session, Exception reason)
     {
+        foreach (Held lease in HeldIn(session)) lease.Lose(LossReason(session, reason), reason);
+    }
+
+    /// <summary>Returns why the leases are lost when a session ends with an error.</summary>
+    public static LeaseLostReason LossReason(Session session, Exception error)
+    {
+        if (error is FitzException { Code: ErrorCodes.ConnClosed }) return LeaseLostReason.ClientClosed;
         bool shutdown = session.GoawayCode == Failures.NumberOf(ErrorCodes.GoawayShutdown);
-        LeaseLostReason why = LeaseLostReason.Disconnected;
-        if (reason is FitzException { Code: ErrorCodes.ConnClosed }) why = LeaseLostReason.ClientClosed;
-        else if (shutdown) why = LeaseLostReason.BrokerRestarted;
-        foreach (Held lease in HeldIn(session)) lease.Lose(why, reason);
+        return shutdown ? LeaseLostReason.BrokerRestarted : LeaseLostReason.Disconnected;
     }
 }

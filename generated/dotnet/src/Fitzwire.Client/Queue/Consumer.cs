@@ -334,7 +334,7 @@ internal sealed class Consumer
             Reporter.Add(failed, "queue consumer stopped");
             _all.Failed.TrySetResult(_failure);
         }
-        _serving.End(error);
+        _serving.End(error.IsClose ? Engine.Access.Reason ?? error : error);
         Stop();
     }
 
@@ -449,7 +449,7 @@ internal sealed class Consumer
 
     private void ClientClosed()
     {
-        _serving.End(Engine.Life.Reason);
+        _serving.End(Engine.Access.Reason ?? Engine.Life.Reason);
         _taking.End();
         Outcomes.Close(Engine.Life.Reason!);
         foreach (Job job in _running) job.Release();

@@ -179,6 +179,9 @@ internal sealed class Session
     /// <summary>The code of the latest GOAWAY. 0: there was none.</summary>
     public uint GoawayCode { get; private set; }
 
+    /// <summary>The GOAWAY that has cancelled the work under its leases. No more work begins then (L-109).</summary>
+    public FitzException? WorkCancelledBy { get; set; }
+
     /// <summary>Why the session has ended.</summary>
     public Exception? Over { get; private set; }
 

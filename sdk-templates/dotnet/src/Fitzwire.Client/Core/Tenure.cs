@@ -14,6 +14,9 @@ internal interface ITenure
     /// <summary>Shows the holder the loss of a close. Renewals continue until it is released.</summary>
     void AnnounceClose(Exception closed);
 
+    /// <summary>The same for a GOAWAY that has cancelled the work in its session. False: none has.</summary>
+    bool AnnounceGoaway();
+
     /// <summary>Loses and releases it because its client shuts down. False: it had ended.</summary>
     bool Close(Exception closed);
 }
@@ -77,6 +80,8 @@ internal abstract class Tenure<TLost>(Engine engine, bool autoRenew) : ITenure
     });
 
     public abstract void AnnounceClose(Exception closed);
+
+    public virtual bool AnnounceGoaway() => false;
 
     public abstract bool Close(Exception closed);
 

@@ -23,7 +23,7 @@ internal sealed record Acquire(
         for (int useless = 0; ;)
         {
             TimeSpan rest = Max(Wait - (clock.Now - began), TimeSpan.Zero);
-            Session session = await Engine.ReadyAsync(CancellationToken, wait: rest); // L-101
+            Session session = await Engine.ReadyAsync(CancellationToken, wait: rest, fits: AcceptsWork); // L-101
             var waited = TimeSpan.FromSeconds(Math.Floor((clock.Now - began).TotalSeconds));
             left = Max(Min(left, Wait - waited), TimeSpan.Zero);
             TimeSpan turn = Min(left, WaitMax);
@@ -49,6 +49,11 @@ internal sealed record Acquire(
                 throw Failures.Of(ErrorCodes.LeaseTimeout, "the wait timed out"); // it was used up before this request
             }
             ulong token = reply.FencingToken;
+            if (queued && !AcceptsWork(session))
+            {
+                await clock.OrCancelled(ReleaseAsync(session, Key, token).Quietly(), CancellationToken);
+                continue;
+            }
             FitzException? problem = null;
             if (queued)
             {
@@ -87,6 +92,9 @@ internal sealed record Acquire(
             useless++;
         }
     }
+
+    /// <summary>Whether work can still begin under a lease of a session (L-109).</summary>
+    public static bool AcceptsWork(Session session) => session.WorkCancelledBy is null;
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 

@@ -108,6 +108,11 @@ public partial class LeaseClient
     /// <see cref="LeaseLostReason.ClientClosed"/>. The lease is still renewed, so nobody else gets it before the body
     /// has returned or the shutdown's time is up. From then on this method throws
     /// <see cref="ConnectionClosedException"/> and starts no body.
+    /// <para>
+    /// A broker that stops in order cancels the body too. The client keeps the lease and its session until the body has
+    /// returned, for at most four times the close timeout and within the broker's grace period. A call whose body has
+    /// not started waits for the next session.
+    /// </para>
     /// </remarks>
     public virtual async Task<T> RunAsync<T>(
         string route,
@@ -116,26 +121,40 @@ public partial class LeaseClient
         AcquireOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        Before(() => _engine?.Loop.Do(_engine.State<Holders>().ThrowIfClosed));
-        Lease lease = await AcquireAsync(route, ttl, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        await using ConfiguredAsyncDisposable release = lease.ConfigureAwait(Loop.IsCurrent);
-        var working = new CancellationTokenSource(); // not disposed: the body may have passed its token on
-        using CancellationTokenRegistration cancelled = cancellationToken.Register(working.Cancel);
-        lease.CancelAtEnd(working);
-        if (lease.Lost is { } early) throw early;
-        Before(() => lease.EnterScope(working));
-        T result;
-        try
+        TimeSpan began = _engine?.Clock.Now ?? default;
+        for (AcquireOptions? terms = options; ; terms = WithRestOfWait(options ?? new(), began))
         {
-            result = await body(lease, working.Token).ConfigureAwait(Loop.IsCurrent);
+            Before(() => _engine?.Loop.Do(_engine.State<Holders>().ThrowIfClosed));
+            Lease lease = await AcquireAsync(route, ttl, terms, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+            await using ConfiguredAsyncDisposable release = lease.ConfigureAwait(Loop.IsCurrent);
+            var working = new CancellationTokenSource(); // not disposed: the body may have passed its token on
+            using CancellationTokenRegistration cancelled = cancellationToken.Register(working.Cancel);
+            lease.CancelAtEnd(working);
+            // The scope comes first: a GOAWAY either finds it and waits for the body, or is seen here (L-109).
+            Before(() => lease.EnterScope(working));
+            LeaseLostException? early = lease.Lost;
+            if (lease.IsLeaving) continue;
+            if (early is not null) throw early;
+            T result;
+            try
+            {
+                result = await body(lease, working.Token).ConfigureAwait(Loop.IsCurrent);
+            }
+            catch (OperationCanceledException) when (lease.Lost is not null)
+            {
+                throw lease.Lost;
+            }
+            return lease.Lost is { } lost ? throw lost : result;
         }
-        catch (OperationCanceledException) when (lease.Lost is not null)
-        {
-            throw lease.Lost;
-        }
-        return lease.Lost is { } lost ? throw lost : result;
 
         void Before(Action check) => Failures.Before(Operations.LeaseAcquire.Name, route, check);
+    }
+
+    /// <summary>Shortens the wait of an acquire by the whole seconds that have passed since an instant.</summary>
+    private AcquireOptions WithRestOfWait(AcquireOptions options, TimeSpan began)
+    {
+        var waited = TimeSpan.FromSeconds(Math.Floor((Engine.Clock.Now - began).TotalSeconds));
+        return options with { Wait = options.Wait - Units.Min(waited, options.Wait) };
     }
 
     /// <inheritdoc cref="RunAsync{T}"/>

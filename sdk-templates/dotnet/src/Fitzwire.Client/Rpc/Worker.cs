@@ -144,7 +144,7 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
         {
             Close();
             cancellationToken.ThrowIfCancellationRequested();
-            if (error is OperationCanceledException) throw _failure ?? Engine.ClosedError();
+            if (error is OperationCanceledException) throw engine.Closed ?? Engine.ClosedError();
             throw;
         }
         _ = KeepAsync().Quietly(); // it ends by being cancelled
