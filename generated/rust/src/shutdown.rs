@@ -3,6 +3,7 @@
 //! The ways in which a client leaves a session or ends. The order of the steps in each function is the contract.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::base::clock::Finally;
 use crate::base::error::{Error, closed, locked_out};
@@ -11,7 +12,7 @@ use crate::core::scopes::{Scopes, Shutdown};
 use crate::core::session::Session;
 use crate::generated::names::ConnState;
 use crate::kv::holding::Holds;
-use crate::lease::release::release_all;
+use crate::lease::release::{await_releases, release_all};
 use crate::lease::service::Leases;
 use crate::queue::closing::announce_close;
 use crate::queue::outbox::Outboxes;
@@ -37,14 +38,22 @@ pub(crate) fn supervise(engine: &Arc<Engine>, first: Arc<Session>) {
     engine.spawn(task, move || ending.finish(refuse(&ending))); // also when the task ends with its runtime
 }
 
-/// Finishes what is running in a session that the broker will close (W-67). Queue handlers are not waited for: their
-/// reservations are stored, and resume in the next session.
-async fn leave(session: Arc<Session>) {
-    finish_serving(&session).await; // first, because handlers may need the session
-    session.engine.retire_session();
-    session.quiet().await;
-    settled(&session).await;
-    session.shut_window().await;
+/// Finishes what is running in a session that the broker will close, within the grace period (W-67, L-109). Queue
+/// handlers are not waited for: their reservations are stored, and resume in the next session.
+async fn leave(session: Arc<Session>, reason: Error, grace: Duration) {
+    let (engine, scopes) = (&session.engine, session.engine.state::<Scopes>());
+    let finish = async {
+        finish_serving(&session).await; // first, because handlers may need the session and hold leases
+        scopes.cancel_session(&session, reason);
+        scopes.wait_in_drain(engine, |tenure| tenure.ends_with(&session)).await; // its last writes need the session
+        engine.retire_session();
+        await_releases(&session).await;
+        session.quiet().await;
+        settled(&session).await;
+        session.shut_window().await;
+    };
+    engine.clock().at_most(grace, finish).await;
+    scopes.log_unfinished(&session);
 }
 
 /// Finishes what is running in a client, and closes it. If this is dropped, the client closes at once.
@@ -66,7 +75,7 @@ pub(crate) async fn drain(engine: &Engine) {
     consumers.running.closed().await;
     // After the handlers, which may hold leases; before the outboxes that the work may fill.
     scopes.cancel(Shutdown::Drain, &engine.close_reason());
-    scopes.wait_in_drain(engine).await;
+    scopes.wait_in_drain(engine, |_| true).await;
     engine.state::<Outboxes>().empty().await;
     refuse(engine);
     engine.set_status(ConnState::Draining, None);

@@ -23,6 +23,7 @@ use crate::base::error::{Error, failure, hide, refused, rejected, violation};
 use crate::base::operation::Message;
 use crate::generated::defaults::{SCHEME, SPEC_FINGERPRINT, SPEC_VERSION};
 use crate::generated::errors::{Code, MEANINGS, Outcome};
+use crate::generated::names::LeaseLostReason;
 use crate::generated::names::SubscriptionLostReason;
 use crate::generated::session::{
     ClientHello, Connect, Goaway, LifecycleHello, ServerHello, SessionMetadata, capability,
@@ -101,8 +102,17 @@ impl State {
     }
 
     /// Whether the broker has announced that it shuts down.
-    pub fn broker_shuts_down(&self) -> bool {
+    fn broker_shuts_down(&self) -> bool {
         MEANINGS.iter().any(|one| one.number == self.goaway && one.code == Code::GoawayShutdown)
+    }
+
+    /// Returns why the leases are lost when the session ends with an error.
+    pub fn loss_reason(&self, error: &Error) -> LeaseLostReason {
+        match (error.code() == Code::ConnClosed, self.broker_shuts_down()) {
+            (true, _) => LeaseLostReason::ClientClosed,
+            (_, true) => LeaseLostReason::BrokerRestarted,
+            _ => LeaseLostReason::Disconnected,
+        }
     }
 }
 
@@ -138,6 +148,8 @@ pub(crate) struct Session {
     pub ended: Once<Error>,
     /// Happens when the broker has announced the end of the session.
     pub leaving: Once<Goaway>,
+    /// Happens when a GOAWAY cancels the work under its leases, with the reason and cause of their loss (L-109).
+    pub work_cancelled: Once<(LeaseLostReason, Error)>,
     pub(super) cut: Once<()>,
     pub(super) disconnected: Once<()>,
 }
@@ -189,6 +201,7 @@ impl Session {
             turn_needed: AtomicBool::new(false),
             ended: Once::new(),
             leaving: Once::new(),
+            work_cancelled: Once::new(),
             cut: Once::new(),
             disconnected: Once::new(),
         });

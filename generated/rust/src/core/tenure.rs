@@ -14,7 +14,7 @@ use super::engine::Engine;
 use super::scopes::Scopes;
 use super::session::Session;
 use crate::base::clock::Once;
-use crate::base::error::Error;
+use crate::base::error::{Error, lease_lost};
 use crate::base::expiry::{expiry, margin};
 use crate::base::mutex::lock;
 use crate::generated::defaults::{RENEW_FRACTION, RENEW_JITTER, RETRY_BACKOFF};
@@ -64,7 +64,7 @@ pub(crate) struct Tenure {
     times: Mutex<Times>,
     /// The times have changed.
     moved: Notify,
-    /// Happens when a shutdown signals this loss to the program. The tenure continues until it is released.
+    /// Happens when a shutdown or a GOAWAY signals this loss to the program. The tenure continues until it is released.
     cancelled: Once<Error>,
     pub end: Once<End>,
     /// Happens when the broker has answered the release, or will not.
@@ -132,7 +132,7 @@ impl Tenure {
     }
 
     /// Waits for the program until the tenure has ended or is cancelled, and returns how it was lost. A later
-    /// shutdown waits for the program's release (L-108).
+    /// shutdown or GOAWAY waits for the program's release (L-108, L-109).
     pub async fn watch(self: Arc<Self>) -> Option<Error> {
         self.engine.state::<Scopes>().watch(&self);
         tokio::select! {
@@ -200,6 +200,24 @@ impl Tenure {
     /// Tells the program that the tenure is lost because the client shuts down. It is still renewed.
     pub fn cancel(&self, closed: Error) {
         self.cancelled.set((self.describe)(Loss::Closed(closed)));
+    }
+
+    /// Whether it is a lease of that session. A held key outlasts every session.
+    pub fn ends_with(&self, session: &Session) -> bool {
+        self.session.as_deref().is_some_and(|own| std::ptr::eq(own, session))
+    }
+
+    /// Returns the loss to signal if a GOAWAY has cancelled the work in its session (L-109).
+    pub fn goaway_loss(&self) -> Option<Error> {
+        let (reason, cause) = self.session.as_ref()?.work_cancelled.get()?;
+        Some(lease_lost(&self.route, reason, Some(cause)))
+    }
+
+    /// Signals that loss to the program, if there is one. The tenure is still renewed.
+    pub fn cancel_for_goaway(&self) {
+        if let Some(lost) = self.goaway_loss() {
+            self.cancelled.set(lost);
+        }
     }
 
     pub fn is_cancelled(&self) -> bool {

@@ -61,7 +61,8 @@ pub(crate) struct Turn {
 
 impl Turn {
     /// Takes a key, or waits until it is free in this client, first in first out.
-    pub async fn take(engine: &Arc<Engine>, key: &Key, wait: Duration) -> Result<Self, Error> {
+    pub async fn take(engine: &Arc<Engine>, terms: &Terms) -> Result<Self, Error> {
+        let Terms { key, wait, began, .. } = terms;
         let line = {
             let mut lines = engine.state::<Leases>().lines.lock().expect("nobody panics with the lock");
             let line = Arc::clone(lines.entry(key.clone()).or_default());
@@ -76,11 +77,12 @@ impl Turn {
             let held = |_| failure(Code::LeaseHeld, "this client holds the lease or waits for it");
             line.try_lock_owned().map_err(held)?
         } else {
+            let ends = began.saturating_add(*wait);
             tokio::select! {
                 biased;
                 guard = line.lock_owned() => guard,
                 reason = engine.ended.wait() => return Err(reason),
-                () = engine.clock().sleep(wait) => return Err(failure(Code::LeaseTimeout, "the wait timed out")),
+                () = engine.clock().sleep_until(ends) => return Err(failure(Code::LeaseTimeout, "the wait timed out")),
             }
         });
         Ok(turn)
@@ -144,7 +146,8 @@ pub(crate) async fn grant(engine: &Arc<Engine>, terms: Terms, turn: Turn) -> Res
     let mut left = *wait; // in whole seconds
     let mut useless = 0;
     loop {
-        let session = engine.ready(0, wait.saturating_sub(clock.now().saturating_sub(*began))).await?; // L-101
+        let rest = wait.saturating_sub(clock.now().saturating_sub(*began)); // however long the broker is away (L-101)
+        let session = engine.ready_where(0, rest, admits_work).await?;
         left = left.min(wait.saturating_sub(Duration::from_secs(clock.now().saturating_sub(*began).as_secs())));
         let step = left.min(Duration::from_secs(LEASE_WAIT_SECS_MAX));
         let mut sent = clock.now();
@@ -176,13 +179,19 @@ pub(crate) async fn grant(engine: &Arc<Engine>, terms: Terms, turn: Turn) -> Res
         };
         let mut granted = Granted { session: &session, key, token: Some(reply.fencing_token) };
         let mut problem = None;
-        if queued {
+        if queued && admits_work(&session) {
             // The moment of the grant is not known, so that it is confirmed before it is relied on (L-95).
             sent = clock.now();
             match renew(&session, key, reply.fencing_token, *ttl).await {
                 Ok(token) => granted.token = Some(token),
                 Err(error) => problem = Some(error),
             }
+        }
+        if queued && !admits_work(&session) {
+            if let Some(token) = granted.token.take() {
+                let _ = release(&session, key, token).await;
+            }
+            continue;
         }
         // "Already held" means that the broker does not know yet that a lease has ended or that an acquire was given
         // up. That makes no handle, so that no two of them have one fencing token (L-100).
@@ -209,6 +218,11 @@ pub(crate) async fn grant(engine: &Arc<Engine>, terms: Terms, turn: Turn) -> Res
         }
         useless += 1;
     }
+}
+
+/// Whether work can still begin under a new lease of a session (L-109).
+fn admits_work(session: &Session) -> bool {
+    !session.work_cancelled.happened()
 }
 
 /// Whether a request was rejected only because it could not wait: the lease is held, or a new leader grants none yet.

@@ -69,13 +69,14 @@ impl LeaseClient {
     ///
     /// Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
     /// released or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the
-    /// tail of the line (L-101).
+    /// tail of the line (L-101). Once a stopping broker has made the client cancel its [work](Self::run), an acquire
+    /// waits for the next session.
     ///
     /// # Errors
     ///
     /// `lease.timeout` when the wait is over, or what a request has failed with.
     pub async fn acquire(&self, route: impl AsRef<str>, options: AcquireOptions) -> Result<Lease, Error> {
-        acquire_unless(self, route.as_ref(), options, pending()).await
+        acquire_unless(self, route.as_ref(), options, self.0.engine().clock().now(), pending()).await
     }
 
     /// Takes the lease unless it is held, by another owner or by this client. A lease that was dropped counts as held
@@ -99,6 +100,10 @@ impl LeaseClient {
     /// the lease is released anyway, with a warning. During a drain the work can still use the client. A close or drain
     /// that the work itself awaits does not wait for it, unless it runs in a spawned task.
     ///
+    /// When the broker stops in order, the client cancels the work as a drain does, with the reason `BrokerRestarted`
+    /// or `Disconnected`. It keeps its session until the work has ended, at most for the broker's grace period. Work
+    /// that has not started by then waits for a lease of the next session.
+    ///
     /// # Errors
     ///
     /// What the acquire or the work has failed with, else the loss of the lease (L-106). `conn.closed` if a shutdown
@@ -111,9 +116,17 @@ impl LeaseClient {
     ) -> Result<T, E> {
         let (route, engine, finish_work) = (route.as_ref(), self.0.engine(), options.finish_work);
         let scopes = engine.state::<Scopes>();
-        let lease = acquire_unless(self, route, options, scopes.cancelled.wait()).await?;
-        let scope = scopes.enter(lease.tenure(), finish_work);
-        let scope = scope.map_err(|error| error.named(operation::LEASE_ACQUIRE, route))?;
+        let began = engine.clock().now();
+        let (lease, scope) = loop {
+            let lease = acquire_unless(self, route, options.clone(), began, scopes.cancelled.wait()).await?;
+            let scope = scopes.enter(lease.tenure(), finish_work);
+            if let Some(scope) = scope.map_err(|error| error.named(operation::LEASE_ACQUIRE, route))? {
+                break (lease, scope);
+            }
+            // It was granted after a GOAWAY had cancelled the work in its session (L-109).
+            lease.tenure().release();
+            let _ = lease.tenure().freed.wait().await; // a failure is an event
+        };
         let lost = async { if finish_work { None } else { lease.ended().await } };
         let result = tokio::select! {
             biased;
@@ -183,11 +196,12 @@ impl LeaseClient {
     }
 }
 
-/// As [`LeaseClient::acquire`], but fails as on a closed client once `shutdown` is ready.
+/// As [`LeaseClient::acquire`], but fails as on a closed client once `shutdown` is ready. The wait counts from `began`.
 async fn acquire_unless(
     client: &LeaseClient,
     route: &str,
     options: AcquireOptions,
+    began: Duration,
     shutdown: impl Future<Output = ()>,
 ) -> Result<Lease, Error> {
     let AcquireOptions { ttl, wait, owner_id, auto_renew, .. } = options;
@@ -201,10 +215,10 @@ async fn acquire_unless(
             check_seconds("wait", wait, 0, u64::MAX)?;
             let key = Key { route: route.to_owned(), owner };
             let _acquiring = Arc::clone(&engine.state::<Leases>().acquiring);
-            let began = engine.clock().now();
+            let terms = Terms { key, ttl, wait, began, auto_renew };
             let granted = async {
-                let turn = Turn::take(engine, &key, wait).await?;
-                grant(engine, Terms { key, ttl, wait, began, auto_renew }, turn).await
+                let turn = Turn::take(engine, &terms).await?;
+                grant(engine, terms, turn).await
             };
             tokio::select! {
                 biased;

@@ -235,6 +235,9 @@ impl Lease {
     /// dropped. So the next holder cannot start during the last writes. A drain waits for that for the close timeout,
     /// and a close for a quarter of it; then a warning is logged. So release the handle before you close the client
     /// from its own work. Any other handle is released without waiting.
+    ///
+    /// When the broker stops in order, the client reports the loss too, and keeps its session for as long as a drain
+    /// would wait, at most for the broker's grace period. So release or drop the handle after any loss.
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
         Arc::clone(&self.0.held.tenure).watch()
     }
@@ -266,8 +269,8 @@ impl Lease {
     }
 
     /// Ends the lease. It has ended here at once, and the call waits for the answer of the broker; when it is given up,
-    /// the release goes on. A lease that is released or lost already needs nothing (L-107), unless a shutdown
-    /// [waits for its release](Self::ended).
+    /// the release goes on. A lease that is released or lost already needs nothing (L-107), unless a shutdown of the
+    /// client or the broker [waits for its release](Self::ended).
     ///
     /// # Errors
     ///

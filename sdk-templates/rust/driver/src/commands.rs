@@ -3,8 +3,8 @@ use std::sync::{Arc, Mutex};
 
 use fitzwire::testing::NAMED_SUBSCRIPTIONS;
 use fitzwire::{
-    AcquireOptions, CallOptions, Client, ClientStats, ConnectOptions, InventoryObserver, Lease, LeaseLostReason,
-    LeaseState, ListOptions, ObserveOptions, ServeOptions, SubscribeOptions,
+    AcquireOptions, CallOptions, Client, ClientStats, ConnectOptions, InventoryObserver, Lease, LeaseState,
+    ListOptions, ObserveOptions, ServeOptions, SubscribeOptions,
 };
 use serde_json::{Value, json};
 
@@ -280,16 +280,14 @@ pub fn finish_body(call: &Call) -> Outcome {
     Err(Failure::Mistake(format!("no body runs: {}", call.of)))
 }
 
-/// Keeps a lease and reports its loss. A shutdown then waits for its release.
+/// Keeps a lease and reports its loss. A shutdown or a GOAWAY then waits for its release.
 fn keep_lease(call: &Call, held: Lease) -> Value {
     let ended = held.ended();
     let events = call.clone();
     tokio::spawn(async move {
         if let Some(lost) = ended.await {
             events.emit("lease.lost", describe_error(&lost));
-            if lost.lease_lost() == Some(LeaseLostReason::ClientClosed)
-                && let Ok(Handle::Lease(held)) = events.handle(&events.name)
-            {
+            if let Ok(Handle::Lease(held)) = events.handle(&events.name) {
                 let _ = held.release().await;
             }
         }

@@ -199,11 +199,11 @@ impl Engine {
     }
 
     /// Replaces each session that ends. It returns only with the rejection of a fixed JWT that has expired.
-    /// After a GOAWAY, `leave` may finish what runs in the session, within the broker's grace period (W-67).
+    /// After a GOAWAY, `leave` gets the session, the reason and the grace period, which it must not exceed (W-67).
     pub async fn keep<F: Future<Output = ()>>(
         self: &Arc<Self>,
         mut session: Arc<Session>,
-        leave: fn(Arc<Session>) -> F,
+        leave: fn(Arc<Session>, Error, Duration) -> F,
     ) -> Error {
         let mut failures = 0;
         let mut previous_lifetime = String::new();
@@ -230,7 +230,11 @@ impl Engine {
     }
 
     /// Waits until a session has ended or was left, and returns why.
-    async fn stay<F: Future<Output = ()>>(&self, session: &Arc<Session>, leave: fn(Arc<Session>) -> F) -> Error {
+    async fn stay<F: Future<Output = ()>>(
+        &self,
+        session: &Arc<Session>,
+        leave: fn(Arc<Session>, Error, Duration) -> F,
+    ) -> Error {
         let Goaway { grace_ms, reason, .. } = tokio::select! {
             biased;
             reason = session.ended.wait() => return reason,
@@ -239,7 +243,7 @@ impl Engine {
         let text = format!("the broker is shutting down: {}", hide(reason, &lock(&self.tokens).last));
         let reason = failure(Code::ConnGoaway, text);
         self.set_status(ConnState::Draining, Some(reason.clone()));
-        self.clock().at_most(Duration::from_millis(grace_ms.into()), leave(Arc::clone(session))).await;
+        leave(Arc::clone(session), reason.clone(), Duration::from_millis(grace_ms.into())).await;
         self.retire_session();
         if session.is_over() { session.ended.wait().await } else { reason }
     }
@@ -411,9 +415,13 @@ impl Engine {
 
     /// Waits for a session for new calls.
     pub async fn next_session(&self) -> Arc<Session> {
+        self.next_session_where(|_| true).await
+    }
+
+    async fn next_session_where(&self, fits: fn(&Session) -> bool) -> Arc<Session> {
         let mut changes = self.current.subscribe();
         loop {
-            if let Some(session) = self.session() {
+            if let Some(session) = self.session().filter(|session| fits(session)) {
                 return session;
             }
             let _ = changes.changed().await; // the sender is here
@@ -432,8 +440,18 @@ impl Engine {
 
     /// Returns the session for new calls, or waits for one, at most for the request timeout behind that wait.
     pub async fn ready(self: &Arc<Self>, bytes: usize, wait: Duration) -> Result<Arc<Session>, Error> {
+        self.ready_where(bytes, wait, |_| true).await
+    }
+
+    /// As [`ready`](Self::ready), for a call that cannot use every session. It waits for the successor of an unfit one.
+    pub async fn ready_where(
+        self: &Arc<Self>,
+        bytes: usize,
+        wait: Duration,
+        fits: fn(&Session) -> bool,
+    ) -> Result<Arc<Session>, Error> {
         self.refused()?;
-        if let Some(session) = self.session() {
+        if let Some(session) = self.session().filter(|session| fits(session)) {
             return Ok(session);
         }
         let _place = self.enqueue(bytes)?;
@@ -441,7 +459,7 @@ impl Engine {
             tokio::select! {
                 biased;
                 reason = self.closed.wait() => Err(reason),
-                session = self.next_session() => Ok(session),
+                session = self.next_session_where(fits) => Ok(session),
             }
         };
         let late = || Err(failure(Code::RequestTimeout, "no session").but(Outcome::Rejected));

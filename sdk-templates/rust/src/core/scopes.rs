@@ -1,4 +1,5 @@
 //! The work of a client's holders, which a shutdown cancels before it releases their leases and held keys (L-108).
+//! A GOAWAY does the same to the work under the leases of its session (L-109).
 //!
 //! Such work is a scoped form, or the program's own once it has waited for a handle's loss. A cancelled tenure looks
 //! lost to its work, but is renewed until that work is gone. Otherwise the next holder would start while this one
@@ -13,6 +14,7 @@ use tokio::sync::Notify;
 
 use super::engine::Engine;
 use super::service::Service;
+use super::session::Session;
 use super::tenure::Tenure;
 use crate::base::clock::{Finally, Once};
 use crate::base::error::Error;
@@ -36,7 +38,7 @@ fn address(tenure: &Tenure) -> usize {
 /// Waits until the client has sent the messages that it holds in memory.
 pub(crate) type Flush = fn(&Engine) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 
-/// Which step of a shutdown cancels the work.
+/// Which step of a shutdown cancels the work. A GOAWAY follows the rules of a drain.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Shutdown {
     Drain,
@@ -60,7 +62,7 @@ struct Work {
     ending: Ending,
     /// How many calls of drain or close it is awaiting.
     shutdowns: usize,
-    /// A shutdown has waited for it in vain.
+    /// A shutdown or a GOAWAY has waited for it in vain.
     overdue: bool,
 }
 
@@ -79,7 +81,7 @@ impl Work {
 
 /// The running work of a client's holders.
 pub(crate) struct Scopes {
-    /// By the address of their tenure. A handle is added when a shutdown cancels it.
+    /// By the address of their tenure. A handle is added when a shutdown or a GOAWAY cancels it.
     running: Mutex<BTreeMap<usize, Work>>,
     /// The tenures whose loss the program has waited for, until they end. A loop around `select!` drops its wait for
     /// each write, so a pending wait is not required.
@@ -111,22 +113,35 @@ impl Scopes {
     }
 
     /// Begins the scope of a lease, unless a shutdown has cancelled the others. With `finishes` its work returns after
-    /// a cancellation, instead of being dropped.
-    pub fn enter(&self, lease: &Arc<Tenure>, finishes: bool) -> Result<Scope<'_>, Error> {
+    /// a cancellation, instead of being dropped. None: a GOAWAY has cancelled the work in the lease's session.
+    pub fn enter(&self, lease: &Arc<Tenure>, finishes: bool) -> Result<Option<Scope<'_>>, Error> {
         let mut running = lock(&self.running);
         if self.cancelled.happened() {
             // With the lock, or a shutdown in another thread could miss the work.
             return Err(lease.engine.close_reason());
         }
+        if lease.goaway_loss().is_some() {
+            return Ok(None);
+        }
         running.insert(address(lease), Work::new(lease, if finishes { Ending::Returns } else { Ending::Dropped }));
-        Ok(Scope { scopes: self, lease: Arc::clone(lease) })
+        Ok(Some(Scope { scopes: self, lease: Arc::clone(lease) }))
     }
 
-    /// Notes that the program waits for the loss of a tenure.
+    /// Notes that the program waits for the loss of a tenure. If a GOAWAY has cancelled the work in its session, the
+    /// loss is signalled at once, so that no work begins under it.
     pub fn watch(&self, tenure: &Arc<Tenure>) {
+        // With both locks, or a GOAWAY or the tenure's end in another thread could miss the entry.
+        let mut running = lock(&self.running);
         let mut watched = lock(&self.watched);
-        if !tenure.end.happened() {
-            watched.insert(address(tenure), Arc::clone(tenure)); // with the lock, or its end could miss the entry
+        if tenure.end.happened() {
+            return;
+        }
+        watched.insert(address(tenure), Arc::clone(tenure));
+        if tenure.goaway_loss().is_some() {
+            let work = running.entry(address(tenure)).or_insert_with(|| Work::new(tenure, Ending::Releases));
+            if work.is_awaited(Shutdown::Drain) {
+                tenure.cancel_for_goaway();
+            }
         }
     }
 
@@ -150,9 +165,7 @@ impl Scopes {
     pub fn cancel(&self, by: Shutdown, closed: &Error) {
         let mut running = lock(&self.running);
         self.cancelled.set(());
-        for tenure in lock(&self.watched).values().filter(|tenure| !tenure.end.happened()) {
-            running.entry(address(tenure)).or_insert_with(|| Work::new(tenure, Ending::Releases));
-        }
+        self.add_watched(&mut running, |_| true);
         for work in running.values().filter(|work| by == Shutdown::Close || work.is_awaited(by)) {
             work.tenure.cancel(closed.clone());
         }
@@ -161,14 +174,47 @@ impl Scopes {
         }
     }
 
-    /// Waits for the cancelled work during a drain. A handle gets less time than a scoped form, because a program may
-    /// never release one that it believes lost.
-    pub async fn wait_in_drain(&self, engine: &Engine) {
+    /// Gives the work under a session's leases its lost signal after a GOAWAY, and lets no more begin in that session.
+    /// The leases are still renewed.
+    pub fn cancel_session(&self, session: &Session, goaway: Error) {
+        let reason = session.lock().loss_reason(&goaway);
+        let mut running = lock(&self.running);
+        session.work_cancelled.set((reason, goaway)); // with the lock, so that a scope is either cancelled or rejected
+        self.add_watched(&mut running, |tenure| tenure.ends_with(session));
+        for work in running.values().filter(|work| work.is_awaited(Shutdown::Drain)) {
+            work.tenure.cancel_for_goaway();
+        }
+    }
+
+    /// Counts the chosen watched handles as running work.
+    fn add_watched(&self, running: &mut BTreeMap<usize, Work>, includes: impl Fn(&Tenure) -> bool) {
+        for tenure in lock(&self.watched).values().filter(|tenure| includes(tenure) && !tenure.end.happened()) {
+            running.entry(address(tenure)).or_insert_with(|| Work::new(tenure, Ending::Releases));
+        }
+    }
+
+    /// Logs each lease that is about to end with its session although its work still runs.
+    pub fn log_unfinished(&self, session: &Session) {
+        self.log_late(&session.engine, |work| work.tenure.ends_with(session) && work.shutdowns == 0);
+    }
+
+    fn log_late(&self, engine: &Engine, includes: impl Fn(&Work) -> bool) {
+        let is_late = |work: &&Work| includes(work) && !work.tenure.end.happened();
+        let late: Vec<_> = lock(&self.running).values().filter(is_late).map(|work| Arc::clone(&work.tenure)).collect();
+        for tenure in late {
+            lease_released_early(&engine.owner, &tenure.route);
+        }
+    }
+
+    /// Waits for the cancelled work of the chosen tenures, during a drain or after a GOAWAY. A handle gets less time
+    /// than a scoped form, because a program may never release one that it believes lost.
+    pub async fn wait_in_drain(&self, engine: &Engine, includes: impl Fn(&Tenure) -> bool) {
         let timeout = engine.options.close_timeout;
-        let is_handle = |work: &Work| work.ending == Ending::Releases;
+        let is_handle = |work: &Work| includes(&work.tenure) && work.ending == Ending::Releases;
+        let is_scoped = |work: &Work| includes(&work.tenure) && work.ending != Ending::Releases;
         tokio::join!(
             self.wait(engine, Shutdown::Drain, timeout, is_handle),
-            self.wait(engine, Shutdown::Drain, timeout.saturating_mul(DRAIN_HOLDER_FACTOR), |work| !is_handle(work)),
+            self.wait(engine, Shutdown::Drain, timeout.saturating_mul(DRAIN_HOLDER_FACTOR), is_scoped),
         );
     }
 
@@ -176,11 +222,7 @@ impl Scopes {
     /// released although its work still runs.
     pub async fn wait_in_close(&self, engine: &Engine) {
         self.wait(engine, Shutdown::Close, engine.options.handler_grace(), |_| true).await;
-        let is_late = |work: &&Work| work.overdue && !work.tenure.end.happened();
-        let late: Vec<_> = lock(&self.running).values().filter(is_late).map(|work| Arc::clone(&work.tenure)).collect();
-        for tenure in late {
-            lease_released_early(&engine.owner, &tenure.route);
-        }
+        self.log_late(engine, |work| work.overdue);
         self.waited.set(());
     }
 
@@ -228,8 +270,8 @@ impl Scopes {
         lock(&self.running).contains_key(&address(tenure))
     }
 
-    /// Releases a handle that a shutdown has cancelled, and waits as a scoped form does. It does nothing for any other
-    /// tenure: that of a scoped form is released when its work is gone.
+    /// Releases a handle that a shutdown or a GOAWAY has cancelled, and waits as a scoped form does. It does nothing
+    /// for any other tenure: that of a scoped form is released when its work is gone.
     pub async fn release_cancelled(&self, tenure: &Tenure) {
         if lock(&self.running).get(&address(tenure)).is_some_and(|work| work.ending == Ending::Releases) {
             tenure.release();
@@ -241,6 +283,9 @@ impl Scopes {
     /// Delays a holder that a drain has cancelled until the outboxes are empty. A program that selects between the
     /// two exits when either returns, and would lose those messages.
     pub async fn flushed(&self, engine: &Engine) {
+        if !self.cancelled.happened() {
+            return; // a GOAWAY has cancelled the holder, and the outboxes continue in the next session
+        }
         tokio::select! {
             biased;
             () = engine.closing.wait() => {}

@@ -1,9 +1,21 @@
-//! Releases the leases of a client that closes.
+//! Releases the leases of a client that closes or leaves its session.
+
+use std::time::Duration;
 
 use super::service::held;
 use crate::base::error::Error;
 use crate::core::scopes::Scopes;
 use crate::core::session::Session;
+
+/// Waits until the broker has answered the release of each lease whose cancelled work has ended (L-109).
+pub(crate) async fn await_releases(session: &Session) {
+    for lease in held(session) {
+        let is_released = lease.tenure.end.get().is_some_and(|end| end.release == Some(Duration::ZERO));
+        if is_released && lease.tenure.is_cancelled() {
+            let _ = lease.freed().await; // a failure is an event
+        }
+    }
+}
 
 /// Releases what a session holds: a lease without work at once, and any other when its cancelled work is gone or
 /// overdue (L-108). It takes at most half of the close timeout, and no longer than the leases would last.

@@ -16,9 +16,7 @@ use crate::core::engine::Engine;
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
 use crate::generated::bounds::SDK_LIST_PARALLEL_MAX;
-use crate::generated::errors::Code;
 use crate::generated::lease::LeaseChanged;
-use crate::generated::names::LeaseLostReason;
 use crate::generated::registry::domain;
 
 /// What the leases, listings and observers of a client share.
@@ -61,11 +59,7 @@ impl Service for Leases {
     }
 
     fn ended(&self, _: &Session, state: &mut State, reason: &Error) -> Then {
-        let why = match (reason.code() == Code::ConnClosed, state.broker_shuts_down()) {
-            (true, _) => LeaseLostReason::ClientClosed,
-            (_, true) => LeaseLostReason::BrokerRestarted,
-            _ => LeaseLostReason::Disconnected,
-        };
+        let why = state.loss_reason(reason);
         let (Holdings(leases), reason) = (state.locals.take(), reason.clone());
         vec![Box::new(move || {
             for lease in leases.into_values() {

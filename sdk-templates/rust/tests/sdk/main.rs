@@ -14,6 +14,7 @@ mod fitzd;
 mod flow_failures;
 mod flow_scope;
 mod flows;
+mod goaway;
 mod handlers;
 mod headers;
 mod hostile;

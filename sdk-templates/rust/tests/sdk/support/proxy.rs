@@ -10,6 +10,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
+pub const ENQUEUE_BATCH: u16 = 210;
 pub const SET_STEP: u16 = 235;
 pub const AWAIT_STEP: u16 = 236;
 pub const STEPS: u16 = 237;
@@ -47,6 +48,7 @@ impl Fault {
 struct State {
     seen: BTreeMap<u16, usize>,
     faults: Vec<(u16, Fault)>,
+    appended: Vec<u8>,
 }
 
 #[derive(Clone)]
@@ -86,6 +88,11 @@ impl Proxy {
     /// Makes one more request of a type fail.
     pub fn fail(&self, kind: u16, fault: Fault) {
         self.state.lock().unwrap().faults.push((kind, fault));
+    }
+
+    /// Adds records to the broker's next message.
+    pub fn append(&self, records: &[u8]) {
+        self.state.lock().unwrap().appended.extend(records);
     }
 
     /// Delays the requests of a type until the next call. Other requests pass them.
@@ -140,6 +147,7 @@ impl Proxy {
             for (kind, value) in split_records(&message, u64::MAX).unwrap() {
                 push_record(&mut changed, kind, self.take_reply(kind).as_deref().unwrap_or(value));
             }
+            changed.append(&mut self.state.lock().unwrap().appended);
             write(&mut to, &changed).await?;
         }
     }
