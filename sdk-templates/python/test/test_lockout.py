@@ -14,7 +14,7 @@ import pytest
 from faults import Faults, faulty
 from secured import LIFE, Secured, jwt
 
-from fitzwire import AuthError, Client, SubscriptionLost, Unauthorized, connect
+from fitzwire import AuthError, Client, ConnectionClosed, SubscriptionLost, Unauthorized, connect
 from fitzwire._gen.bounds import SDK_REFUSALS_MAX
 from fitzwire._gen.defaults import OUTAGE_LOG_AFTER, OUTAGE_LOG_INTERVAL, QUEUE_LOG_INTERVAL
 from fitzwire._gen.session import NEW_TOKEN
@@ -82,10 +82,17 @@ async def test_an_expired_fixed_jwt_closes_the_client_and_fails_all_that_waits(
         failing = asyncio.gather(*calls, return_exceptions=True)
         ending = asyncio.gather(*map(read_all, streams), return_exceptions=True)
         await attempt(faults)
-        assert [type(error) for error in await failing] == [AuthError] * len(calls)
+        errors = await failing
+        assert [type(error) for error in errors] == [AuthError] * 3 + [ConnectionClosed] * 4
+        for error in errors[3:]:
+            assert isinstance(error, ConnectionClosed) and isinstance(error.__cause__, AuthError)
+            assert "its JWT has expired" in str(error) and error.__cause__.text in str(error)
         assert [(type(one), type(one and one.__cause__)) for one in await ending] == [(SubscriptionLost, AuthError)] * 3
-        for later in worker.drain(), client.run_until_signal(), client.kv.get("kv://a/b/c", "key"):
+        for later in worker.drain(), client.run_until_signal():
             with pytest.raises(AuthError, match=r"auth\.rejected.*expired"):
+                await later
+        for later in client.kv.get("kv://a/b/c", "key"), client.rpc.serve("rpc://a/b/d", ignore):
+            with pytest.raises(ConnectionClosed, match="its JWT has expired"):
                 await later
         assert (client.status.state, type(client.status.reason), lease.state) == ("closed", AuthError, "lost")
         assert faults.clock.pending == 0 and token not in caplog.text
@@ -207,6 +214,18 @@ async def test_a_denied_notice_is_logged_and_fails_the_next_publish_to_its_route
             with pytest.raises(Unauthorized, match=r"notice\.publish"):
                 await client.notice.publish(DENIED, "")
         assert [(one.route, one.count) for one in await client.notice.flush()] == [(DENIED, 3)]
+
+
+@pytest.mark.asyncio
+async def test_the_next_record_counts_the_denied_notices_that_were_not_logged(
+    secured: Secured, caplog: pytest.LogCaptureFixture
+) -> None:
+    async with notifier(secured) as (client, faults):
+        await reject(client, *(f"{DENIED}{number}" for number in range(50)))
+        assert (len(logged(caplog, "fitz.notice")), faults.events["fitz.notice.rejected"].qsize()) == (1, 50)
+        faults.clock.freeze(QUEUE_LOG_INTERVAL)
+        await reject(client, DENIED)
+        assert "(49 more since the last record)" in caplog.text
 
 
 @pytest.mark.asyncio

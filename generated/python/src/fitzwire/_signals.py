@@ -8,10 +8,11 @@ import asyncio
 from typing import Final
 
 from ._base.clock import first
-from ._base.error import changed
+from ._base.error import FitzError, changed
 from ._base.logging import log
 from ._core.engine import Engine
 from ._core.holders import Holders
+from ._core.supervisor import Supervisor
 from ._queue.consumer import Consumers
 from ._queue.outbox_sender import Outboxes
 from ._rpc.calls import Rpc
@@ -25,6 +26,10 @@ class SignalDrain:
     """Drains a client at the first signal, and closes it at the second. It is made on the client's event loop."""
 
     def __init__(self, engine: Engine) -> None:
+        engine.check_process()
+        if engine.expired is not None:
+            engine.state(Supervisor).unobserved.clear()
+            raise changed(engine.expired)
         engine.check_open()
         self._engine = engine
         self._loop = asyncio.get_running_loop()
@@ -49,10 +54,19 @@ class SignalDrain:
             log.warning(text, busy, held, engine.status.state)
 
     async def run(self) -> None:
+        supervisor = self._engine.state(Supervisor)
+        with supervisor.draining():
+            error = await self._run()
+            supervisor.unobserved.clear()
+        if error is not None:
+            raise changed(error)
+
+    async def _run(self) -> FitzError | None:
+        """Returns the error that has ended the client, if any."""
         engine, failed = self._engine, self._engine.state(Consumers).failure
         if not (engine.state(Consumers).running or engine.state(Rpc).workers or failed.done()):
             log.warning("waiting for a signal, but no consumer or RPC worker is running")
-        with engine.state(Holders).excusing_caller():
+        with engine.state(Holders).excusing_caller(shuts_down=False):
             await first(engine.clock, None, self._requested, failed, engine.life)
         closed = None if self._requested.done() else engine.closed
         for consumer in list(engine.state(Consumers).running):
@@ -62,5 +76,4 @@ class SignalDrain:
             await drain(engine)
         finally:
             stop()
-        if (error := failed.result() if failed.done() else engine.expired or closed) is not None:
-            raise changed(error)
+        return failed.result() if failed.done() else engine.expired or closed

@@ -11,6 +11,7 @@ from ._base.failures import failure
 from ._core.engine import Engine
 from ._core.holders import ENCLOSING, Holders
 from ._core.session import Session
+from ._core.supervisor import Supervisor
 from ._gen.defaults import DRAIN_HOLDER_FACTOR
 from ._kv.held import Holds
 from ._lease.handle import Leases
@@ -22,7 +23,7 @@ from ._rpc.calls import Rpc
 from ._transfer.link import Link
 
 
-async def leave(engine: Engine, session: Session, late: Seconds) -> None:
+async def leave(engine: Engine, session: Session, goaway: FitzError, late: Seconds) -> None:
     """Finishes the work in flight of a session that the broker will close, at most until an instant (W-67).
 
     Queue handlers are not waited for: their reservations are stored, and resume in the next session.
@@ -34,6 +35,9 @@ async def leave(engine: Engine, session: Session, late: Seconds) -> None:
         consumer.leave()
     for worker in list(rpc.workers):  # first: handlers may need the session
         await worker.idle(late, session.ended)
+    blocks_late = min(late, engine.clock.now() + drain_time(engine))
+    await engine.state(Holders).part(session, goaway, blocks_late)  # next: their last writes need the session (L-109)
+    await engine.state(Leases).await_releases(session, blocks_late)
     await consumers.await_replies(session, late)
     engine.retire(session)
     if session.over is None:
@@ -77,7 +81,7 @@ async def drain(engine: Engine, limited: bool = False) -> None:
     limited says that the caller cancels it at a time limit, until which the blocks of leases and keys may run.
     """
     engine.check_process()
-    with engine.state(Holders).excusing_caller():
+    with engine.state(Holders).excusing_caller(), engine.state(Supervisor).draining():
         try:
             await finish_work(engine, limited)
         finally:
@@ -142,7 +146,8 @@ async def close(engine: Engine) -> None:
     end = clock.now() + cleanup_time(engine)
     for worker in list(engine.state(Rpc).workers):  # the handlers are cancelled and clean up
         await first(clock, end - clock.now(), worker.drain())
-    engine.set_status("closed", reason=closed)
+    engine.set_status("closed", reason=engine.expired or closed)
+    engine.state(Supervisor).interrupt()
 
 
 async def finish_interrupted(engine: Engine, session: Session, closed: FitzError) -> None:
@@ -166,7 +171,11 @@ def reject_new_work(engine: Engine) -> FitzError:
     for close_observer in list(engine.state(Observers).closers):
         close_observer()
     for worker in list(engine.state(Rpc).workers):
+        if engine.expired is not None:
+            worker.lock_out(engine.expired)
         worker.close()
     for consumer in list(engine.state(Consumers).running):
+        if engine.expired is not None:
+            consumer.lock_out(engine.expired)
         consumer.close(closed)
     return closed

@@ -186,7 +186,7 @@ class Hold(Tenure[FitzError]):
         self._holds.held.discard(self)
 
     def _lost_to_close(self, closed: FitzError) -> FitzError:
-        return self.claim.lost("the client was closed", closed)
+        return self.claim.lost("the client was closed", self.engine.expired or closed)
 
     def release(self) -> asyncio.Task[bool] | None:
         return self._holds.free(self.claim) if self._end(self.dismissed) else None
@@ -247,7 +247,7 @@ class HeldKey(TenureHandle[FitzError]):
             if hold.dismissed is not None:
                 raise hold.ending()
             if releasing.cancelled():  # with the client's other background work
-                raise failure("conn.closed", "the client was closed", outcome="unknown")
+                raise changed(engine.closed or failure("conn.closed", "the client was closed"), outcome="unknown")
             if not releasing.result():
                 raise own_refusal("kv.hold_lost", f"{hold.noun}: it had expired, or another client had written it")
 

@@ -82,7 +82,7 @@ class View:
             changes = await engine.persist(KV_VIEW, route, self.reload if reply.reset else lambda: self._apply(reply))
         except FitzError as error:
             if is_closed(error):
-                raise subscription_lost(route, "client_closed", 0, error) from error
+                raise subscription_lost(route, "client_closed", 0) from engine.expired or error
             raise
         self._cursor = b"" if changes is None else reply.cursor
         return changes

@@ -65,6 +65,13 @@ def lost_by(error: object) -> LeaseLostReason | None:
             return None
 
 
+def lost_with(session: Session, reason: FitzError) -> LeaseLostReason:
+    """Returns how the leases of a session are lost when it ends for a reason."""
+    if reason.code == "conn.closed":
+        return "client_closed"
+    return "broker_restarted" if session.shut_down else "disconnected"
+
+
 class Leases(Service):
     """The leases that a client holds or asks for."""
 
@@ -80,9 +87,8 @@ class Leases(Service):
         return [lease for lease in self.held if lease.session is session]
 
     def ended(self, session: Session, reason: FitzError) -> None:
-        why: LeaseLostReason = "broker_restarted" if session.shut_down else "disconnected"
         for lease in self.held_in(session):
-            lease.lose("client_closed" if code_of(reason) == "conn.closed" else why, reason)
+            lease.lose(lost_with(session, reason), reason)
 
     def close(self, closed: FitzError) -> None:
         """Starts to release the leases of a closing client, except those of running blocks."""
@@ -145,6 +151,9 @@ class Held(Tenure[LeaseLost]):
     def _lost_to_close(self, closed: FitzError) -> LeaseLost:
         return lease_lost(self.key.route, "client_closed", closed)
 
+    def lost_to_goaway(self, session: Session, goaway: FitzError) -> LeaseLost | None:
+        return lease_lost(self.key.route, lost_with(session, goaway), goaway) if session is self.session else None
+
     def release(self) -> asyncio.Task[None] | None:
         if not self._end(self.dismissed):
             return None
@@ -172,7 +181,8 @@ class Lease(TenureHandle[LeaseLost]):
     As a context manager it is released at the end of the block. When the lease is lost, the block is cancelled and
     LeaseLost raised in its place; with `on_lost="signal"` the block goes on and LeaseLost is raised at its end.
     A client that closes or drains signals the loss in the same way, but keeps the lease until the block has ended: see
-    `Client.aclose`.
+    `Client.aclose`. So does a client whose broker shuts down in order. The block can then still use the client, and has
+    four times the close timeout, at most the broker's grace period.
     """
 
     def __init__(self, held: Held, on_lost: OnLost) -> None:

@@ -228,7 +228,8 @@ class Outcomes:
 
     def abandon(self) -> None:
         """Fails the outcomes that a closed client can no longer deliver."""
-        self._fail(list(self.unanswered), failure("conn.closed", "the client was closed", outcome="unknown"))
+        closed = self._engine.closed or failure("conn.closed", "the client was closed")
+        self._fail(list(self.unanswered), changed(closed, outcome="unknown"))
 
     def _fail(self, outcomes: list[Outcome], error: FitzError) -> None:
         errors: dict[str, FitzError] = {}

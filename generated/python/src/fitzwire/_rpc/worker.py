@@ -13,6 +13,7 @@ from .._base.failures import failure, invalid, named
 from .._base.telemetry import FitzEvent
 from .._core.engine import Engine
 from .._core.session import Session
+from .._core.supervisor import Supervised
 from .._gen.bounds import RPC_CANCEL_GRACE_MS
 from .._gen.defaults import GAP_BACKOFF
 from .._gen.names import OperationName
@@ -32,6 +33,7 @@ class Worker:
         self.pattern = pattern
         self.concurrency = concurrency
         self.enlistments: set[Enlistment] = set()
+        self.supervised: Supervised = Supervised(engine)
         self._engine = engine
         self._handler = handler
         self._attachments = attachments
@@ -54,7 +56,7 @@ class Worker:
             if self._serving:
                 await self._register(session)
             if not self._serving:
-                raise changed(engine.expired or failure("conn.closed", "the client was closed"))
+                raise changed(engine.closed or failure("conn.closed", "the client was closed"))
         except BaseException:
             self.close()
             raise
@@ -140,6 +142,11 @@ class Worker:
         self._withdraw()
         self.settle()
         return self._drained
+
+    def lock_out(self, rejection: FitzError) -> None:
+        """Notes that an expired JWT ends a worker that still serves (A-05)."""
+        if self._serving and self._keeping is not None:  # otherwise `start` fails
+            self.supervised.fail(named(SERVE, self.pattern, rejection))
 
     def close(self) -> None:
         self.drain()

@@ -138,8 +138,10 @@ class Client(GeneratedDomains):
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, *details: object) -> None:
         self.close()
+        if not any(details):
+            Background.current().end(self._connection.raise_unobserved)
 
 
 @dataclass(kw_only=True, eq=False)

@@ -11,8 +11,9 @@ from typing import Any, Generic, TypeVar
 from .._base.clock import Scope
 from .._base.failures import failure
 from .._base.threads import in_thread
-from .._client import Client, connect
+from .._client import Client, connect, engine_of
 from .._core.options import Options, TokenSource
+from .._core.supervisor import Supervisor
 from ._items import Items
 from ._loop import Background, Undo
 
@@ -81,6 +82,12 @@ class Connection:
             await close(client)
             if client.status.state == "closed":  # a signal handler may leave the close's end to the exit
                 Background.current().clients.discard(client)
+
+    async def raise_unobserved(self) -> None:
+        """Raises the error of a worker that has stopped without the program's knowledge."""
+        self._adopt()
+        if self._client is not None:
+            engine_of(self._client).state(Supervisor).raise_unobserved()
 
     def __del__(self) -> None:
         if self._client is not None and not self._closed and self._loop is not None and self._loop.alive:

@@ -12,6 +12,7 @@ from .._base.error import LeaseLost
 from .._base.inherited import listing_inherited
 from .._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
 from .._gen.lease_blocking import BlockingLeaseMethods
+from .._lease.client import for_block
 from .._lease.list import Cursor, LeaseChange, LeaseEntry, Page
 from .._lease.observer import ObserveOptions
 from ._connection import Connection
@@ -26,6 +27,9 @@ class Lease(TenureHandle[fitzwire.Lease, LeaseLost]):
 
     A `with` block releases it at the end. A thread cannot be cancelled, so the block keeps running if the lease is
     lost, and LeaseLost is raised at its end. Check `state` between steps, and pass on the fencing token.
+
+    When the broker shuts down in order, `state` becomes "lost" first, and the lease is kept until the block has ended:
+    for four times the close timeout, at most for the broker's grace period.
     """
 
     @property
@@ -95,8 +99,10 @@ class LeaseClient(BlockingLeaseMethods):
         Use the result in a `with`. Without auto_renew the lease expires after its ttl unless you call `extend`.
         """
         inner = self._connection.run(
-            lambda client: client.lease.acquire(
-                route, ttl=ttl, wait=wait, owner_id=owner_id, auto_renew=auto_renew, on_lost="signal"
+            lambda client: for_block(
+                client.lease.acquire(
+                    route, ttl=ttl, wait=wait, owner_id=owner_id, auto_renew=auto_renew, on_lost="signal"
+                )
             ),
             undo=release,
         )

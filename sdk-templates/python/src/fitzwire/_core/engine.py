@@ -94,7 +94,7 @@ class Engine:
         *,
         services: Sequence[type[Service]],
         barrier: Barrier,
-        leave: Callable[[Engine, Session, Seconds], Awaitable[None]],
+        leave: Callable[[Engine, Session, FitzError, Seconds], Awaitable[None]],
         close: Callable[[Engine], Coroutine[Any, Any, None]],
     ) -> None:
         """leave finishes the work of a session after GOAWAY, until an instant. close ends the client."""
@@ -198,7 +198,8 @@ class Engine:
             try:
                 session = await self._redial(outage, reason, failures)
             except FitzError as error:
-                self.expired, self.closed = error, self.closed or error
+                text = f"the client is closed because its JWT has expired: {error.text}"
+                self.expired, self.closed = error, self.closed or failure("conn.closed", text, error)
                 self.close()
                 return
             failures += 1
@@ -213,7 +214,7 @@ class Engine:
         """Leaves a session that the broker will close, within its grace period (W-67)."""
         reason = failure("conn.goaway", f"the broker is shutting down: {hide(goaway.reason, self._token)}")
         self.set_status("draining", reason=reason)
-        await self._leave(self, session, self.clock.now() + goaway.grace_ms / 1000)
+        await self._leave(self, session, reason, self.clock.now() + goaway.grace_ms / 1000)
         return session.over or reason
 
     def _use(self, session: Session, outage: Outage) -> None:
@@ -388,9 +389,14 @@ class Engine:
         if self.latest is not None:
             self.latest.require_all(capability)
 
-    async def ready(self, size: int = 0, wait: Seconds = 0, limit: Seconds = inf) -> Session:
-        """Returns the session for new calls, or waits for one: for wait plus the request timeout, up to the limit."""
-        if (session := self.usable) is not None:
+    async def ready(
+        self, size: int = 0, wait: Seconds = 0, limit: Seconds = inf, unfit: Callable[[Session], bool] | None = None
+    ) -> Session:
+        """Returns the session for new calls, or waits for one: for wait plus the request timeout, up to the limit.
+
+        It waits for the successor of a session that is unfit for the call.
+        """
+        if (session := self.usable) is not None and not (unfit and unfit(session)):
             return session
         leave = self.enqueue(size)
         late = self.clock.now() + min(wait + self.request_timeout, limit)
@@ -398,7 +404,7 @@ class Engine:
             while True:
                 if self.closed is not None:
                     raise changed(self.closed)
-                if (session := self.current) is not None:
+                if (session := self.current) is not None and not (unfit and unfit(session)):
                     return session
                 if self.clock.reached(late):
                     raise failure("request.timeout", "no session", outcome="rejected")

@@ -1,12 +1,16 @@
-"""Keeps a lease or a held key through a shutdown until its `with` block has ended, or two would lead (L-108)."""
+"""Keeps a lease or a held key through a shutdown until its `with` block has ended, or two would lead (L-108).
+
+A GOAWAY does the same to the blocks of leases (L-109).
+"""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, Final
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from .._base.clock import Bell, Seconds, first
 from .._base.error import FitzError
@@ -15,7 +19,10 @@ from .service import Service
 
 if TYPE_CHECKING:
     from .engine import Engine
+    from .session import Session
     from .tenure import Tenure
+
+E = TypeVar("E", bound=FitzError)
 
 ENCLOSING: Final = ContextVar[tuple["Tenure[Any]", ...]]("fitzwire.enclosing", default=())
 """The tenures whose blocks the running code is in, or has been started from."""
@@ -26,6 +33,14 @@ def note_enclosing(tenure: Tenure[Any]) -> None:
     ENCLOSING.set(tuple(one for one in (*ENCLOSING.get(), tenure) if one.state == "held"))
 
 
+@dataclass(frozen=True, slots=True, eq=False)
+class Waiter:
+    """A call in a block that waits for the client's shutdown."""
+
+    shuts_down: bool
+    """False while it only waits for a signal."""
+
+
 class Holders(Service):
     """The leases and keys of one client that are held for a running block."""
 
@@ -33,7 +48,8 @@ class Holders(Service):
         super().__init__(engine)
         self.closed: FitzError | None = None
         """Why no block begins any more."""
-        self._calls: dict[Tenure[Any], set[object]] = {}  # with the block's calls that wait for the shutdown
+        self._calls: dict[Tenure[Any], set[Waiter]] = {}  # with the block's calls that wait for the shutdown
+        self._parted: tuple[Session, FitzError] | None = None  # the latest one whose blocks a GOAWAY has ended, and why
         self._changed = Bell()
         self._interrupted: set[Tenure[Any]] = set()  # whose blocks stand still until a signal handler returns
         self._resumed_time: Seconds = 0
@@ -51,9 +67,9 @@ class Holders(Service):
             self._changed.ring()
 
     @contextmanager
-    def excusing_caller(self) -> Generator[None]:
+    def excusing_caller(self, shuts_down: bool = True) -> Generator[None]:
         """Runs a call that waits for the shutdown, which in turn must not wait for the blocks around that call."""
-        call, own = object(), [self._calls[one] for one in ENCLOSING.get() if one in self._calls]
+        call, own = Waiter(shuts_down), [self._calls[one] for one in ENCLOSING.get() if one in self._calls]
         for calls in own:
             calls.add(call)
         self._changed.ring()
@@ -103,19 +119,51 @@ class Holders(Service):
 
     async def wait(self, late: Seconds | None) -> None:
         """Waits until the blocks have ended, at most until an instant."""
+        await self._wait_for(self._awaited, late)
+
+    async def _wait_for(self, running: Callable[[], list[Tenure[Any]]], late: Seconds | None) -> None:
         clock = self.engine.clock
-        while self._awaited() and (late is None or not clock.reached(late)):
+        while running() and (late is None or not clock.reached(late)):
             await first(clock, None if late is None else late - clock.now(), self._changed.next)
 
     def release_overdue(self, closed: FitzError) -> None:
         """Releases under the blocks that have not ended in time."""
         for tenure in self._awaited():
             tenure.dismiss(closed)
-            tenure.release()
-            text = "%s of %r is released while its block still runs: the time for the shutdown is up"
-            log.warning(text, tenure.noun, tenure.route)
+            release_running(tenure)
+
+    def has_parted(self, session: Session) -> bool:
+        """Whether a GOAWAY has ended the blocks under a session's leases, so that no more begin."""
+        return self._parted is not None and self._parted[0] is session
+
+    def lost_to_goaway(self, tenure: Tenure[E]) -> E | None:
+        """Returns the loss that a GOAWAY is about to cause to a tenure, if any."""
+        return None if self._parted is None else tenure.lost_to_goaway(*self._parted)
+
+    def _parting(self) -> list[Tenure[Any]]:
+        """Returns the leases whose blocks a GOAWAY waits for. One that shuts the client down is left to do so."""
+        return [
+            tenure
+            for tenure, calls in self._calls.items()
+            if not any(call.shuts_down for call in calls) and self.lost_to_goaway(tenure) is not None
+        ]
+
+    async def part(self, session: Session, goaway: FitzError, late: Seconds) -> None:
+        """Tells the blocks under a session's leases to end, and releases under those that still run at an instant."""
+        self._parted = session, goaway
+        for tenure in self._parting():
+            tenure.signal_loss(self.lost_to_goaway(tenure))
+        await self._wait_for(self._parting, late)
+        for tenure in self._parting():
+            release_running(tenure)
 
     def release_rest(self) -> None:
         """Releases under the blocks that are closing the client."""
         for tenure in [one for one in self._calls if one not in self._interrupted]:
             tenure.release()
+
+
+def release_running(tenure: Tenure[Any]) -> None:
+    tenure.release()
+    text = "%s of %r is released while its block still runs: the time for the shutdown is up"
+    log.warning(text, tenure.noun, tenure.route)

@@ -205,7 +205,9 @@ class Keeper(Generic[T]):
                     return self.items.end(error)
 
     def _client_closed(self, _: object) -> None:
-        self.items.end(subscription_lost(self._pattern, "client_closed", 0, self._engine.closed))
+        self.items.end(
+            subscription_lost(self._pattern, "client_closed", 0, self._engine.expired or self._engine.closed)
+        )
 
     def _stop(self, _: object) -> None:
         self._engine.life.remove_done_callback(self._client_closed)

@@ -19,6 +19,7 @@ from .holders import Holders, note_enclosing
 
 if TYPE_CHECKING:
     from .engine import Engine
+    from .session import Session
 
 E = TypeVar("E", bound=FitzError)
 
@@ -48,7 +49,7 @@ class Tenure(ABC, Generic[E]):
         self.over: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when it has ended."""
         self.dismissed: E | None = None
-        """The loss that a shutdown has announced to the program. The tenure is renewed until it is released."""
+        """The loss that a shutdown or a GOAWAY has announced. The tenure is renewed until it is released."""
         self.signalled: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when it has ended or was dismissed."""
         self.interrupt: Callable[[E], None] | None = None
@@ -83,14 +84,22 @@ class Tenure(ABC, Generic[E]):
     def release(self) -> asyncio.Task[Any] | None:
         """Ends the tenure, as lost if it was dismissed, and starts to free it. Returns None if it had ended."""
 
+    def lost_to_goaway(self, session: Session, goaway: FitzError) -> E | None:
+        """Returns the loss that a session's GOAWAY causes, or None if the tenure outlasts that session."""
+        return None
+
     def dismiss(self, closed: FitzError) -> None:
-        """Signals the loss that a shutdown is about to cause, once."""
+        """Signals the loss that a shutdown is about to cause."""
+        self.signal_loss(self._lost_to_close(closed))
+
+    def signal_loss(self, loss: E) -> None:
+        """Signals a loss ahead of time, once."""
         if self.signalled.done():
             return
-        self.dismissed = self._lost_to_close(closed)
+        self.dismissed = loss
         self.signalled.set_result(None)
         if self.interrupt is not None:
-            self.interrupt(changed(self.dismissed))
+            self.interrupt(changed(loss))
 
     def _renewed(self, sent: Seconds, ttl: Seconds) -> None:
         """Sets the times after a request of that instant has succeeded."""
@@ -267,6 +276,10 @@ class TenureHandle(ABC, Generic[E]):
         if holders.closed is not None:
             tenure.release()
             raise changed(holders.closed)
+        if (loss := holders.lost_to_goaway(tenure)) is not None:
+            tenure.signal_loss(loss)
+            tenure.release()
+            raise tenure.ending()
         if self._on_lost == "cancel":
             tenure.over.add_done_callback(end)
             # At once: a close also cancels the handler around the block, whose cleanup a later cancellation would end.

@@ -9,6 +9,7 @@ from .._base.error import FitzError, changed
 from .._base.expiry import expiry
 from .._base.failures import is_unsent, own_refusal
 from .._base.telemetry import FitzEvent
+from .._core.holders import Holders
 from .._gen.bounds import LEASE_WAIT_SECS_MAX
 from .._gen.defaults import RETRY_BACKOFF
 from .._gen.lease import LEASE_ACQUIRE, LeaseAcquireReply, LeaseAcquireRequest, LeaseGrantKind
@@ -30,6 +31,8 @@ class Terms:
     began: Seconds
     """When the wait began."""
     auto_renew: bool
+    scoped: bool
+    """Whether a block is to run under the lease."""
 
 
 async def grant(engine: Engine, terms: Terms) -> Held:
@@ -39,11 +42,12 @@ async def grant(engine: Engine, terms: Terms) -> Held:
     line (L-101).
     """
     clock, key = engine.clock, terms.key
+    has_parted = engine.state(Holders).has_parted
     left = terms.wait
     useless = 0
     while True:
         # However long the broker is away (L-101).
-        session = await engine.ready(wait=max(terms.wait - (clock.now() - terms.began), 0))
+        session = await engine.ready(wait=max(terms.wait - (clock.now() - terms.began), 0), unfit=has_parted)
         left = max(min(left, terms.wait - int(clock.now() - terms.began + TICK)), 0)
         turn = min(left, LEASE_WAIT_SECS_MAX)
         sent = clock.now()
@@ -63,7 +67,8 @@ async def grant(engine: Engine, terms: Terms) -> Held:
             raise
         token = reply.fencing_token
         problem: FitzError | None = None
-        if line:  # the moment of the grant is not known, so that it is confirmed before it is relied on (L-95)
+        # The moment of a queued grant is not known, so that it is confirmed before it is relied on (L-95).
+        if line and not has_parted(session):
             sent = clock.now()
             try:
                 token = await renew(session, key, token, terms.ttl)
@@ -72,6 +77,9 @@ async def grant(engine: Engine, terms: Terms) -> Held:
             except BaseException:
                 engine.spawn(release(session, key, token))
                 raise
+        if has_parted(session) and (line or terms.scoped):  # its work could not begin any more (L-109)
+            await asyncio.wait([engine.spawn(release(session, key, token))])
+            continue
         # "Already held" means that the broker does not know yet that a lease has ended or that an acquire was given up.
         # That makes no handle, so that no two of them have one fencing token (L-100).
         if problem is None and reply.kind == LeaseGrantKind.ACQUIRED and not clock.reached(expiry(sent, terms.ttl)):

@@ -1,7 +1,8 @@
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable
 from datetime import timedelta
-from typing import Unpack
+from typing import Unpack, cast
 
 from .._base.clock import Seconds
 from .._base.error import FitzError
@@ -21,6 +22,27 @@ from .keys import LeaseKey
 from .list import Cursor, LeasePages, Pager
 from .observer import InventoryObserver, ObserveOptions
 from .subscription import Subscription, feed
+
+
+class Acquiring(Opening[Lease]):
+    """An acquire that knows whether it is for a block, which cannot begin in a session that is being left (L-109)."""
+
+    def __init__(self, acquire: Callable[[bool], Awaitable[Lease]]) -> None:
+        self.scoped: bool = False
+        super().__init__(self._acquire(acquire))
+
+    async def _acquire(self, acquire: Callable[[bool], Awaitable[Lease]]) -> Lease:
+        return await acquire(self.scoped)
+
+    async def __aenter__(self) -> Lease:
+        self.scoped = True
+        return await super().__aenter__()
+
+
+def for_block(acquiring: Opening[Lease]) -> Opening[Lease]:
+    """Marks an acquire whose block is entered in a later step."""
+    cast(Acquiring, acquiring).scoped = True
+    return acquiring
 
 
 @listing_inherited
@@ -49,7 +71,7 @@ class LeaseClient(LeaseMethods):
         """
         wait = ACQUIRE_WAIT if wait is None else wait
         on_lost = "cancel" if on_lost is None else on_lost
-        return Opening(self._acquire(route, ttl, wait, owner_id, auto_renew, on_lost))
+        return Acquiring(lambda scoped: self._acquire(route, ttl, wait, owner_id, auto_renew, on_lost, scoped))
 
     async def try_acquire(
         self,
@@ -63,7 +85,7 @@ class LeaseClient(LeaseMethods):
         """Takes the lease unless it is held, by another owner or by this client."""
         on_lost = "cancel" if on_lost is None else on_lost
         try:
-            return await self._acquire(route, ttl, 0, owner_id, auto_renew, on_lost)
+            return await self._acquire(route, ttl, 0, owner_id, auto_renew, on_lost, scoped=False)
         except FitzError as error:
             if error.code == "lease.held":
                 return None
@@ -103,14 +125,21 @@ class LeaseClient(LeaseMethods):
         owner_id: str | None,
         auto_renew: bool,
         on_lost: OnLost,
+        scoped: bool,
     ) -> Lease:
         with naming(LEASE_ACQUIRE, route):
             check_on_lost(on_lost)
-        taking = self._take(route, ttl, wait, owner_id, auto_renew)
+        taking = self._take(route, ttl, wait, owner_id, auto_renew, scoped)
         return Lease(await self._engine.operation(LEASE_ACQUIRE, route, taking), on_lost)
 
     async def _take(
-        self, route: str, ttl: Seconds | timedelta, wait: Seconds | timedelta, owner_id: str | None, auto_renew: bool
+        self,
+        route: str,
+        ttl: Seconds | timedelta,
+        wait: Seconds | timedelta,
+        owner_id: str | None,
+        auto_renew: bool,
+        scoped: bool,
     ) -> Held:
         engine = self._engine
         engine.check_process()
@@ -123,7 +152,9 @@ class LeaseClient(LeaseMethods):
             began = engine.clock.now()
             await leases.keys.enter(key, whole_wait)
             try:
-                terms = Terms(key=key, ttl=whole_ttl, wait=whole_wait, began=began, auto_renew=auto_renew)
+                terms = Terms(
+                    key=key, ttl=whole_ttl, wait=whole_wait, began=began, auto_renew=auto_renew, scoped=scoped
+                )
                 return await grant(engine, terms)
             except BaseException:
                 leases.keys.leave(key)

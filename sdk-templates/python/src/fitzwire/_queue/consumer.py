@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from contextvars import copy_context
 from dataclasses import dataclass, replace
 from math import ceil, inf
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 from .._base.clock import Alarm, Seconds, first, sleep
 from .._base.error import FitzError
@@ -20,6 +20,7 @@ from .._core.options import check_number
 from .._core.reporter import Reporter
 from .._core.service import Service
 from .._core.session import Session, decode
+from .._core.supervisor import Supervised
 from .._gen.bounds import (
     QUEUE_BATCH_MAX,
     QUEUE_RESERVATIONS_PER_SESSION_MAX,
@@ -86,6 +87,7 @@ class Consumer:
         self.reservation: int = terms.reservation
         """Grows after a stall."""
         self.reporter: Reporter = Reporter(engine)
+        self.supervised: Supervised = Supervised(engine)
         self.overdue: Overdue = Overdue(self)
         self.alarm: Alarm = Alarm(engine.clock, self._tick)
         self.outcomes: Outcomes = Outcomes(engine, self.reporter, self._progressed, gather=terms.prefetch > 0)
@@ -360,6 +362,13 @@ class Consumer:
             failure.set_result(error)
         self.drain(error)
         self._progressed()
+        self.supervised.fail(error)
+
+    def lock_out(self, rejection: FitzError) -> None:
+        """Stops a consumer that still serves with the rejection of an expired JWT (A-05)."""
+        if self._serving:
+            self.drain(rejection)
+            self.supervised.fail(named("queue.receive", self.terms.selector, rejection))
 
     def close(self, reason: FitzError | None = None) -> None:
         self.drain(reason)
@@ -442,6 +451,9 @@ class QueueConsumer:
     """Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed.
 
     The end of `async with` drains it, and closes it when that is cancelled.
+
+    If it stops with an error while nobody is in `wait`, `drain` or `run_until_signal`, its block is cancelled and
+    raises that error. A block in a generator, such as a web server's lifespan, keeps running and raises it at its end.
     """
 
     def __init__(self, consumer: Consumer) -> None:
@@ -453,7 +465,8 @@ class QueueConsumer:
         It raises `conn.closed` when the client was closed, `auth.rejected` when an expired JWT has closed it, or the
         error that has stopped the consumer.
         """
-        await self._consumer.wait()
+        with self._consumer.supervised.waiting():
+            await self._consumer.wait()
 
     def resize(self, concurrency: int) -> None:
         """Changes how many handlers run at a time, from 0 to 65,536. With 0 it reserves no more messages.
@@ -468,7 +481,8 @@ class QueueConsumer:
         Prefetched messages are released. When this is cancelled, the handlers go on until `aclose`.
         """
         self._consumer.drain()
-        await self.wait()
+        with self._consumer.supervised.draining():
+            await self._consumer.wait()
 
     async def aclose(self) -> None:
         """Ends the consumer at once: its handlers are cancelled, and their messages are released.
@@ -476,12 +490,15 @@ class QueueConsumer:
         It uses no attempt, and does not wait for the handlers.
         """
         self._consumer.close()
+        self._consumer.supervised.mark_observed()
 
     async def __aenter__(self) -> QueueConsumer:
+        await self._consumer.supervised.__aenter__()
         return self
 
-    async def __aexit__(self, *_: object) -> None:
+    async def __aexit__(self, *details: Any) -> None:
         try:
+            await self._consumer.supervised.__aexit__(*details)
             await self.drain()
         finally:
             self._consumer.close()

@@ -3,6 +3,7 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, Mapping
 from datetime import timedelta
 from math import inf
+from typing import Any
 
 from .._base.awaiting import check_async
 from .._base.clock import Seconds
@@ -109,6 +110,9 @@ class RpcWorker:
     """Serves the calls of a pattern, in every session of its client, until it is drained or closed.
 
     The end of `async with` drains it, and closes it when that is cancelled.
+
+    If an expired JWT closes the client while nobody is in `drain` or `run_until_signal`, the block is cancelled and
+    raises AuthError. A block in a generator, such as a web server's lifespan, keeps running and raises it at its end.
     """
 
     def __init__(self, worker: Worker) -> None:
@@ -122,7 +126,8 @@ class RpcWorker:
         When this is cancelled, the handlers go on until `aclose`. It raises `auth.rejected` if an expired JWT has
         closed the client.
         """
-        await self._worker.finish()
+        with self._worker.supervised.draining():
+            await self._worker.finish()
 
     async def aclose(self) -> None:
         """Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`.
@@ -130,12 +135,15 @@ class RpcWorker:
         It does not wait for the handlers.
         """
         self._worker.close()
+        self._worker.supervised.mark_observed()
 
     async def __aenter__(self) -> RpcWorker:
+        await self._worker.supervised.__aenter__()
         return self
 
-    async def __aexit__(self, *_: object) -> None:
+    async def __aexit__(self, *details: Any) -> None:
         try:
+            await self._worker.supervised.__aexit__(*details)
             await self.drain()
         finally:
             self._worker.close()

@@ -264,7 +264,7 @@ class StreamReader:
             return await self._engine.persist(FETCH, self._reading.selector, ask)
         except FitzError as error:
             if is_closed(error):
-                raise subscription_lost(self._reading.selector, "client_closed", 0, error) from error
+                raise subscription_lost(self._reading.selector, "client_closed", 0) from self._engine.expired or error
             raise
 
     async def _fetch(

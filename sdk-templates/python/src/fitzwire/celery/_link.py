@@ -17,6 +17,7 @@ from celery.exceptions import SoftTimeLimitExceeded  # pyright: ignore[reportMis
 
 import fitzwire
 
+from .._base.error import changed
 from .._client import engine_of
 from .._gen.session import Capability
 from ._attempt import ATTEMPT, Attempt, is_ending, is_storing_outcome
@@ -185,7 +186,12 @@ class Link:
         client = await self.client()
         if client.status.state != "ready":  # the client would wait for its own request timeout
             raise no_session(client.status) from client.status.reason
-        return await operation(client)
+        try:
+            return await operation(client)
+        except fitzwire.ConnectionClosed as error:
+            if is_token_rejected(rejection := error.__cause__):  # the same error as from the next attempt to connect
+                raise changed(rejection) from rejection.__cause__
+            raise
 
     async def _try_within(
         self, operation: Callable[[fitzwire.Client], Awaitable[T]], seconds: float, impatient: bool
@@ -239,6 +245,8 @@ class Link:
 
 def abandon_unless_own_failure(attempt: Attempt, link: Link, error: Exception) -> None:
     """Ends a task without an outcome if the error is not the task's fault. Otherwise the task gets the error."""
+    if isinstance(error, fitzwire.ConnectionClosed) and is_token_rejected(error.__cause__):
+        error = error.__cause__
     if is_token_rejected(error) and is_own_broker(link):
         attempt.abandon(error, permanent=True)
     if not is_storing_outcome():
