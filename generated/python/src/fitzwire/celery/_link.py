@@ -19,7 +19,6 @@ from celery.exceptions import SoftTimeLimitExceeded  # pyright: ignore[reportMis
 
 import fitzwire
 
-from .._base.error import changed
 from .._client import engine_of
 from .._gen.session import Capability
 from ._attempt import ATTEMPT, Attempt, is_ending, is_storing_outcome
@@ -192,7 +191,7 @@ class Link:
             return await operation(client)
         except fitzwire.ConnectionClosed as error:
             if is_token_rejected(rejection := error.__cause__):  # the same error as from the next attempt to connect
-                raise changed(rejection) from rejection.__cause__
+                raise copy(rejection) from rejection.__cause__
             raise
 
     async def _try_within(
