@@ -2561,6 +2561,8 @@ var Session = class {
   taking = true;
   /** The code of the broker's GOAWAY, or 0 before one has arrived. */
   goaway = 0;
+  /** The reason with which a GOAWAY has cancelled the work under the session's leases. No more begins (L-109). */
+  parted;
   #token;
   #refreshing = false;
   #refreshProblem = "";
@@ -3494,10 +3496,13 @@ var Engine = class {
   get live() {
     return this.#latest?.over === void 0 ? this.#latest : void 0;
   }
-  /** Returns the session for new calls, or waits for one, at most for the request timeout plus `waitMs`. */
-  async ready(signal, bytes = () => 0, waitMs = 0) {
+  /**
+   * Returns the session for new calls, or waits for one, at most for the request timeout plus `waitMs`. If that session
+   * is `unfit`, it waits for the next one.
+   */
+  async ready(signal, bytes = () => 0, waitMs = 0, unfit) {
     signal?.throwIfAborted();
-    if (this.#closed === void 0 && this.usable !== void 0) return this.usable;
+    if (this.#closed === void 0 && this.usable !== void 0 && !unfit?.(this.usable)) return this.usable;
     const leave2 = this.enqueue(bytes());
     const late = new AbortController();
     const stopTimer = this.clock.setTimer(waitMs + this.limits.requestTimeoutMs, () => late.abort());
@@ -3510,7 +3515,7 @@ var Engine = class {
     try {
       for (; ; ) {
         if (this.#closed !== void 0) throw this.#closed;
-        if (this.usable !== void 0) return this.usable;
+        if (this.usable !== void 0 && !unfit?.(this.usable)) return this.usable;
         if (signal?.aborted) throw signal.reason;
         if (late.signal.aborted) throw refusal ?? this.noSession();
         await this.changed(late.signal);
@@ -4148,8 +4153,10 @@ var Holders = class {
   /** Returns a handle's signal to the program, whose work under it lasts until the handle is released. */
   watch(held) {
     held.look();
+    const { signal } = held;
+    held.cancelIfParted?.();
     if (held.state === "held" && held.cancelled === void 0 && !this.#holders.has(held)) this.#add(held, "handle");
-    return held.signal;
+    return signal;
   }
   #add(held, kind) {
     const done = new Deferred();
@@ -4176,20 +4183,20 @@ var Holders = class {
       holder.done.resolve();
     }
   }
-  /** Returns the cancelled holders for which a shutdown waits: those of a kind, or all. */
-  #awaited(kind) {
+  /** Returns the cancelled holders for which a shutdown waits: all, or those of a kind and among some tenures. */
+  #awaited(kind, among) {
     return [...this.#holders].filter(
-      ([held, holder]) => held.cancelled !== void 0 && !holder.excused && holder.kind === (kind ?? holder.kind)
+      ([held, holder]) => held.cancelled !== void 0 && !holder.excused && holder.kind === (kind ?? holder.kind) && (among?.has(held) ?? true)
     );
   }
   /** Waits until the tenures of the awaited holders have ended. Undefined: there is none. */
-  ended(kind) {
-    const awaited = this.#awaited(kind);
+  ended(kind, among) {
+    const awaited = this.#awaited(kind, among);
     return awaited.length === 0 ? void 0 : Promise.all(awaited.map(([, { done }]) => done.promise));
   }
   /** Releases the tenures of the awaited holders. It always logs them, because the process may exit next. */
-  releaseOverdue(closed, kind) {
-    for (const [held] of this.#awaited(kind)) {
+  releaseOverdue(closed, kind, among) {
+    for (const [held] of this.#awaited(kind, among)) {
       console.warn(`fitz: lease is released while its function still runs: ${held.logFields}`);
       held.close(closed);
     }
@@ -4216,7 +4223,7 @@ var Tenure = class {
   life = new AbortController();
   state = "held";
   lost;
-  /** What a shutdown has told the holder. To the program the tenure is lost, but it is still renewed. */
+  /** What a shutdown or a GOAWAY has told the holder. To the program the tenure is lost, but it is still renewed. */
   cancelled;
   deadline = 0;
   #autoRenew;
@@ -4805,6 +4812,10 @@ ${owner}`;
 }
 
 // ../../generated/typescript/src/lease/service.ts
+function lossReason(session, error) {
+  if (codeOf(error) === "conn.closed") return "client_closed";
+  return refusals[session.goaway]?.code === "goaway.shutdown" ? "broker_restarted" : "disconnected";
+}
 var LeaseService = class {
   static id = "lease";
   /** The owner of a lease whose acquire names none (L-10). */
@@ -4827,9 +4838,7 @@ var LeaseService = class {
   }
   /** Loses the leases of a session (W-35). */
   ended(session, reason) {
-    let why = "disconnected";
-    if (codeOf(reason) === "conn.closed") why = "client_closed";
-    else if (refusals[session.goaway]?.code === "goaway.shutdown") why = "broker_restarted";
+    const why = lossReason(session, reason);
     for (const lease of [...this.held]) if (lease.session === session) lease.lose(why, reason);
   }
 };
@@ -4862,6 +4871,11 @@ var Held = class extends Tenure {
   }
   cancelHolder(closed) {
     this.cancel(this.key.route, leaseLost(this.key.route, "client_closed", closed));
+  }
+  cancelIfParted() {
+    const { parted } = this.session;
+    if (parted === void 0) return;
+    this.cancel(this.key.route, leaseLost(this.key.route, lossReason(this.session, parted), parted));
   }
   close(closed) {
     this.release(closed)?.catch(() => {
@@ -4970,7 +4984,8 @@ var Lease = class {
    *
    * Reading it tells the client that work runs under the lease. A close or drain then aborts the signal, and renews the
    * lease until you release it or the shutdown's time is up. So release the lease even if it is lost, and
-   * before a shutdown that its own work awaits.
+   * before a shutdown that its own work awaits. When the broker stops in order, the client does the same, and keeps
+   * its session at most for the close timeout and the broker's grace period.
    */
   get signal() {
     return this.#held.engine.service(Holders).watch(this.#held);
@@ -5002,7 +5017,7 @@ var Lease = class {
   /**
    * Ends the lease. It has ended here at once, and the promise waits for the answer of the broker; when the signal aborts
    * first, the release goes on. It does nothing for a lease that has ended already (L-107). A lease whose signal a
-   * shutdown has aborted has not ended: the shutdown waits for this call.
+   * shutdown or a stopping broker has aborted has not ended: the client waits for this call.
    */
   release(options = {}) {
     const signal = signalOf(options, this.#held.session.engine);
@@ -5026,8 +5041,8 @@ async function grant(engine, terms) {
   const { clock: clock2 } = engine;
   let leftMs = waitMs;
   for (let useless = 0; ; ) {
-    const session = await engine.ready(signal, void 0, Math.max(waitMs - (clock2.now() - began), 0));
-    leftMs = Math.max(Math.min(leftMs, waitMs - Math.floor((clock2.now() - began) / 1e3) * 1e3), 0);
+    const session = await engine.ready(signal, void 0, Math.max(waitMs - (clock2.now() - began), 0), hasParted);
+    leftMs = Math.min(leftMs, restOfWait(waitMs, clock2.now() - began));
     const turnMs2 = Math.min(leftMs, leaseWaitSecsMax * 1e3);
     let sent = clock2.now();
     let queued = false;
@@ -5050,7 +5065,7 @@ async function grant(engine, terms) {
     }
     let token = reply.fencingToken;
     let problem;
-    if (queued) {
+    if (queued && !hasParted(session)) {
       sent = clock2.now();
       try {
         token = await renew(session, key2, token, ttlMs, signal);
@@ -5059,12 +5074,14 @@ async function grant(engine, terms) {
       }
     }
     const good = problem === void 0 && reply.kind === LeaseGrantKind.acquired && clock2.now() < expiry(sent, ttlMs);
-    if (good) {
+    const tooLate = queued && hasParted(session);
+    if (good && !tooLate) {
       if (session.over === void 0) return new Lease(new Held(session, terms, token, sent));
       throw session.over;
     }
     await orAbort(release(session, key2, token), signal).catch(() => {
     });
+    if (tooLate) continue;
     const askAgain = lostBy(problem) !== void 0 || isUnsent(problem) || problem instanceof FitzError && problem.retry === "reconnect";
     if (problem !== void 0 && !askAgain) throw problem;
     if (useless > 0) {
@@ -5073,6 +5090,12 @@ async function grant(engine, terms) {
     }
     useless++;
   }
+}
+function restOfWait(waitMs, elapsedMs) {
+  return Math.max(waitMs - Math.floor(elapsedMs / 1e3) * 1e3, 0);
+}
+function hasParted(session) {
+  return session.parted !== void 0;
 }
 function ask2(session, terms, waitMs, inLine) {
   const { key: key2, ttlMs, signal } = terms;
@@ -5839,6 +5862,10 @@ var LeaseClient = class extends LeaseMethods {
    *
    * When the client closes or drains, the signal aborts as for a lost lease, with the reason `client_closed`. The lease
    * is renewed until fn has ended or the shutdown's time is up, so that the next holder does not start before.
+   *
+   * When the broker stops in order, the signal aborts with the reason `broker_restarted` or `disconnected`. The client
+   * keeps its session and the lease until fn has ended, at most for four times the close timeout and the broker's grace
+   * period. A call whose fn has not begun acquires its lease in the next session.
    */
   run(route, options, fn) {
     const running2 = this.#run(route, options, fn).catch((error) => {
@@ -5854,14 +5881,13 @@ var LeaseClient = class extends LeaseMethods {
     const holders = this.#engine.service(Holders);
     const { signal: cancelling } = holders.cancelling;
     const waitMs = options?.waitMs ?? acquireDefaults.waitMs;
-    const lease = await underBoth(
-      cancelling,
-      options?.signal,
-      (either) => this.#acquire(route, waitMs, options, either)
-    );
-    if (cancelling.aborted) {
+    const began = this.#engine.clock.now();
+    const acquire = () => underBoth(cancelling, options?.signal, (either) => this.#acquire(route, waitMs, options, either, began));
+    let lease = await acquire();
+    while (cancelling.aborted || hasParted(Lease.heldOf(lease).session)) {
       await lease[Symbol.asyncDispose]();
-      throw named("lease.acquire", route, cancelling.reason);
+      if (cancelling.aborted) throw named("lease.acquire", route, cancelling.reason);
+      lease = await acquire();
     }
     const held = Lease.heldOf(lease);
     return underBoth(held.signal, options.signal, async (working) => {
@@ -5930,7 +5956,7 @@ var LeaseClient = class extends LeaseMethods {
     );
     return new InventoryObserver(this.#engine, selector, options);
   }
-  async #acquire(route, waitMs, options, signal) {
+  async #acquire(route, waitMs, options, signal, began = this.#engine.clock.now()) {
     const engine = this.#engine;
     return engine.operation(leaseAcquire, route, async () => {
       const { ttlMs, ownerId, autoRenew = acquireDefaults.autoRenew } = options ?? {};
@@ -5942,8 +5968,7 @@ var LeaseClient = class extends LeaseMethods {
       if (autoRenew && !options.allowThrottledRenewal) checkThrottling(engine, "lease", ttlMs);
       leases.acquiring++;
       try {
-        const began = engine.clock.now();
-        await leases.keys.enter(key2, waitMs, signal);
+        await leases.keys.enter(key2, restOfWait(waitMs, engine.clock.now() - began), signal);
         try {
           return await grant(engine, { key: key2, ttlMs, waitMs, began, autoRenew, signal });
         } catch (error) {
@@ -5961,13 +5986,24 @@ var LeaseClient = class extends LeaseMethods {
 async function leave(engine, session, graceMs, reason) {
   engine.setStatus({ state: "draining", reason });
   const end = engine.clock.now() + graceMs;
+  const leftMs = () => Math.max(end - engine.clock.now(), 0);
   session.taking = false;
   const retired = workersOf(engine).map((worker) => worker.retire());
   if (retired.length > 0) await until(session, graceMs, Promise.all(retired));
-  engine.retire(session);
-  if (session.over === void 0) {
-    await until(session, Math.max(end - engine.clock.now(), 0), Promise.all([session.quiet(), confirm(engine)]));
+  const parting = partHolders(session, reason, leftMs());
+  if (parting !== void 0) {
+    await parting;
+    if (engine.closing !== void 0) await until(session, leftMs(), engine.closing);
   }
+  engine.retire(session);
+  if (session.over === void 0) await until(session, leftMs(), Promise.all([session.quiet(), confirm(engine)]));
+}
+function partHolders(session, reason, mostMs) {
+  const { engine } = session;
+  session.parted = reason;
+  const leases = new Set(engine.service(LeaseService).held);
+  for (const lease of leases) lease.cancelIfParted();
+  return engine.service(Holders).ended(void 0, leases) && awaitHolders(engine, reason, mostMs, leases);
 }
 async function drain(engine, signal) {
   engine.service(Holders).excuseCaller();
@@ -6007,9 +6043,14 @@ function drainHolders(engine, closed, signal) {
   if (ended === void 0) return void 0;
   if (signal !== void 0) return orAbort(ended, signal).catch(() => {
   });
+  return awaitHolders(engine, closed, Infinity);
+}
+function awaitHolders(engine, reason, mostMs, among) {
+  const holders = engine.service(Holders);
   const waitFor = async (kind, factor) => {
-    await atMost(engine.clock, engine.limits.closeTimeoutMs * factor, Promise.resolve(holders.ended(kind)));
-    holders.releaseOverdue(closed, kind);
+    const limitMs = Math.min(engine.limits.closeTimeoutMs * factor, mostMs);
+    await atMost(engine.clock, limitMs, Promise.resolve(holders.ended(kind, among)));
+    holders.releaseOverdue(reason, kind, among);
   };
   return Promise.all([waitFor("function", drainHolderFactor), waitFor("handle", 1)]);
 }
@@ -7026,6 +7067,9 @@ var Client = class {
    * Waits for SIGTERM, Ctrl-C or Ctrl-Break, and then drains the client. A second signal closes it at once. If a consumer
    * stops with an error, or the client is closed, it drains the rest and rejects with that error, which is
    * `auth.rejected` if a JWT that was given as a string has expired. In a browser it rejects with `config.invalid`.
+   *
+   * Without this call or a consumer's `wait`, a worker that fails makes the exit code 1 when the process ends, unless the
+   * program has set a code.
    */
   async runUntilSignal() {
     if (this.#runUntilSignal === void 0) throw invalid("a browser has no signals: call drain");

@@ -13,6 +13,7 @@ import { type ConnectOptions, connectOptions } from './core/options.js';
 import type { Platform } from './core/platform.js';
 import type { TlsOptions } from './core/tls_options.js';
 import { checkOptions } from './core/unknown.js';
+import { UnobservedFailures } from './exit_code.js';
 import { tokenBytesMax } from './gen/bounds.js';
 import { tlsEnvs, tokenFileEnv, urlEnv } from './gen/defaults.js';
 import { reportAtExit, runUntilSignal } from './signals.js';
@@ -79,6 +80,7 @@ function newClient(url: string | undefined, options: NodeConnectOptions): Client
     clock,
     crc32,
     host: `${hostname()}-${process.pid}`,
+    unobserved: new UnobservedFailures(),
     url: process.env[urlEnv],
     tls: tls !== undefined || tlsEnvs.split(' ').some((name) => process.env[name]),
   };

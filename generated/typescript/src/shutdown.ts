@@ -21,14 +21,29 @@ import type { Link } from './transfer/link.js';
 export async function leave(engine: Engine, session: Session, graceMs: number, reason: FitzError): Promise<void> {
   engine.setStatus({ state: 'draining', reason });
   const end = engine.clock.now() + graceMs;
+  const leftMs = (): number => Math.max(end - engine.clock.now(), 0);
   session.taking = false;
   // Workers come first, because handlers may need the session.
   const retired = workersOf(engine).map((worker) => worker.retire());
   if (retired.length > 0) await until(session, graceMs, Promise.all(retired));
-  engine.retire(session);
-  if (session.over === undefined) {
-    await until(session, Math.max(end - engine.clock.now(), 0), Promise.all([session.quiet(), confirm(engine)]));
+  // Then the holders of leases, whose last write may need it too.
+  const parting = partHolders(session, reason, leftMs());
+  if (parting !== undefined) {
+    await parting;
+    // A close that has begun meanwhile still has keys to release and outboxes to flush, and then leaves the session.
+    if (engine.closing !== undefined) await until(session, leftMs(), engine.closing);
   }
+  engine.retire(session);
+  if (session.over === undefined) await until(session, leftMs(), Promise.all([session.quiet(), confirm(engine)]));
+}
+
+/** Cancels the holders of a session's leases, and waits for them at most for so long (L-109). Undefined: there is none. */
+function partHolders(session: Session, reason: FitzError, mostMs: number): Promise<unknown> | undefined {
+  const { engine } = session;
+  session.parted = reason;
+  const leases = new Set(engine.service(LeaseService).held); // those of earlier sessions have ended
+  for (const lease of leases) lease.cancelIfParted();
+  return engine.service(Holders).ended(undefined, leases) && awaitHolders(engine, reason, mostMs, leases);
 }
 
 /** Finishes the work of a client, and closes it. When the signal aborts, what still runs is abandoned. */
@@ -65,8 +80,7 @@ export async function drain(engine: Engine, signal: AbortSignal | undefined): Pr
 
 /**
  * Cancels the holders, and waits for them until the signal aborts. Without a signal their time is limited too, so that
- * one which ignores its cancellation cannot hold the drain up forever. A handle gets less than a function, because a
- * program may never release a handle that it believes lost (L-108).
+ * one which ignores its cancellation cannot hold the drain up forever.
  */
 function drainHolders(
   engine: Engine,
@@ -78,9 +92,19 @@ function drainHolders(
   const ended = holders.ended();
   if (ended === undefined) return undefined;
   if (signal !== undefined) return orAbort(ended, signal).catch(() => {}); // the close that follows waits too
+  return awaitHolders(engine, closed, Infinity);
+}
+
+/**
+ * Waits for the cancelled holders, or for those of some leases, and releases the overdue ones. A handle gets less time
+ * than a function, because a program may never release a handle that it believes lost (L-108).
+ */
+function awaitHolders(engine: Engine, reason: FitzError, mostMs: number, among?: ReadonlySet<Held>): Promise<unknown> {
+  const holders = engine.service(Holders);
   const waitFor = async (kind: HolderKind, factor: number): Promise<void> => {
-    await atMost(engine.clock, engine.limits.closeTimeoutMs * factor, Promise.resolve(holders.ended(kind)));
-    holders.releaseOverdue(closed, kind);
+    const limitMs = Math.min(engine.limits.closeTimeoutMs * factor, mostMs);
+    await atMost(engine.clock, limitMs, Promise.resolve(holders.ended(kind, among)));
+    holders.releaseOverdue(reason, kind, among);
   };
   return Promise.all([waitFor('function', drainHolderFactor), waitFor('handle', 1)]);
 }

@@ -34,6 +34,7 @@ export async function runUntilSignal(engine: Engine): Promise<void> {
     await stopping.promise;
     stops.push(engine.clock.setTimer(slowDrainMs, () => logSlowDrain(engine)));
     await drain(engine, undefined);
+    engine.platform.unobserved?.clear(); // the caller learns that the workers have failed
     failed.throwIfAborted();
     if (engine.expired !== undefined) throw engine.expired;
     if (!signalled) throw engine.closed;

@@ -169,6 +169,9 @@ export class Client implements AsyncDisposable {
    * Waits for SIGTERM, Ctrl-C or Ctrl-Break, and then drains the client. A second signal closes it at once. If a consumer
    * stops with an error, or the client is closed, it drains the rest and rejects with that error, which is
    * `auth.rejected` if a JWT that was given as a string has expired. In a browser it rejects with `config.invalid`.
+   *
+   * Without this call or a consumer's `wait`, a worker that fails makes the exit code 1 when the process ends, unless the
+   * program has set a code.
    */
   async runUntilSignal(): Promise<void> {
     if (this.#runUntilSignal === undefined) throw invalid('a browser has no signals: call drain');

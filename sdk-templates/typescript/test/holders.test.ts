@@ -1,5 +1,5 @@
-// A shutdown keeps a lease or key until the work under it has ended (L-108). The broker is real, and the client's clock
-// manual.
+// A shutdown keeps a lease or key until the work under it has ended (L-108), and a GOAWAY keeps a lease (L-109). The
+// broker is real, and the client's clock manual.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -11,7 +11,9 @@ import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
 import { ManualClock } from '@fitzwire/client/testing';
 import { Deferred } from '../src/base/clock.js';
+import { record } from '../src/core/session.js';
 import { sdkCloseTimeoutMs } from '../src/gen/bounds.js';
+import { goaway } from '../src/gen/session.js';
 import { startBroker } from './fitzd.js';
 import { engineOf } from './scripted.js';
 
@@ -259,6 +261,131 @@ for (const way of ['close', 'drain'] as const) {
     assert.deepEqual([await handles.key.isTaken(held.route), warnings()], [false, []]);
   });
 }
+
+const restarted = { code: 'lease.lost', reason: 'broker_restarted' };
+
+/** Delivers the GOAWAY of a broker that shuts down, and returns the session once the client has acted on it. */
+async function announceStop(client: Client, graceMs = 25_000) {
+  const session = engineOf(client).live ?? assert.fail('no session');
+  session.received(record(goaway, { graceMs, code: 9201, reason: 'stop' }));
+  await new Promise(setImmediate);
+  return session;
+}
+
+test('a GOAWAY keeps the session until a watched lease is released, and leaves other handles alone', async (t) => {
+  const { client, clock, events, warnings } = await service(t, 20_000);
+  await using _ = client;
+  const watched = await client.lease.acquire(newRoute(), { ttlMs: 9000 });
+  const bare = await client.lease.acquire(newRoute(), { ttlMs });
+  await using key = await kv(client).hold(newRoute('kv'), 'leader', '', ttlMs);
+  const signals = [watched.signal, key.signal] as const;
+  const session = await announceStop(client);
+  assert.deepEqual([signals[0].reason?.reason, bare.state], ['broker_restarted', 'held']);
+  const renewed = once(events, 'fitz.lease.renewed');
+  await clock.pass(4500);
+  await renewed;
+  assert((await client.lease.query(watched.route)).held);
+  const left = once(events, 'fitz.connection_lost');
+  await watched.release();
+  await left;
+  assert.deepEqual([session.over !== undefined, bare.lost?.reason], [true, 'broker_restarted']);
+  const connected = once(events, 'fitz.connected');
+  await clock.pass(1000);
+  await connected;
+  await key.setValue('still held');
+  assert.deepEqual([signals[1].aborted, warnings()], [false, []]);
+});
+
+for (const [limit, graceMs, limitMs] of [
+  ['close timeout', 25_000, 1000],
+  ['grace period', 600, 600],
+] as const) {
+  test(`a GOAWAY waits for a watched lease at most for the ${limit}`, async (t) => {
+    const { client, clock, warnings } = await service(t, 1000);
+    await using _ = client;
+    const lease = await client.lease.acquire(newRoute(), { ttlMs });
+    assert(!lease.signal.aborted);
+    const session = await announceStop(client, graceMs);
+    await clock.pass(limitMs - 1);
+    assert.deepEqual([await isHeld(lease.route), warnings()], [true, []]);
+    await clock.pass(1);
+    assert.deepEqual(warnings(), [`fitz: lease is released while its function still runs: route="${lease.route}"`]);
+    await session.ended.promise;
+  });
+}
+
+test('a signal that is first read after a GOAWAY has aborted, and does not prolong the wait', async (t) => {
+  const { client, warnings } = await service(t);
+  await using _ = client;
+  const [leader, bare] = [await lead(client), await client.lease.acquire(newRoute(), { ttlMs })];
+  const session = await announceStop(client);
+  assert.equal(bare.signal.reason?.reason, 'broker_restarted');
+  leader.finish();
+  await session.ended.promise;
+  assert.deepEqual(warnings(), []);
+});
+
+for (const way of ['close', 'drain'] as const) {
+  test(`${way} during the wait after a GOAWAY waits for the same function`, async (t) => {
+    const { client, clock, warnings } = await service(t);
+    const leader = await lead(client);
+    await announceStop(client);
+    const acquiring = assert.rejects(client.lease.acquire(newRoute(), { ttlMs }), { code: 'conn.closed' });
+    const ended = client[way]();
+    await clock.pass(patienceMs - 1);
+    assert(await isHeld(leader.route));
+    leader.finish();
+    await assert.rejects(leader.running, restarted);
+    await Promise.all([ended, acquiring]);
+    assert.deepEqual([await isHeld(leader.route), warnings(), clock.pending], [false, [], 0]);
+  });
+
+  test(`a function that a GOAWAY has cancelled can call ${way}`, async (t) => {
+    const { client, warnings } = await service(t);
+    const leader = await lead(client, () => client[way]());
+    await announceStop(client);
+    leader.finish();
+    await assert.rejects(leader.running, restarted);
+    assert.deepEqual([client.status.state, warnings()], ['closed', []]);
+  });
+
+  test(`a GOAWAY during a ${way} keeps the lease of a cancelled function`, async (t) => {
+    const { client, warnings } = await service(t);
+    const leader = await lead(client);
+    const ended = client[way]();
+    await leader.told;
+    const session = await announceStop(client);
+    assert.deepEqual([await isHeld(leader.route), session.over], [true, undefined]);
+    leader.finish();
+    await assert.rejects(leader.running, cancelled);
+    await ended;
+    assert.deepEqual(warnings(), []);
+  });
+}
+
+test('a close during the wait after a GOAWAY keeps its own time limit', async (t) => {
+  const { client, clock, warnings } = await service(t);
+  const leader = await lead(client);
+  await announceStop(client);
+  const closed = client.close();
+  await clock.pass(patienceMs);
+  await closed;
+  assert.deepEqual([await isHeld(leader.route), warnings().length, clock.pending], [false, 1, 0]);
+});
+
+test('a close during the wait after a GOAWAY can still release a key after the last lease', async (t) => {
+  const { client, warnings } = await service(t);
+  const [leader, key] = [await lead(client), await kv(client).hold(newRoute('kv'), 'leader', '', ttlMs)];
+  assert(!key.signal.aborted);
+  const session = await announceStop(client);
+  const closed = client.close();
+  leader.finish();
+  await assert.rejects(leader.running, restarted);
+  assert.deepEqual([await handles.key.isTaken(key.route), session.over], [true, undefined]);
+  await key.release();
+  await closed;
+  assert.deepEqual([await handles.key.isTaken(key.route), warnings()], [false, []]);
+});
 
 const leaders = {
   'a handle': `

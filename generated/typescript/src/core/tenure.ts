@@ -25,7 +25,7 @@ export abstract class Tenure<Lost extends FitzError, Grant> {
   readonly life: AbortController = new AbortController();
   state: LeaseState = 'held';
   lost: Lost | undefined;
-  /** What a shutdown has told the holder. To the program the tenure is lost, but it is still renewed. */
+  /** What a shutdown or a GOAWAY has told the holder. To the program the tenure is lost, but it is still renewed. */
   cancelled: Lost | undefined;
   deadline = 0;
 
@@ -46,11 +46,14 @@ export abstract class Tenure<Lost extends FitzError, Grant> {
   /** The route, and the key if there is one, as fields of a log message. */
   abstract get logFields(): string;
 
-  /** Ends the tenure and sends its RELEASE, because the client closes. A failure is an event. */
+  /** Ends the tenure and sends its RELEASE, because the client closes or leaves its session. A failure is an event. */
   abstract close(closed: FitzError): void;
 
   /** Tells the holder that the client closes, unless it has no signal or knows already. */
   abstract cancelHolder(closed: FitzError): void;
+
+  /** Tells the holder of the loss if the tenure ends with a session that the client is leaving (L-109). */
+  cancelIfParted?(): void;
 
   /** Sends one renewal. */
   protected abstract send(ttlMs: number, signal: AbortSignal): Promise<Grant>;

@@ -17,7 +17,7 @@ import { checkOptions } from '../core/unknown.js';
 import { acquireWaitMs } from '../gen/defaults.js';
 import { leaseAcquire, leaseSubscribe } from '../gen/lease.js';
 import { LeaseMethods } from '../gen/lease_methods.js';
-import { grant } from './acquire.js';
+import { grant, hasParted, restOfWait } from './acquire.js';
 import { Lease } from './handle.js';
 import { type LeaseChange, type LeaseEntry, type ListOptions, leasePages, Pager } from './list.js';
 import { InventoryObserver, type ObserveOptions } from './observer.js';
@@ -87,6 +87,10 @@ export class LeaseClient extends LeaseMethods {
    *
    * When the client closes or drains, the signal aborts as for a lost lease, with the reason `client_closed`. The lease
    * is renewed until fn has ended or the shutdown's time is up, so that the next holder does not start before.
+   *
+   * When the broker stops in order, the signal aborts with the reason `broker_restarted` or `disconnected`. The client
+   * keeps its session and the lease until fn has ended, at most for four times the close timeout and the broker's grace
+   * period. A call whose fn has not begun acquires its lease in the next session.
    */
   run<T>(
     route: string,
@@ -111,12 +115,15 @@ export class LeaseClient extends LeaseMethods {
     const holders = this.#engine.service(Holders);
     const { signal: cancelling } = holders.cancelling;
     const waitMs = options?.waitMs ?? acquireDefaults.waitMs;
-    const lease = await underBoth(cancelling, options?.signal, (either) =>
-      this.#acquire(route, waitMs, options, either),
-    );
-    if (cancelling.aborted) {
+    const began = this.#engine.clock.now();
+    const acquire = (): Promise<Lease> =>
+      underBoth(cancelling, options?.signal, (either) => this.#acquire(route, waitMs, options, either, began));
+    let lease = await acquire();
+    // No await may come between this check and the call of fn, or fn could miss its cancellation.
+    while (cancelling.aborted || hasParted(Lease.heldOf(lease).session)) {
       await lease[Symbol.asyncDispose]();
-      throw named('lease.acquire', route, cancelling.reason);
+      if (cancelling.aborted) throw named('lease.acquire', route, cancelling.reason);
+      lease = await acquire();
     }
     const held = Lease.heldOf(lease);
     return underBoth(held.signal, options.signal, async (working) => {
@@ -194,6 +201,7 @@ export class LeaseClient extends LeaseMethods {
     waitMs: number,
     options: AcquireOptions,
     signal: AbortSignal | undefined,
+    began = this.#engine.clock.now(),
   ): Promise<Lease> {
     const engine = this.#engine;
     return engine.operation(leaseAcquire, route, async () => {
@@ -207,8 +215,7 @@ export class LeaseClient extends LeaseMethods {
       if (autoRenew && !options.allowThrottledRenewal) checkThrottling(engine, 'lease', ttlMs);
       leases.acquiring++;
       try {
-        const began = engine.clock.now();
-        await leases.keys.enter(key, waitMs, signal);
+        await leases.keys.enter(key, restOfWait(waitMs, engine.clock.now() - began), signal);
         try {
           return await grant(engine, { key, ttlMs, waitMs, began, autoRenew, signal });
         } catch (error) {

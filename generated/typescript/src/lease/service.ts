@@ -14,6 +14,12 @@ import type { LeaseLostReason } from '../gen/names.js';
 import type { Held } from './handle.js';
 import { Keys } from './keys.js';
 
+/** Returns why the leases of a session are lost when it ends with an error. */
+export function lossReason(session: Session, error: unknown): LeaseLostReason {
+  if (codeOf(error) === 'conn.closed') return 'client_closed';
+  return refusals[session.goaway]?.code === 'goaway.shutdown' ? 'broker_restarted' : 'disconnected';
+}
+
 /** The leases and observers of one client. */
 export class LeaseService implements Service {
   static readonly id = 'lease';
@@ -40,9 +46,7 @@ export class LeaseService implements Service {
 
   /** Loses the leases of a session (W-35). */
   ended(session: Session, reason: unknown): void {
-    let why: LeaseLostReason = 'disconnected';
-    if (codeOf(reason) === 'conn.closed') why = 'client_closed';
-    else if (refusals[session.goaway]?.code === 'goaway.shutdown') why = 'broker_restarted';
+    const why = lossReason(session, reason);
     for (const lease of [...this.held]) if (lease.session === session) lease.lose(why, reason);
   }
 }

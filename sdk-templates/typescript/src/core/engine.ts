@@ -481,10 +481,18 @@ export class Engine {
     return this.#latest?.over === undefined ? this.#latest : undefined;
   }
 
-  /** Returns the session for new calls, or waits for one, at most for the request timeout plus `waitMs`. */
-  async ready(signal?: AbortSignal, bytes: () => number = () => 0, waitMs = 0): Promise<Session> {
+  /**
+   * Returns the session for new calls, or waits for one, at most for the request timeout plus `waitMs`. If that session
+   * is `unfit`, it waits for the next one.
+   */
+  async ready(
+    signal?: AbortSignal,
+    bytes: () => number = () => 0,
+    waitMs = 0,
+    unfit?: (session: Session) => boolean,
+  ): Promise<Session> {
     signal?.throwIfAborted();
-    if (this.#closed === undefined && this.usable !== undefined) return this.usable;
+    if (this.#closed === undefined && this.usable !== undefined && !unfit?.(this.usable)) return this.usable;
     const leave = this.enqueue(bytes());
     const late = new AbortController();
     const stopTimer = this.clock.setTimer(waitMs + this.limits.requestTimeoutMs, () => late.abort());
@@ -497,7 +505,7 @@ export class Engine {
     try {
       for (;;) {
         if (this.#closed !== undefined) throw this.#closed;
-        if (this.usable !== undefined) return this.usable;
+        if (this.usable !== undefined && !unfit?.(this.usable)) return this.usable;
         if (signal?.aborted) throw signal.reason;
         if (late.signal.aborted) throw refusal ?? this.noSession();
         await this.changed(late.signal);

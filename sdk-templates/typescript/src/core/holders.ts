@@ -1,4 +1,5 @@
 // The program's work under leases and held keys, which a shutdown keeps until that work has ended (L-108).
+// A GOAWAY does the same for leases (L-109).
 
 import { Deferred, onAbort } from '../base/clock.js';
 import type { FitzError } from '../base/error.js';
@@ -34,8 +35,10 @@ export class Holders {
   /** Returns a handle's signal to the program, whose work under it lasts until the handle is released. */
   watch(held: Holdable): AbortSignal {
     held.look();
+    const { signal } = held;
+    held.cancelIfParted?.();
     if (held.state === 'held' && held.cancelled === undefined && !this.#holders.has(held)) this.#add(held, 'handle');
-    return held.signal;
+    return signal;
   }
 
   #add(held: Holdable, kind: HolderKind): void {
@@ -66,22 +69,26 @@ export class Holders {
     }
   }
 
-  /** Returns the cancelled holders for which a shutdown waits: those of a kind, or all. */
-  #awaited(kind: HolderKind | undefined): [Holdable, Holder][] {
+  /** Returns the cancelled holders for which a shutdown waits: all, or those of a kind and among some tenures. */
+  #awaited(kind: HolderKind | undefined, among: ReadonlySet<Holdable> | undefined): [Holdable, Holder][] {
     return [...this.#holders].filter(
-      ([held, holder]) => held.cancelled !== undefined && !holder.excused && holder.kind === (kind ?? holder.kind),
+      ([held, holder]) =>
+        held.cancelled !== undefined &&
+        !holder.excused &&
+        holder.kind === (kind ?? holder.kind) &&
+        (among?.has(held) ?? true),
     );
   }
 
   /** Waits until the tenures of the awaited holders have ended. Undefined: there is none. */
-  ended(kind?: HolderKind): Promise<unknown> | undefined {
-    const awaited = this.#awaited(kind);
+  ended(kind?: HolderKind, among?: ReadonlySet<Holdable>): Promise<unknown> | undefined {
+    const awaited = this.#awaited(kind, among);
     return awaited.length === 0 ? undefined : Promise.all(awaited.map(([, { done }]) => done.promise));
   }
 
   /** Releases the tenures of the awaited holders. It always logs them, because the process may exit next. */
-  releaseOverdue(closed: FitzError, kind?: HolderKind): void {
-    for (const [held] of this.#awaited(kind)) {
+  releaseOverdue(closed: FitzError, kind?: HolderKind, among?: ReadonlySet<Holdable>): void {
+    for (const [held] of this.#awaited(kind, among)) {
       console.warn(`fitz: lease is released while its function still runs: ${held.logFields}`);
       held.close(closed);
     }

@@ -5,6 +5,13 @@ import type { Dial } from './transport.js';
 /** Returns the CRC-32 of IEEE, continued from an initial value. */
 export type Crc32 = (data: Uint8Array, initial: number) => number;
 
+/** The errors that have stopped a client's workers for good, and that no call has passed to the program yet. */
+export interface WorkerFailures {
+  add(error: unknown): void;
+  delete(error: unknown): void;
+  clear(): void;
+}
+
 /** What a client takes from the platform that it runs on. */
 export interface Platform extends AddressDefaults {
   readonly dial: Dial;
@@ -16,6 +23,8 @@ export interface Platform extends AddressDefaults {
   readonly crc32: Crc32;
   /** Part of the owner id that a client has when it is given none (L-10). */
   readonly host: string;
+  /** Present where a process has an exit code. */
+  readonly unobserved?: WorkerFailures;
   /** What differs in a page, whose timers come late while it is in the background. */
   readonly page?: {
     /** How long two calls of timers can be apart. */

@@ -149,6 +149,8 @@ export class Session implements Receiver {
   taking = true;
   /** The code of the broker's GOAWAY, or 0 before one has arrived. */
   goaway = 0;
+  /** The reason with which a GOAWAY has cancelled the work under the session's leases. No more begins (L-109). */
+  parted: FitzError | undefined;
 
   #token: string;
   #refreshing = false;

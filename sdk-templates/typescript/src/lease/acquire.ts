@@ -36,8 +36,8 @@ export async function grant(engine: Engine, terms: Terms): Promise<Lease> {
   const { clock } = engine;
   let leftMs = waitMs; // in whole seconds
   for (let useless = 0; ; ) {
-    const session = await engine.ready(signal, undefined, Math.max(waitMs - (clock.now() - began), 0)); // L-101
-    leftMs = Math.max(Math.min(leftMs, waitMs - Math.floor((clock.now() - began) / 1000) * 1000), 0);
+    const session = await engine.ready(signal, undefined, Math.max(waitMs - (clock.now() - began), 0), hasParted); // L-101
+    leftMs = Math.min(leftMs, restOfWait(waitMs, clock.now() - began));
     const turnMs = Math.min(leftMs, leaseWaitSecsMax * 1000);
     let sent = clock.now();
     let queued = false;
@@ -61,7 +61,7 @@ export async function grant(engine: Engine, terms: Terms): Promise<Lease> {
     }
     let token = reply.fencingToken;
     let problem: unknown;
-    if (queued) {
+    if (queued && !hasParted(session)) {
       // the moment of the grant is not known, so that it is confirmed before it is relied on (L-95)
       sent = clock.now();
       try {
@@ -73,11 +73,13 @@ export async function grant(engine: Engine, terms: Terms): Promise<Lease> {
     // "Already held" means that the broker does not know yet that a lease has ended or that an acquire was given up. That
     // makes no handle, so that no two of them have one fencing token (L-100).
     const good = problem === undefined && reply.kind === LeaseGrantKind.acquired && clock.now() < expiry(sent, ttlMs);
-    if (good) {
+    const tooLate = queued && hasParted(session); // its work could not begin any more (L-109)
+    if (good && !tooLate) {
       if (session.over === undefined) return new Lease(new Held(session, terms, token, sent));
       throw session.over;
     }
     await orAbort(release(session, key, token), signal).catch(() => {}); // it goes on
+    if (tooLate) continue;
     const askAgain =
       lostBy(problem) !== undefined ||
       isUnsent(problem) ||
@@ -89,6 +91,16 @@ export async function grant(engine: Engine, terms: Terms): Promise<Lease> {
     }
     useless++;
   }
+}
+
+/** Returns what is left of a wait after so long, rounded up to whole seconds. */
+export function restOfWait(waitMs: number, elapsedMs: number): number {
+  return Math.max(waitMs - Math.floor(elapsedMs / 1000) * 1000, 0);
+}
+
+/** Reports whether a GOAWAY has cancelled the work under a session's leases, so that acquires wait for the next one. */
+export function hasParted(session: Session): boolean {
+  return session.parted !== undefined;
 }
 
 /** Sends one ACQUIRE, and reports when it waits in the line of the broker. */

@@ -10,7 +10,7 @@ import { signalOf } from '../core/unknown.js';
 import { leaseRelease, leaseRenew } from '../gen/lease.js';
 import type { LeaseLostReason, LeaseState } from '../gen/names.js';
 import { type LeaseKey, lostBy, release, renew, type Terms } from './acquire.js';
-import { LeaseService } from './service.js';
+import { LeaseService, lossReason } from './service.js';
 
 /** Leases that are held by a handle that the program has lost sight of. */
 const unseen: FinalizationRegistry<Held> = new FinalizationRegistry((held) => {
@@ -48,6 +48,12 @@ export class Held extends Tenure<LeaseLostError, bigint> {
 
   override cancelHolder(closed: FitzError): void {
     this.cancel(this.key.route, leaseLost(this.key.route, 'client_closed', closed));
+  }
+
+  override cancelIfParted(): void {
+    const { parted } = this.session;
+    if (parted === undefined) return;
+    this.cancel(this.key.route, leaseLost(this.key.route, lossReason(this.session, parted), parted));
   }
 
   override close(closed: FitzError): void {
@@ -181,7 +187,8 @@ export class Lease implements AsyncDisposable {
    *
    * Reading it tells the client that work runs under the lease. A close or drain then aborts the signal, and renews the
    * lease until you release it or the shutdown's time is up. So release the lease even if it is lost, and
-   * before a shutdown that its own work awaits.
+   * before a shutdown that its own work awaits. When the broker stops in order, the client does the same, and keeps
+   * its session at most for the close timeout and the broker's grace period.
    */
   get signal(): AbortSignal {
     return this.#held.engine.service(Holders).watch(this.#held);
@@ -216,7 +223,7 @@ export class Lease implements AsyncDisposable {
   /**
    * Ends the lease. It has ended here at once, and the promise waits for the answer of the broker; when the signal aborts
    * first, the release goes on. It does nothing for a lease that has ended already (L-107). A lease whose signal a
-   * shutdown has aborted has not ended: the shutdown waits for this call.
+   * shutdown or a stopping broker has aborted has not ended: the client waits for this call.
    */
   release(options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options, this.#held.session.engine);

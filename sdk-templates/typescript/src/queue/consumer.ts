@@ -62,6 +62,7 @@ export class QueueConsumer implements AsyncDisposable {
   readonly #waiting: Set<() => void> = new Set(); // they look whether their condition holds
   #ended: Promise<void> = this.#stopped.promise;
   #state: 'starting' | 'running' | 'stopped' = 'starting';
+  #returned = false; // by `start`, whose caller gets any earlier error
   #error: unknown; // that has stopped it
   #request: PendingTake | undefined;
   #asking = false; // a microtask will call #ask
@@ -105,6 +106,7 @@ export class QueueConsumer implements AsyncDisposable {
       if (this.#state === 'starting') this.#state = 'running';
       this.#advance();
     });
+    this.#returned = true;
     return this;
   }
 
@@ -125,7 +127,11 @@ export class QueueConsumer implements AsyncDisposable {
   /** Makes the consumer one of the client's consumers, for as long as it can hold a message. */
   #enlist(): void {
     const engine = this.#engine;
-    const stop = (): void => this.#stop(engine.expired ?? failure('conn.closed', 'the client was closed'));
+    const stop = (): void => {
+      const { expired, platform } = engine;
+      if (expired !== undefined && this.#returned && this.#state !== 'stopped') platform.unobserved?.add(expired);
+      this.#stop(expired ?? failure('conn.closed', 'the client was closed'));
+    };
     const serving: Serving = {
       sessionChanged: () => this.#sessionChanged(),
       recall: (ids, paused) => this.#recall(ids, paused),
@@ -328,6 +334,9 @@ export class QueueConsumer implements AsyncDisposable {
   /** Stops the consumer for good with an error, also while it drains. */
   #fail(problem: unknown): void {
     const error = named('queue.receive', this.#selector, problem);
+    const { unobserved } = this.#engine.platform;
+    unobserved?.delete(this.#error); // `wait` rejects only with the latest
+    unobserved?.add(error);
     this.#stop();
     this.#error = error;
     this.#reporter.report({ name: 'fitz.queue.consumer_failed', route: this.#selector, error });
@@ -356,11 +365,16 @@ export class QueueConsumer implements AsyncDisposable {
    * Waits until the consumer has ended, after `drain` or `close`: its handlers have returned, and the broker has their
    * outcomes. It rejects with the error that has ended the consumer, or with `conn.closed` when the end of the client
    * has, or with `auth.rejected` when the client's JWT has expired for good. A closed client waits for no handler.
+   *
+   * If a consumer fails and neither this call, `drain` nor `runUntilSignal` reports it, a Node process exits with code 1
+   * when it ends, unless the program has set a code.
    */
   async wait(options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options, this.#engine);
     await orAbort(this.#ended, signal);
-    if (this.#error !== undefined) throw named('queue.receive', this.#selector, this.#error);
+    if (this.#error === undefined) return;
+    this.#engine.platform.unobserved?.delete(this.#error);
+    throw named('queue.receive', this.#selector, this.#error);
   }
 
   /**

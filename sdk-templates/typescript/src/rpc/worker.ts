@@ -26,6 +26,7 @@ export class RpcWorker implements AsyncDisposable {
   readonly #serving: AbortController = new AbortController();
   readonly #running: Map<Invocation, Promise<void>> = new Map();
   #withdraw: (() => Promise<void> | undefined) | undefined; // the latest registration
+  #returned = false; // by `start`, whose caller gets any earlier error
   #closed = false;
 
   /** @internal */
@@ -48,6 +49,7 @@ export class RpcWorker implements AsyncDisposable {
           await this.#register(session, either);
           void this.#keep(session);
         });
+        this.#returned = true;
         return this;
       } catch (error) {
         if (isUnsent(error) && !signal?.aborted) continue;
@@ -128,8 +130,10 @@ export class RpcWorker implements AsyncDisposable {
   }
 
   async #drain(): Promise<void> {
+    const { expired, platform } = this.#engine;
+    if (expired !== undefined && this.#returned && !this.#serving.signal.aborted) platform.unobserved?.add(expired);
     // Nothing else ends a serve that is in flight.
-    this.#serving.abort(this.#engine.expired ?? failure('conn.closed', 'the client was closed'));
+    this.#serving.abort(expired ?? failure('conn.closed', 'the client was closed'));
     await this.retire();
     this.#engine.service(RpcService).workers.delete(this);
   }
