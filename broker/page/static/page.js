@@ -4985,7 +4985,7 @@ var Lease = class {
    * Reading it tells the client that work runs under the lease. A close or drain then aborts the signal, and renews the
    * lease until you release it or the shutdown's time is up. So release the lease even if it is lost, and
    * before a shutdown that its own work awaits. When the broker stops in order, the client does the same, and keeps
-   * its session at most for the close timeout and the broker's grace period.
+   * its session at most for the close timeout.
    */
   get signal() {
     return this.#held.engine.service(Holders).watch(this.#held);
@@ -5990,7 +5990,7 @@ async function leave(engine, session, graceMs, reason) {
   session.taking = false;
   const retired = workersOf(engine).map((worker) => worker.retire());
   if (retired.length > 0) await until(session, graceMs, Promise.all(retired));
-  const parting = partHolders(session, reason, leftMs());
+  const parting = partHolders(session, reason);
   if (parting !== void 0) {
     await parting;
     if (engine.closing !== void 0) await until(session, leftMs(), engine.closing);
@@ -5998,12 +5998,12 @@ async function leave(engine, session, graceMs, reason) {
   engine.retire(session);
   if (session.over === void 0) await until(session, leftMs(), Promise.all([session.quiet(), confirm(engine)]));
 }
-function partHolders(session, reason, mostMs) {
+function partHolders(session, reason) {
   const { engine } = session;
   session.parted = reason;
   const leases = new Set(engine.service(LeaseService).held);
   for (const lease of leases) lease.cancelIfParted();
-  return engine.service(Holders).ended(void 0, leases) && awaitHolders(engine, reason, mostMs, leases);
+  return engine.service(Holders).ended(void 0, leases) && awaitHolders(engine, reason, leases);
 }
 async function drain(engine, signal) {
   engine.service(Holders).excuseCaller();
@@ -6043,13 +6043,12 @@ function drainHolders(engine, closed, signal) {
   if (ended === void 0) return void 0;
   if (signal !== void 0) return orAbort(ended, signal).catch(() => {
   });
-  return awaitHolders(engine, closed, Infinity);
+  return awaitHolders(engine, closed);
 }
-function awaitHolders(engine, reason, mostMs, among) {
+function awaitHolders(engine, reason, among) {
   const holders = engine.service(Holders);
   const waitFor = async (kind, factor) => {
-    const limitMs = Math.min(engine.limits.closeTimeoutMs * factor, mostMs);
-    await atMost(engine.clock, limitMs, Promise.resolve(holders.ended(kind, among)));
+    await atMost(engine.clock, engine.limits.closeTimeoutMs * factor, Promise.resolve(holders.ended(kind, among)));
     holders.releaseOverdue(reason, kind, among);
   };
   return Promise.all([waitFor("function", drainHolderFactor), waitFor("handle", 1)]);

@@ -42,17 +42,19 @@ pub(crate) fn supervise(engine: &Arc<Engine>, first: Arc<Session>) {
 /// handlers are not waited for: their reservations are stored, and resume in the next session.
 async fn leave(session: Arc<Session>, reason: Error, grace: Duration) {
     let (engine, scopes) = (&session.engine, session.engine.state::<Scopes>());
+    let end = engine.clock().now().saturating_add(grace);
+    engine.clock().at_most(grace, finish_serving(&session)).await; // first: handlers may hold leases
+    scopes.cancel_session(&session, reason);
+    // The grace period is no limit here: a broker that has to close the session makes its successor wait.
+    scopes.wait_in_drain(engine, |tenure| tenure.ends_with(&session)).await; // its last writes need the session
+    engine.retire_session();
     let finish = async {
-        finish_serving(&session).await; // first, because handlers may need the session and hold leases
-        scopes.cancel_session(&session, reason);
-        scopes.wait_in_drain(engine, |tenure| tenure.ends_with(&session)).await; // its last writes need the session
-        engine.retire_session();
         await_releases(&session).await;
         session.quiet().await;
         settled(&session).await;
         session.shut_window().await;
     };
-    engine.clock().at_most(grace, finish).await;
+    engine.clock().at_most(end.saturating_sub(engine.clock().now()), finish).await;
     scopes.log_unfinished(&session);
 }
 

@@ -96,8 +96,8 @@ public sealed class LeaseGoawayTests : IAsyncLifetime
 
     [Theory]
     [InlineData(60_000, 20_000)]
-    [InlineData(2_000, 2_000)]
-    public async Task ABodyGetsFourTimesTheCloseTimeoutWithinTheGracePeriod(uint graceMs, int staysMs)
+    [InlineData(2_000, 20_000)]
+    public async Task ABodyGetsFourTimesTheCloseTimeoutWhateverTheGracePeriod(uint graceMs, int staysMs)
     {
         Task running = await LeadAsync();
         await GoAwayAsync(graceMs);

@@ -25,7 +25,7 @@ export async function leave(engine: Engine, session: Session, graceMs: number, r
   const retired = workersOf(engine).map((worker) => worker.retire());
   if (retired.length > 0) await until(session, graceMs, Promise.all(retired));
   // Then the holders of leases, whose last write may need it too.
-  const parting = partHolders(session, reason, leftMs());
+  const parting = partHolders(session, reason);
   if (parting !== undefined) {
     await parting;
     // A close that has begun meanwhile still has keys to release and outboxes to flush, and then leaves the session.
@@ -35,13 +35,16 @@ export async function leave(engine: Engine, session: Session, graceMs: number, r
   if (session.over === undefined) await until(session, leftMs(), Promise.all([session.quiet(), confirm(engine)]));
 }
 
-/** Cancels the holders of a session's leases, and waits for them at most for so long (L-109). Undefined: there is none. */
-function partHolders(session: Session, reason: FitzError, mostMs: number): Promise<unknown> | undefined {
+/**
+ * Cancels the holders of a session's leases, and waits for them (L-109). Undefined: there is none. The grace period is no
+ * limit: a broker that has to close the session makes its successor wait for the holders.
+ */
+function partHolders(session: Session, reason: FitzError): Promise<unknown> | undefined {
   const { engine } = session;
   session.parted = reason;
   const leases = new Set(engine.service(LeaseService).held); // those of earlier sessions have ended
   for (const lease of leases) lease.cancelIfParted();
-  return engine.service(Holders).ended(undefined, leases) && awaitHolders(engine, reason, mostMs, leases);
+  return engine.service(Holders).ended(undefined, leases) && awaitHolders(engine, reason, leases);
 }
 
 /** Finishes the work of a client, and closes it. When the signal aborts, what still runs is abandoned. */
@@ -90,18 +93,17 @@ function drainHolders(
   const ended = holders.ended();
   if (ended === undefined) return undefined;
   if (signal !== undefined) return orAbort(ended, signal).catch(() => {}); // the close that follows waits too
-  return awaitHolders(engine, closed, Infinity);
+  return awaitHolders(engine, closed);
 }
 
 /**
  * Waits for the cancelled holders, or for those of some leases, and releases the overdue ones. A handle gets less time
  * than a function, because a program may never release a handle that it believes lost (L-108).
  */
-function awaitHolders(engine: Engine, reason: FitzError, mostMs: number, among?: ReadonlySet<Held>): Promise<unknown> {
+function awaitHolders(engine: Engine, reason: FitzError, among?: ReadonlySet<Held>): Promise<unknown> {
   const holders = engine.service(Holders);
   const waitFor = async (kind: HolderKind, factor: number): Promise<void> => {
-    const limitMs = Math.min(engine.limits.closeTimeoutMs * factor, mostMs);
-    await atMost(engine.clock, limitMs, Promise.resolve(holders.ended(kind, among)));
+    await atMost(engine.clock, engine.limits.closeTimeoutMs * factor, Promise.resolve(holders.ended(kind, among)));
     holders.releaseOverdue(reason, kind, among);
   };
   return Promise.all([waitFor('function', drainHolderFactor), waitFor('handle', 1)]);

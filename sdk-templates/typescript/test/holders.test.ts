@@ -296,17 +296,14 @@ test('a GOAWAY keeps the session until a watched lease is released, and leaves o
   assert.deepEqual([signals[1].aborted, warnings()], [false, []]);
 });
 
-for (const [limit, graceMs, limitMs] of [
-  ['close timeout', 25_000, 1000],
-  ['grace period', 600, 600],
-] as const) {
-  test(`a GOAWAY waits for a watched lease at most for the ${limit}`, async (t) => {
+for (const graceMs of [25_000, 600]) {
+  test(`a GOAWAY with a grace of ${graceMs} ms waits for a watched lease for the close timeout`, async (t) => {
     const { client, clock, warnings } = await service(t, 1000);
     await using _ = client;
     const lease = await client.lease.acquire(newRoute(), { ttlMs });
     assert(!lease.signal.aborted);
     const session = await announceStop(client, graceMs);
-    await clock.pass(limitMs - 1);
+    await clock.pass(999);
     assert.deepEqual([await isHeld(lease.route), warnings()], [true, []]);
     await clock.pass(1);
     assert.deepEqual(warnings(), [`fitz: lease is released while its function still runs: route="${lease.route}"`]);

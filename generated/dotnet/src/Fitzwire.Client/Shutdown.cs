@@ -46,9 +46,9 @@ internal sealed class Shutdown(Engine engine)
             await clock.AtMost(Rest(), Clock.First(session.Ended.Task, worker.IdleAsync()));
         }
         // Before the session is retired, because the cancelled work may need it for its last writes.
+        // The grace period is no limit here: a broker that has to close the session makes its successor wait.
         TimeSpan timeout = HandleTimeout(engine);
-        TimeSpan most = Units.Min(timeout * Defaults.DrainHolderFactor, Rest());
-        await engine.State<Holders>().LeaveAsync(session, reason, most, timeout);
+        await engine.State<Holders>().LeaveAsync(session, reason, timeout * Defaults.DrainHolderFactor, timeout);
         if (consumers.Count > 0)
         {
             await clock.AtMost(Rest(), kept);

@@ -37,7 +37,7 @@ async def leave(engine: Engine, session: Session, goaway: FitzError, late: Secon
         consumer.leave()
     for worker in list(rpc.workers):  # first: handlers may need the session
         await worker.idle(late, session.ended)
-    blocks_late = min(late, engine.clock.now() + drain_time(engine))
+    blocks_late = engine.clock.now() + drain_time(engine)  # beyond the grace period, the broker closes the session
     await engine.state(Holders).part(session, goaway, blocks_late)  # next: their last writes need the session (L-109)
     await engine.state(Leases).await_releases(session, blocks_late)
     await consumers.await_replies(session, late)

@@ -201,7 +201,7 @@ impl Engine {
     }
 
     /// Replaces each session that ends. It returns only with the rejection of a fixed JWT that has expired.
-    /// After a GOAWAY, `leave` gets the session, the reason and the grace period, which it must not exceed (W-67).
+    /// After a GOAWAY, `leave` gets the session, the reason and the grace period (W-67).
     pub async fn keep<F: Future<Output = ()>>(
         self: &Arc<Self>,
         mut session: Arc<Session>,

@@ -99,7 +99,7 @@ impl LeaseClient {
     /// that the work itself awaits does not wait for it, unless it runs in a spawned task.
     ///
     /// When the broker stops in order, the client cancels the work as a drain does, with the reason `BrokerRestarted`
-    /// or `Disconnected`. It keeps its session until the work has ended, at most for the broker's grace period. Work
+    /// or `Disconnected`. It keeps its session until the work has ended, or until the broker closes it. Work
     /// that has not started by then waits for a lease of the next session.
     ///
     /// # Errors

@@ -235,7 +235,7 @@ impl Lease {
     /// from its own work. Any other handle is released without waiting.
     ///
     /// When the broker stops in order, the client reports the loss too, and keeps its session for as long as a drain
-    /// would wait, at most for the broker's grace period. So release or drop the handle after any loss.
+    /// would wait, or until the broker closes it. So release or drop the handle after any loss.
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
         Arc::clone(&self.0.held.tenure).watch()
     }

@@ -132,14 +132,14 @@ fn work_that_ignores_its_cancellation_is_waited_for_within_the_limits_and_logged
     for grace in [HOUR, 7 * SECOND] {
         World::run(async |world| {
             let lease = world.client.lease().acquire(LEADER, AcquireOptions::ttl(HOUR)).await.unwrap();
-            assert_eq!(tokio::join!(lease.ended(), world.stay(grace)).1, grace.min(CLOSE_TIMEOUT).as_secs());
+            assert_eq!(tokio::join!(lease.ended(), world.stay(grace)).1, CLOSE_TIMEOUT.as_secs());
         });
         World::run(async |world| {
             tokio::select! {
                 _ = world.client.lease().run(LEADER, finishing(HOUR), |_| pending::<Result<(), Error>>()) => {
                     unreachable!("the work never ends")
                 }
-                stayed = world.stay(grace) => assert_eq!(stayed, grace.min(4 * CLOSE_TIMEOUT).as_secs()),
+                stayed = world.stay(grace) => assert_eq!(stayed, (4 * CLOSE_TIMEOUT).as_secs()),
             }
         });
     }

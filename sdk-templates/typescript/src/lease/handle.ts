@@ -188,7 +188,7 @@ export class Lease implements AsyncDisposable {
    * Reading it tells the client that work runs under the lease. A close or drain then aborts the signal, and renews the
    * lease until you release it or the shutdown's time is up. So release the lease even if it is lost, and
    * before a shutdown that its own work awaits. When the broker stops in order, the client does the same, and keeps
-   * its session at most for the close timeout and the broker's grace period.
+   * its session at most for the close timeout.
    */
   get signal(): AbortSignal {
     return this.#held.engine.service(Holders).watch(this.#held);

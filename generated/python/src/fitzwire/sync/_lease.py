@@ -29,7 +29,7 @@ class Lease(TenureHandle[fitzwire.Lease, LeaseLost]):
     lost, and LeaseLost is raised at its end. Check `state` between steps, and pass on the fencing token.
 
     When the broker shuts down in order, `state` becomes "lost" first, and the lease is kept until the block has ended:
-    for four times the close timeout, at most for the broker's grace period.
+    for four times the close timeout, or until the broker closes the session.
     """
 
     @property

@@ -110,7 +110,7 @@ public partial class LeaseClient
     /// <see cref="ConnectionClosedException"/> and starts no body.
     /// <para>
     /// A broker that stops in order cancels the body too. The client keeps the lease and its session until the body has
-    /// returned, for at most four times the close timeout and within the broker's grace period. A call whose body has
+    /// returned, for at most four times the close timeout or until the broker closes it. A call whose body has
     /// not started waits for the next session.
     /// </para>
     /// </remarks>

@@ -180,7 +180,7 @@ class Lease(TenureHandle[LeaseLost]):
     LeaseLost raised in its place; with `on_lost="signal"` the block goes on and LeaseLost is raised at its end.
     A client that closes or drains signals the loss in the same way, but keeps the lease until the block has ended: see
     `Client.aclose`. So does a client whose broker shuts down in order. The block can then still use the client, and has
-    four times the close timeout, at most the broker's grace period.
+    four times the close timeout, or until the broker closes the session.
     """
 
     def __init__(self, held: Held, on_lost: OnLost) -> None:
