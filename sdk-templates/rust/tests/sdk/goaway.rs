@@ -161,9 +161,9 @@ fn a_close_or_drain_during_the_wait_still_waits_for_the_work() {
                 world.announce(HOUR).await;
                 world.clock.sleep(SECOND).await;
                 if drains {
-                    world.client.drain().await
+                    world.client.drain().await;
                 } else {
-                    world.client.close().await
+                    world.client.close().await;
                 }
                 assert_eq!((world.clock.now().as_secs(), world.is_held(LEADER).await), (6, false));
             };
