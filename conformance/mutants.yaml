@@ -6252,9 +6252,9 @@
   edits:
   - file: generated/go/fitz/durable_holders.go
     find: |-
-      set.goaway); loss != nil {
+      lostToGoaway(set.parted.Load()); loss != nil {
     put: |-
-      set.goaway); loss != nil && !fault("sdk.body-begins-after-goaway") {
+      lostToGoaway(set.parted.Load()); loss != nil && !fault("sdk.body-begins-after-goaway") {
 
 - id: queue.sdk-closing-not-sent
   side: sdk

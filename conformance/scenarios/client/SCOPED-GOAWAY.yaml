@@ -61,25 +61,27 @@ steps:
   - join: acquiring
   - join: queuing
   - event: {of: late, ev: lease.body}
-  # A body that does not return gets four times the close timeout.
+  - {do: lease.release, of: next}
+  - {do: lease.release, of: queued}
+  # If the broker does not close the session, a body that does not return gets the grace period and the close timeout.
   - act: f1
     actions: [{send: {message: session.goaway, value: {grace_ms: 25000, code: GOAWAY_DRAIN, reason: replaced}}}]
   - event: {of: late, ev: lease.lost, where: $disconnected}
   - settle: all
-  - repeat: {times: 19, steps: [{advance: {s: 1, only: driver}}, {settle: all}]}
+  - repeat: {times: 29, steps: [{advance: {s: 1, only: driver}}, {settle: all}]}
   - {do: client.status, on: c1, ok: {state: draining}}
   - repeat: {times: 6, steps: [{advance: {s: 1, only: driver}}, {settle: all}]}
   - event: {of: c1, ev: client.state, where: {state: ready, sessions: 3}}
   - {do: lease.finish, of: late}
   - {join: lateRun, err: $disconnected}
-  # When the grace period ends first, the client leaves the close to the broker.
+  # When the grace period ends, the client leaves the close to the broker.
   - {start: lease.run, on: c1, as: stuck, args: {route: $R/stuck, ttl_ms: 120000}, call: stuckRun}
   - event: {of: stuck, ev: lease.body}
   - act: f1
     actions: [{send: {message: session.goaway, value: {grace_ms: 2000, code: GOAWAY_DRAIN, reason: replaced}}}]
   - event: {of: stuck, ev: lease.lost, where: $disconnected}
   - settle: all
-  - repeat: {times: 8, steps: [{advance: {s: 1, only: driver}}, {settle: all}]}
+  - repeat: {times: 6, steps: [{advance: {s: 1, only: driver}}, {settle: all}]}
   - {do: client.status, on: c1, ok: {state: draining}}
   - count: {link: c1, dir: up, message: lease.release, where: {route: $R/stuck}, is: 0}
   - cut: c1
@@ -89,3 +91,10 @@ steps:
   - event: {of: c1, ev: client.state, where: {state: ready, sessions: 4}}
   - {do: lease.finish, of: stuck}
   - {join: stuckRun, err: $disconnected}
+  # A handle whose lost signal is watched gets that signal in time to release the lease.
+  - {do: lease.acquire, on: c1, as: watched, args: {route: $R/watched, ttl_ms: 120000}}
+  - settle: all
+  - act: f1
+    actions: [{send: {message: session.goaway, value: {grace_ms: 25000, code: GOAWAY_SHUTDOWN, reason: stop}}}]
+  - event: {of: watched, ev: lease.lost, where: $restarted}
+  - await: {link: c1, dir: up, message: lease.release, where: {route: $R/watched}}

@@ -46,9 +46,9 @@ type keeper interface {
 	keep()
 	// lostToClose returns the loss that the program sees when its client shuts down.
 	lostToClose() error
-	// lostToGoaway returns the loss that the program sees when its client leaves a session for that reason, or nil if the
-	// tenure does not end with that session.
-	lostToGoaway(s *session, reason error) error
+	// lostToGoaway returns the loss that the program sees when its client leaves a session, or nil if the tenure does not
+	// end with that session. p may be nil.
+	lostToGoaway(p *parting) error
 	// releaseToClose ends the tenure with the signalled loss, or else with that of a shutdown, and begins its release. It
 	// returns a function that waits for the broker's answer, or nil if the tenure had ended.
 	releaseToClose() (await func())

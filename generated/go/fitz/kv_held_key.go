@@ -93,7 +93,7 @@ const closedClient = "the client was closed"
 func (h *HeldKey) lostToClose() error { return h.lost(closedClient, h.engine.closeReason()) }
 
 // lostToGoaway returns nil, because a held key outlasts its session.
-func (*HeldKey) lostToGoaway(*session, error) error { return nil }
+func (*HeldKey) lostToGoaway(*parting) error { return nil }
 
 func (h *HeldKey) releaseToClose() (await func()) {
 	if !h.lose(closedClient, h.engine.closeReason()) {

@@ -35,7 +35,7 @@ func (c *Client) leave(s *session, m wire.Goaway) error {
 			return err
 		}
 	}
-	c.partHolders(s, reason) // while their last writes can still use the session
+	c.partHolders(s, reason, max(end-c.clock.Now(), 0)) // while their last writes can still use the session
 	c.use(nil)
 	if err := c.until(s, s.quiet(), max(end-c.clock.Now(), 0)); err != nil {
 		return err
@@ -44,25 +44,22 @@ func (c *Client) leave(s *session, m wire.Goaway) error {
 	return reason
 }
 
-// partHolders cancels the work under a session's leases, and waits for it as a drain does (L-109). The grace period
-// is no limit: a broker that has to close the session makes its successor wait for the holders.
-func (c *Client) partHolders(s *session, reason error) {
+// partHolders cancels the work under a session's leases, and waits for it (L-109). It waits beyond the rest of the grace
+// period, because a broker that has to close the session makes its successor wait for the holders.
+func (c *Client) partHolders(s *session, reason error, grace time.Duration) {
 	holders := c.holders()
-	if !holders.part(s, reason) {
-		return
-	}
-	late, stop := withTimeout(c.life, c.clock, c.holderTimeout(), errLate)
+	holders.part(s, reason)
+	s.partWatchedLeases()
+	timeout := min(c.options.limits.CloseTimeout, math.MaxInt64/4) // so that the deadline cannot overflow
+	late, stop := withTimeout(c.life, c.clock, grace+timeout, errLate)
 	defer stop()
+	briefly, stopBriefly := withTimeout(late, c.clock, timeout, errLate)
+	defer stopBriefly()
+	holders.awaitWork(briefly.Done(), (*holder).isParting)
+	holders.abandon(func(h *holder) bool { return h.isParting() && h.kind == watchedHolder })
 	holders.awaitWork(late.Done(), (*holder).isParting)
 	holders.abandon((*holder).isParting)
 	holders.awaitReleases(s, late.Done())
-}
-
-// holderTimeout returns how long cancelled work under a lease or a held key may take to end, unless the program has set
-// a deadline.
-func (c *Client) holderTimeout() time.Duration {
-	const longest = math.MaxInt64 / 2 / sdk.DefaultDrainHolderFactor // so that the deadline cannot overflow
-	return min(c.options.limits.CloseTimeout, longest) * sdk.DefaultDrainHolderFactor
 }
 
 // Drain closes the client in order: its workers and consumers are drained; the work under leases and held keys is
@@ -115,8 +112,9 @@ func (c *Client) drain(ctx context.Context, afterSignal bool) error {
 func (c *Client) drainHolders(ctx context.Context) {
 	holders, patience := c.holders(), ctx
 	if _, limited := ctx.Deadline(); !limited {
+		const longest = math.MaxInt64 / 2 / sdk.DefaultDrainHolderFactor // so that the deadline cannot overflow
 		var cancel context.CancelFunc
-		patience, cancel = withTimeout(ctx, c.clock, c.holderTimeout(), errLate)
+		patience, cancel = withTimeout(ctx, c.clock, min(c.options.limits.CloseTimeout, longest)*sdk.DefaultDrainHolderFactor, errLate)
 		defer cancel()
 	}
 	holders.stop()

@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 )
 
 // holders knows which leases and held keys protect running work: the function of LeaseClient.Run, or the code between a
@@ -14,13 +15,20 @@ import (
 type holders struct {
 	baseService
 
+	// parted is the latest GOAWAY that has cancelled work. No more begins under the leases of its session.
+	parted atomic.Pointer[parting]
+
 	mu        sync.Mutex
 	working   map[*tenure]*holder
 	stopping  bool          // the work was cancelled, and no more begins
-	parted    *session      // the latest one whose work a GOAWAY has cancelled; no more begins under its leases
-	goaway    error         // the reason of that GOAWAY
 	releasing int           // releases that await their reply
 	changed   chan struct{} // closed when a holder or a release ends; made on demand
+}
+
+// parting is a session that has got GOAWAY, and the reason.
+type parting struct {
+	session *session
+	reason  error
 }
 
 // holder is the work under one tenure. It belongs to the lock of holders.
@@ -43,6 +51,7 @@ type holderKind int
 const (
 	functionHolder holderKind = iota // the function of LeaseClient.Run
 	handleHolder                     // what uses a handle's Context
+	watchedHolder                    // what waits for a lease's Done, which only a GOAWAY waits for
 )
 
 // insideTenure is the context key that marks the work under a tenure.
@@ -77,21 +86,25 @@ func (set *holders) begin(t *tenure, route string, kind holderKind, goroutine st
 		t.signalLoss(t.keeper.lostToClose())
 		return false
 	}
-	if loss := t.keeper.lostToGoaway(set.parted, set.goaway); loss != nil {
+	if loss := t.keeper.lostToGoaway(set.parted.Load()); loss != nil {
 		t.signalLoss(loss)
 		return false
 	}
 	if set.working[t] == nil {
-		h := &holder{route: route, kind: kind, goroutine: goroutine}
-		h.unwatch = context.AfterFunc(t.life, func() { // nothing is left to protect
-			set.mu.Lock()
-			defer set.mu.Unlock()
-			set.forget(t)
-		})
-		set.working[t] = h
+		set.add(t, &holder{route: route, kind: kind, goroutine: goroutine})
 	}
 	set.working[t].scopes++
 	return true
+}
+
+// add keeps a holder until its tenure ends at the latest. The lock is held.
+func (set *holders) add(t *tenure, h *holder) {
+	h.unwatch = context.AfterFunc(t.life, func() { // nothing is left to protect
+		set.mu.Lock()
+		defer set.mu.Unlock()
+		set.forget(t)
+	})
+	set.working[t] = h
 }
 
 // end counts a scope as ended. After a cancellation, the last one of a tenure releases it.
@@ -187,25 +200,57 @@ func (set *holders) stop() {
 	}
 }
 
-// part signals the loss to the work under a session's leases, and lets no more begin. It reports whether there is any.
-func (set *holders) part(s *session, goaway error) (working bool) {
+// part signals the loss to the work under a session's leases, and lets no more begin.
+func (set *holders) part(s *session, reason error) {
 	set.mu.Lock()
 	defer set.mu.Unlock()
-	set.parted, set.goaway = s, goaway
+	p := &parting{s, reason}
+	set.parted.Store(p)
 	for t, h := range set.working {
-		if loss := t.keeper.lostToGoaway(s, goaway); loss != nil && !h.shutsDown {
+		if loss := t.keeper.lostToGoaway(p); loss != nil && !h.shutsDown {
 			t.signalLoss(loss)
-			h.parting, working = true, true
+			h.parting = true
 		}
 	}
-	return working
+}
+
+// partWatched signals the loss to a lease whose Done the program has asked for, if a GOAWAY has cancelled the work in its
+// session. The lease then counts as work until it is released.
+func (set *holders) partWatched(t *tenure, route string) {
+	loss := t.keeper.lostToGoaway(set.parted.Load())
+	if loss == nil {
+		return
+	}
+	set.mu.Lock()
+	defer set.mu.Unlock()
+	if set.working[t] == nil {
+		t.signalLoss(loss)
+		set.add(t, &holder{route: route, kind: watchedHolder, parting: true})
+	}
 }
 
 // hasParted reports whether a GOAWAY has cancelled the work under a session's leases.
 func (set *holders) hasParted(s *session) bool {
+	p := set.parted.Load()
+	return p != nil && p.session == s
+}
+
+// goawayAround returns the reason of a GOAWAY that waits for the calling work, which ctx or the goroutine identifies, and
+// otherwise nil. Such work must not wait for the next session.
+func (set *holders) goawayAround(ctx context.Context) error {
+	p := set.parted.Load()
+	if p == nil || p.session.hasEnded() {
+		return nil
+	}
+	goroutine := goroutineID()
 	set.mu.Lock()
 	defer set.mu.Unlock()
-	return set.parted == s
+	for t, h := range set.working {
+		if h.isParting() && t.life.Err() == nil && (h.goroutine == goroutine || ctx.Value(insideTenure{t}) != nil) {
+			return p.reason
+		}
+	}
+	return nil
 }
 
 // awaitWork waits until the chosen work has ended, at most until late.

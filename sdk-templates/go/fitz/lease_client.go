@@ -293,6 +293,9 @@ func (a *acquire) run(ctx context.Context) (*Lease, error) {
 // wait queue, however long the broker is away (L-101, L-109).
 func (a *acquire) awaitSession(ctx context.Context) (*session, error) {
 	c := a.engine
+	if err := c.holders().goawayAround(ctx); err != nil {
+		return nil, err
+	}
 	return c.readyExcept(ctx, 0, c.readyLimit(max(a.wait-(c.clock.Now()-a.began), 0)), c.holders().hasParted)
 }
 

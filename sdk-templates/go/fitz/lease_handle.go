@@ -24,9 +24,10 @@ type held struct {
 	session *session
 	key     leaseKey
 	// holds something while a RENEW is on its way: the deadline of the broker is that of the last one
-	turn   chan struct{}
-	unseen atomic.Bool // the program has lost sight of the handle
-	token  uint64      // guarded by the tenure's lock
+	turn    chan struct{}
+	unseen  atomic.Bool // the program has lost sight of the handle
+	watched atomic.Bool // the program has called Done
+	token   uint64      // guarded by the tenure's lock
 }
 
 // heldLeases is the set of leases that a session holds.
@@ -191,11 +192,23 @@ func (h *held) newRelease() *release {
 
 func (h *held) lostToClose() error { return h.lost(sdk.LeaseLostClientClosed, h.engine.closeError()) }
 
-func (h *held) lostToGoaway(s *session, reason error) error {
-	if h.session != s {
+func (h *held) lostToGoaway(p *parting) error {
+	if p == nil || p.session != h.session {
 		return nil
 	}
-	return h.lost(s.lossReason(reason), reason)
+	return h.lost(h.session.lossReason(p.reason), p.reason)
+}
+
+// partWatchedLeases signals the loss to each lease whose Done the program has asked for.
+func (s *session) partWatchedLeases() {
+	s.mu.Lock()
+	leases := slices.Collect(maps.Keys(s.leases()))
+	s.mu.Unlock()
+	for _, h := range leases {
+		if h.watched.Load() {
+			s.engine.holders().partWatched(&h.tenure, h.key.route)
+		}
+	}
 }
 
 func (h *held) releaseToClose() (await func()) {
@@ -260,7 +273,15 @@ func (x *Lease) Deadline() time.Time { return x.wallDeadline() }
 // Done returns a channel that is closed when the lease is released or lost. It is closed before the broker can give the
 // lease to somebody else because the ttl is over or because it has heard nothing of the session for too long, and never
 // waits for the network (L-95, L-96).
-func (x *Lease) Done() <-chan struct{} { return x.done() }
+//
+// Release the lease when its work has stopped, also after a loss. If the broker stops in order, the client closes the
+// channel and keeps the lease until then, at most for the close timeout (L-109).
+func (x *Lease) Done() <-chan struct{} {
+	if !x.watched.Swap(true) {
+		x.engine.holders().partWatched(&x.tenure, x.Route())
+	}
+	return x.done()
+}
 
 // Err returns nil while the lease is held, then ErrReleased or *LeaseLost.
 func (x *Lease) Err() error { return x.cause() }

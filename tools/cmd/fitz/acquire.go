@@ -38,7 +38,8 @@ variables to write only while the lease is held.
 
 If the lease cannot be renewed, the group gets SIGTERM at --kill-after before the local deadline, and SIGKILL at the deadline.
 If the connection drops, the broker may free the lease at once, so SIGTERM follows immediately.
-If the broker stops in order, the group gets SIGTERM too, and the lease is kept until it has exited. In each case the exit status is 75.
+If the broker stops in order, the group gets SIGTERM, and SIGKILL after --kill-after. The lease is kept until it has exited.
+In each case the exit status is 75.
 
 While fitz is stopped (SIGSTOP, a debugger), the command keeps running unless it is stopped too. If fitz continues after
 the deadline, it sends SIGKILL to the group at once, and a command that is still stopped never runs again.` + suspension + `

@@ -176,6 +176,9 @@ func (m *member) hold(ctx context.Context, client *fitz.Client) {
 	if h.Until > 0 {
 		m.out.write(event{Event: eventHeld, Client: m.number, Lease: &h})
 	}
+	if lease.Err() != nil {
+		_ = lease.Release(ctx) // a client whose broker stops waits for that; a failure is an event
+	}
 }
 
 // view returns what the observer shows, nil while that may be outdated.

@@ -318,7 +318,7 @@ func acquire(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.keepLease(l), nil
+	return c.keepBareLease(l), nil
 }
 
 func tryAcquire(ctx context.Context, c *call, x *fitz.Client) (result, error) {
@@ -327,9 +327,20 @@ func tryAcquire(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	if err != nil || !ok {
 		return result{"acquired": false}, err
 	}
-	out := c.keepLease(l)
+	out := c.keepBareLease(l)
 	out["acquired"] = true
 	return out, nil
+}
+
+// keepBareLease is keepLease for a lease without a body. It releases the lease when a GOAWAY waits for that.
+func (c *call) keepBareLease(l *fitz.Lease) result {
+	c.group.Go(func() {
+		<-l.Done()
+		if errors.Is(l.Err(), fitz.ErrConnGoaway) {
+			_ = l.Release(context.Background()) // a failure is an event
+		}
+	})
+	return c.keepLease(l)
 }
 
 // keepLease keeps a lease and reports its loss.
