@@ -3,8 +3,10 @@ package envnames
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/input"
@@ -22,6 +24,8 @@ var unadvertised = []string{
 	"FITZ_ROUTE", "FITZ_MESSAGE_ID", "FITZ_ATTEMPT", "FITZ_MAX_ATTEMPTS", "FITZ_ATTACHMENT", "FITZ_FENCING_TOKEN", "FITZ_OWNER_ID", "FITZ_BROKER_LIFETIME",
 	"FITZ_GROUP", "FITZ_UNIQUE", "FITZ_PRIORITY",
 	"FITZ_DUE", "FITZ_KEY",
+	// The Helm chart sets these for its hook.
+	"FITZ_CHART_TEMPLATE", "FITZ_CHART_MANUAL_RESTARTS",
 	// Tasks, tools and tests use these.
 	"FITZ_FAULT", "FITZ_FLEET_MEMBER", "FITZ_FUZZ_SECONDS", "FITZ_JOB_TEST_ROLE", "FITZ_LANGUAGES", "FITZ_LATENCY",
 	"FITZ_PEERS_PINNED", "FITZ_REALTIME_WORKER", "FITZ_REQUESTS", "FITZ_SCHEDULES", "FITZ_SEED",
@@ -30,8 +34,15 @@ var unadvertised = []string{
 // HeaderPrefix starts the variables in which the CLI passes a job's headers to a command.
 const HeaderPrefix = "FITZ_HEADER_"
 
-// prefixes start those, further names of tests, and those that Kubernetes sets in every pod for a service named fitz.
-var prefixes = []string{HeaderPrefix, "FITZ_TEST_", "FITZ_CONFORMANCE_", "FITZ_SERVICE_", "FITZ_PORT_"}
+// prefixes start those, and further names of tests.
+var prefixes = []string{HeaderPrefix, "FITZ_TEST_", "FITZ_CONFORMANCE_"}
+
+// serviceLink matches the variables, with their values, that Kubernetes sets in every pod for each Service of its
+// namespace, such as fitz and fitz-admin. It is compiled at the first use, which most programs never reach.
+var serviceLink = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^\w+_(SERVICE_HOST=|SERVICE_PORT(_\w+)?=\d+$|PORT=(tcp|udp|sctp)://|` +
+		`PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?=)`)
+})
 
 // Warnings returns one line for each unknown FITZ_ variable that has a value. environ has the form of os.Environ. No
 // value is shown, because it could be a secret.
@@ -43,7 +54,7 @@ func Warnings(environ []string) (warnings []string) {
 		case !strings.HasPrefix(name, settings.EnvPrefix), value == "":
 		case slices.Contains(known, name), slices.Contains(unadvertised, name):
 		case slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) }):
-		case name == "FITZ_PORT" && strings.HasPrefix(value, "tcp://"): // Kubernetes again
+		case serviceLink().MatchString(entry):
 		default:
 			warnings = append(warnings, fmt.Sprintf("unknown variable %s is ignored%s", name, suggestion(name, known)))
 		}

@@ -27,6 +27,24 @@ func TestUnknownVariablesGetTheNearestName(t *testing.T) {
 	}
 }
 
+func TestServiceLinksOfKubernetesAreNoMistakes(t *testing.T) {
+	for _, service := range []string{"FITZ", "FITZ_ADMIN", "FITZ_CONNECT", "FITZ_SHOP_2_ADMIN"} {
+		for _, rest := range []string{
+			"SERVICE_HOST=fd00::1", "SERVICE_PORT=4192", "SERVICE_PORT_WEBHOOK_8080=8080", "PORT=tcp://10.0.0.1:4192",
+			"PORT_4192_TCP=tcp://10.0.0.1:4192", "PORT_4192_TCP_PROTO=tcp", "PORT_4192_TCP_PORT=4192", "PORT_4194_UDP_ADDR=10.0.0.1",
+		} {
+			if got := envnames.Warnings([]string{service + "_" + rest}); got != nil {
+				t.Error(got)
+			}
+		}
+	}
+	for _, mistake := range []string{"FITZ_ADMIN_PORT=4192", "FITZ_PORT_TCP=4191", "FITZ_SERVICE_NAME=shop"} {
+		if envnames.Warnings([]string{mistake}) == nil {
+			t.Errorf("%s causes no warning", mistake)
+		}
+	}
+}
+
 // A variable that a program, an SDK or a task reads or sets must not cause a warning.
 func TestOwnVariablesAreKnown(t *testing.T) {
 	use := regexp.MustCompile(`["'](FITZ_\w*[A-Z])["'=]|env\.(FITZ_\w+)|\s(FITZ_\w+)=`)
