@@ -80,11 +80,12 @@ tasks:
       - tools/tasks/up.sh --cluster .task/cluster {{.CLI_ARGS}}
 
   gen:
-    desc: Regenerate generated/ from spec/ and the example shop's code from its contract, and bundle the console
+    desc: Regenerate generated/ from spec/ and the example shop's code from its contract, copy the chart's files, and bundle the console
     cmds:
       - go run ./codegen/cmd/fitzgen gen {{.CLI_ARGS}}
       - go run ./tools/cmd/fitz-release version --write
       - '{{.SHOP_CONTRACT}}'
+      - cp deploy/prometheus/alerts.yml deploy/grafana/fitz-dashboard.json deploy/helm/files/
       - task: page:npm
         vars: {SCRIPT: gen, WHAT: the script of the console}
 

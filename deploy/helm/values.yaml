@@ -10,13 +10,16 @@ imagePullSecrets: []
 nodes: 3
 # Set it only while you change between three and five nodes. Five pods then run, and none restarts automatically.
 resizing: false
+# No node restarts automatically, and a pod that you delete gets the new values. Set it only while you choose the order,
+# as when you repair a node or turn TLS on.
+manualRestarts: false
 
 # hmac: clients need a JWT that the generated secret signs.
 # external: clients need a JWT of your identity provider, whose key sets you name in config.jwks.
 # none: whoever reaches the Service may read and write all data.
 auth: hmac
 
-# Serves the HTTP API on the WebSocket port.
+# Serves the HTTP API on the WebSocket listener, which the Service offers at 4180 and 4190. fetch blocks 4190.
 httpApi: false
 
 # Keys of fitzd's configuration file, such as family_map, limits or tls_cert. They are visible in the pods'
@@ -53,6 +56,8 @@ antiAffinity: required
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}
+# The group that owns the volumes. Without it, 65532, or on OpenShift the group that the namespace assigns.
+fsGroup: null
 
 # The Service for clients. The admin port has a Service of its own, which is always ClusterIP.
 service:
@@ -78,6 +83,8 @@ connect:
   ports: []
   cpu: 100m
   memory: 512Mi
+  # A runner exits once its functions have returned. This outlasts the longest drain, which is 15 minutes and 20 s.
+  terminationGracePeriodSeconds: 960
 
 # For the Prometheus operator, and for a Grafana that loads labelled ConfigMaps.
 monitoring:

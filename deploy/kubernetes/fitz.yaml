@@ -1,4 +1,5 @@
-# A cluster of three nodes; see docs/operating/cluster.md. Set your image here and in init.yaml. Once:
+# A cluster of three nodes; see docs/operating/cluster.md. Set your image here and in init.yaml. On OpenShift,
+# which assigns a group itself, remove the line with fsGroup from both. Once:
 #
 #   fitzd cluster certs certs fitz-0 fitz-1 fitz-2
 #   mkdir secret && cp certs/ca.pem secret/
@@ -17,6 +18,8 @@
 #
 # Clients use fitz://fitz:4191 with a JWT whose claim tid is acme. To encrypt their connections, set FITZ_TLS_CERT
 # and FITZ_TLS_KEY.
+#
+# Change the pods only while all three are ready: Kubernetes restarts fitz-2 even if another node is down.
 apiVersion: v1
 kind: Service
 metadata:
@@ -26,6 +29,7 @@ spec:
   ports:
     - {name: tcp, port: 4191}
     - {name: websocket, port: 4190}
+    - {name: http, port: 4180, targetPort: 4190} # the same listener, because fetch and Firefox block 4190
 ---
 apiVersion: v1
 kind: Service
@@ -66,7 +70,10 @@ spec:
       enableServiceLinks: false # they would add variables that begin with FITZ_
       automountServiceAccountToken: false
       securityContext:
-        {runAsNonRoot: true, fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+        runAsNonRoot: true
+        fsGroup: 65532 # remove this line on OpenShift
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -104,7 +111,8 @@ spec:
           livenessProbe: {httpGet: {path: /livez, port: admin}, periodSeconds: 10, timeoutSeconds: 5}
           # A node is ready once it has caught up, so an update or an eviction that waits for it keeps a majority.
           readinessProbe: {httpGet: {path: /readyz, port: admin}, periodSeconds: 2, failureThreshold: 3}
-          resources: {requests: {cpu: "1", memory: 2Gi}} # see docs/operating/sizing.md
+          # Without the limit, the queues would size themselves by the machine's memory. See docs/operating/sizing.md.
+          resources: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 2Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: data, mountPath: /var/lib/fitz}

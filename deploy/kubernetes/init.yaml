@@ -19,7 +19,10 @@ spec:
       restartPolicy: Never
       enableServiceLinks: false
       automountServiceAccountToken: false
-      securityContext: {runAsNonRoot: true, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 65532 # remove this line on OpenShift
+        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: init
           image: fitz # as in fitz.yaml

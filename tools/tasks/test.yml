@@ -96,7 +96,7 @@ tasks:
       - '{{.GO_TEST}} -count 1 -short -parallel 2 ./tools/internal/e2e/kubetest {{.CLI_ARGS}}'
 
   test:kubernetes:full:
-    desc: Run the same with resizing, a newer data format, Argo CD's order and the chart's optional parts
+    desc: Run the same with resizing, a node that is down, a newer data format, Argo CD's order and the chart's optional parts
     cmds:
       - '{{.GO_TEST_LONG}} -count 1 -parallel 2 ./tools/internal/e2e/kubetest {{.CLI_ARGS}}'
 

@@ -81,6 +81,13 @@ func newClient(env func(string) string, dir string) (*client, error) {
 	}, nil
 }
 
+// apps returns a client for the API group of StatefulSets, in the same namespace.
+func (c *client) apps() *client {
+	apps := *c
+	apps.base = strings.Replace(c.base, "/api/v1/", "/apis/apps/v1/", 1)
+	return &apps
+}
+
 // transient reports whether a request may succeed later. That includes a denial, because the hook's role is new, and
 // not every API server may know it yet.
 func transient(err error) bool {
@@ -116,6 +123,9 @@ func (c *client) try(ctx context.Context, method, path string, body, result any)
 	}
 	request.Header.Set("Authorization", "Bearer "+c.token)
 	request.Header.Set("Content-Type", "application/json")
+	if method == http.MethodPatch {
+		request.Header.Set("Content-Type", "application/merge-patch+json")
+	}
 	response, err := c.http.Do(request)
 	if err != nil {
 		return err
@@ -140,13 +150,21 @@ type object struct {
 }
 
 type metadata struct {
-	Name   string            `json:"name"`
-	Labels map[string]string `json:"labels"`
+	Name              string            `json:"name"`
+	Labels            map[string]string `json:"labels"`
+	Namespace         string            `json:"namespace,omitempty"`
+	Annotations       map[string]string `json:"annotations,omitempty"`
+	DeletionTimestamp string            `json:"deletionTimestamp,omitempty"`
 }
 
 // get returns nil if the object does not exist.
 func (c *client) get(ctx context.Context, resource, name string) (*object, error) {
-	var o object
+	return read[object](ctx, c, resource, name)
+}
+
+// read is get for any type of object.
+func read[T any](ctx context.Context, c *client, resource, name string) (*T, error) {
+	var o T
 	switch err := c.do(ctx, http.MethodGet, "/"+resource+"/"+name, nil, &o); {
 	case hasStatus(err, http.StatusNotFound):
 		return nil, nil

@@ -2,7 +2,8 @@
 //
 // The chart itself decides nothing that depends on the cluster, because Argo CD renders it without one. This command
 // first checks the release against the nodes and volumes that exist, and then creates the Secrets that are missing.
-// It never changes or deletes an object, so it can be repeated, interrupted and run twice at once.
+// It deletes no object, and its only change to one is clearRollingUpdate. So it can be repeated, interrupted and run
+// twice at once.
 package kubernetes
 
 import (
@@ -22,6 +23,8 @@ var (
 	ErrGrace       = errors.New("a pod would be killed while it drains")
 	ErrOlderFormat = errors.New("a rollback cannot cross a data format")
 	ErrResize      = errors.New("the number of nodes cannot change in one step")
+	ErrMajority    = errors.New("restarting a node would lose the majority, and stop all writes")
+	ErrPartition   = errors.New("the StatefulSet is in the middle of a partitioned update")
 	ErrSecret      = errors.New("a Secret cannot be used")
 )
 
@@ -35,11 +38,15 @@ type release struct {
 	config *config.Config // of the first node
 	api    *client
 	out    io.Writer
+
+	template       string // the digest of the nodes' pod template; empty if the chart is too old to have one
+	manualRestarts bool   // the StatefulSet gets the strategy OnDelete
 }
 
 // Prepare checks a release, and creates its missing Secrets. It prints their names, and never their content.
 func Prepare(ctx context.Context, c *config.Config, env func(string) string, out io.Writer) error {
 	r := &release{Release: c.Release, config: c, out: out}
+	r.template, r.manualRestarts = env("FITZ_CHART_TEMPLATE"), env("FITZ_CHART_MANUAL_RESTARTS") != ""
 	if err := r.checkGrace(); err != nil {
 		return err
 	}
@@ -55,7 +62,17 @@ func Prepare(ctx context.Context, c *config.Config, env func(string) string, out
 	if err := errors.Join(found.checkFormat(uint64(store.Formats().Latest())), found.checkNodes(r)); err != nil {
 		return fmt.Errorf("%w\n%s", err, pendingRollback)
 	}
-	return r.ensureSecrets(ctx)
+	nodes, err := r.readWorkload(ctx)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(r.checkPartition(nodes), r.checkMajority(nodes, found.voters)); err != nil {
+		return fmt.Errorf("%w\n%s", err, pendingRollback)
+	}
+	if err := r.ensureSecrets(ctx); err != nil {
+		return err
+	}
+	return r.clearRollingUpdate(ctx, nodes)
 }
 
 // nodes returns how many nodes the release has.

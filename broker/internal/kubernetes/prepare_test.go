@@ -31,7 +31,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// world is a namespace of a fake API server, which can only get and create, and the nodes that run in it.
+// world is a namespace of a fake API server, which cannot update a Secret, and the nodes that run in it.
 type world struct {
 	*testing.T
 	env   map[string]string
@@ -39,12 +39,18 @@ type world struct {
 
 	mu           sync.Mutex
 	objects      map[string]object // by resource/name
+	workload     map[string]any    // the pods and the objects of the group apps, by path
+	patches      []string
 	beforeCreate func(name string) (status int)
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{T: t, objects: map[string]object{}}
-	server := httptest.NewTLSServer(http.StripPrefix("/api/v1/namespaces/shop/", w))
+	w := &world{T: t, objects: map[string]object{}, workload: map[string]any{}}
+	mux := http.NewServeMux()
+	mux.Handle("/", http.StripPrefix("/api/v1/namespaces/shop/", w))
+	mux.HandleFunc(podsPath, w.serveWorkload)
+	mux.HandleFunc(appsPath, w.serveWorkload)
+	server := httptest.NewTLSServer(mux)
 	t.Cleanup(server.Close)
 	dir := t.TempDir()
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})

@@ -31,6 +31,7 @@ type existing struct {
 	// These are 0 if no node that has data answers.
 	format  uint64
 	members int
+	voters  map[string]bool // those that a node with a majority reaches, by name; nil if no such node answers
 }
 
 func (r *release) claim(ordinal int) string { return "data-" + r.pod(ordinal) }
@@ -61,6 +62,7 @@ func (r *release) survey(ctx context.Context) (found existing, err error) {
 		return found, nil
 	}
 	found.mode, found.format, found.members = answer.mode, answer.format, answer.members
+	found.voters = answer.voters
 	return found, nil
 }
 
@@ -71,9 +73,11 @@ type nodeAnswer struct {
 	mode            string
 	format, applied uint64
 	members         int
+	voters          map[string]bool
+	leads           bool
 }
 
-// askNodes returns the answer of the node that has applied the most.
+// askNodes returns the answer of the node that has applied the most, with the voters of a node that has a majority.
 func (r *release) askNodes(ctx context.Context, tokens *object) (best nodeAnswer, err error) {
 	if tokens == nil || len(r.AdminURLs) == 0 {
 		return best, fmt.Errorf("that needs the Secret %s and --node-admin-urls", r.tokensSecret())
@@ -95,11 +99,16 @@ func (r *release) askNodes(ctx context.Context, tokens *object) (best nodeAnswer
 		})
 	}
 	asking.Wait()
+	var voters map[string]bool
 	for i, answer := range answers {
 		if failures[i] == nil && answer.applied >= best.applied {
 			best = answer
 		}
+		if answer.voters != nil && (voters == nil || answer.leads) { // a link between followers carries no writes
+			voters = answer.voters
+		}
 	}
+	best.voters = voters
 	if best.mode == "" {
 		return best, errors.Join(failures...)
 	}
@@ -119,10 +128,20 @@ func askNode(ctx context.Context, node *client) (nodeAnswer, error) {
 		return nodeAnswer{}, fmt.Errorf("node %s has no data yet", cluster.Node)
 	}
 	members := map[string]bool{} // a node that replaces its volume is listed twice
+	voters := map[string]bool{}
 	for _, n := range cluster.Nodes {
+		if n.Reachable && (n.Role == adminapi.ClusterNodeRoleLeader || n.Role == adminapi.ClusterNodeRoleVoter) {
+			voters[n.Name] = true
+		}
 		if n.Role != adminapi.ClusterNodeRoleAbsent {
 			members[n.Name] = true
 		}
 	}
-	return nodeAnswer{mode: modeCluster, format: cluster.Format, applied: cluster.Applied, members: len(members)}, nil
+	if !cluster.Quorum {
+		voters = nil
+	}
+	return nodeAnswer{
+		mode: modeCluster, format: cluster.Format, applied: cluster.Applied, members: len(members),
+		voters: voters, leads: cluster.Leader == cluster.Node,
+	}, nil
 }

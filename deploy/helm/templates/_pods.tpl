@@ -2,7 +2,14 @@
 {{- define "fitz.pod" -}}
 enableServiceLinks: false # they would add variables that begin with FITZ_
 securityContext:
-  {runAsNonRoot: true, fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+  runAsNonRoot: true
+  {{- if .Values.fsGroup }}
+  fsGroup: {{ int64 .Values.fsGroup }}
+  {{- else if not (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+  fsGroup: 65532 # the image's. OpenShift would reject it, and assigns a group of the namespace
+  {{- end }}
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets:
   {{- range . }}

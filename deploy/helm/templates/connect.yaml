@@ -28,7 +28,8 @@ spec:
     spec:
       {{- include "fitz.pod" . | nindent 6 }}
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 40 # a runner drains for 20 s
+      {{- /* The default is repeated here, because --reuse-values ignores values.yaml. */}}
+      terminationGracePeriodSeconds: {{ $connect.terminationGracePeriodSeconds | default 960 | int }}
       containers:
         - name: fitz-connect
           {{- include "fitz.container" . | nindent 10 }}

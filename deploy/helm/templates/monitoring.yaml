@@ -39,7 +39,6 @@ spec:
         - {action: replace, targetLabel: job, replacement: "fitz-connect/{{ .Release.Namespace }}/{{ $name }}"}
 {{- end }}
 {{- end }}
-{{- $unlinked := "files/%s is not the file that it links to: check the repository out with symbolic links" }}
 {{- if $monitoring.alerts }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -50,11 +49,11 @@ metadata:
   labels: {{ toJson $labels }}
 spec:
   {{- $groups := (.Files.Get "files/alerts.yml" | fromYaml).groups }}
-  groups: {{ required (printf $unlinked "alerts.yml") $groups | toYaml | nindent 4 }}
+  groups: {{ required "the chart lacks files/alerts.yml" $groups | toYaml | nindent 4 }}
 {{- end }}
 {{- if $monitoring.dashboard }}
 {{- $dashboard := .Files.Get "files/fitz-dashboard.json" | fromJson }}
-{{- $_ := required (printf $unlinked "fitz-dashboard.json") $dashboard.panels }}
+{{- $_ := required "the chart lacks files/fitz-dashboard.json" $dashboard.panels }}
 ---
 apiVersion: v1
 kind: ConfigMap

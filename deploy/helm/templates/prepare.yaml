@@ -1,6 +1,6 @@
 {{/*
 The hook that checks the release and creates its missing Secrets. Argo CD runs it before every sync. Its role cannot
-update or delete anything.
+delete anything, or update a Secret.
 */}}
 {{- define "fitz.hook" -}}
 name: {{ include "fitz.name" . }}-prepare
@@ -46,6 +46,24 @@ rules:
       {{- range until 5 }}
       - data-{{ $name }}-{{ . }}
       {{- end }}
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get]
+    resourceNames:
+      {{- range until 5 }}
+      - {{ $name }}-{{ . }}
+      {{- end }}
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    {{- if include "fitz.manualRestarts" . }}
+    verbs: [get, patch] # to remove a rollingUpdate that is left over
+    {{- else }}
+    verbs: [get]
+    {{- end }}
+    resourceNames: [{{ quote $name }}]
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [get] # their names end with a hash that Kubernetes computes
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -107,6 +125,9 @@ spec:
             - {name: FITZ_NODE, value: {{ $name }}-0}
             {{- end }}
             {{- include "fitz.env" . | nindent 12 }}
+            # These are no flags, because an older image would reject a flag that it does not know.
+            - {name: FITZ_CHART_TEMPLATE, value: {{ include "fitz.template" . | quote }}}
+            - {name: FITZ_CHART_MANUAL_RESTARTS, value: {{ include "fitz.manualRestarts" . | quote }}}
           resources: {requests: {cpu: 50m, memory: 128Mi}, limits: {memory: 128Mi}}
           volumeMounts:
             - {name: config, mountPath: /etc/fitz/config, readOnly: true}

@@ -15,6 +15,7 @@ spec:
   ports:
     - {name: tcp, port: 4191}
     - {name: websocket, port: 4190}
+    - {name: http, port: 4180, targetPort: 4190} # the same listener, because fetch and Firefox block 4190
 ---
 apiVersion: v1
 kind: Service

@@ -201,6 +201,8 @@ type pod struct {
 	Spec     struct {
 		RestartPolicy, ServiceAccountName string
 		TerminationGracePeriodSeconds     int
+		AutomountServiceAccountToken      *bool
+		SecurityContext                   struct{ FSGroup int }
 		Containers                        []container
 		Volumes                           []volume
 	}

@@ -71,7 +71,9 @@ func (n *namespace) runPod(p *pod, deleted <-chan struct{}) {
 		return
 	}
 	phase := "Succeeded"
-	if err := n.runContainer(p, deleted); err != nil {
+	if image, _ := n.broken.Load(p.Metadata.Name); image == p.Spec.Containers[0].Image {
+		phase = "Pending"
+	} else if err := n.runContainer(p, deleted); err != nil {
 		phase = "Failed"
 		if _, exited := errors.AsType[*exec.ExitError](err); !exited || p.Spec.RestartPolicy != "Never" {
 			n.report(fmt.Errorf("pod %s: %w", p.Metadata.Name, err)) // no pod of these tests should need a restart

@@ -29,6 +29,7 @@ type namespace struct {
 	imageEnv  []string // of the Dockerfile
 	running   sync.WaitGroup
 	proxies   sync.Map // the addresses at which Services listen
+	broken    sync.Map // by pod name, the image with which that pod does not start
 
 	mu        sync.Mutex
 	addresses map[string]string  // by the name of a pod or Service

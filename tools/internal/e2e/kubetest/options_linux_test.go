@@ -2,7 +2,6 @@ package kubetest
 
 import (
 	"crypto/rand"
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -81,7 +80,9 @@ func optionalPartsWork(n *namespace) {
 		n.Errorf("the webhook's queue has %+v, %v", info, err)
 	}
 
-	n.awaitStatus(http.StatusOK, http.MethodPost, "http://fitz:4190/v1/queue.info", jwt, `{"route": "queue://acme/hooks/in"}`)
+	for _, api := range []string{regexp.MustCompile(`http://fitz:\d+`).FindString(notes), "http://fitz:4180", "http://fitz:4190"} {
+		n.awaitStatus(http.StatusOK, http.MethodPost, api+"/v1/queue.info", jwt, `{"route": "queue://acme/hooks/in"}`)
+	}
 
 	monitors := render(n, "--values", values, "--set", "monitoring.podMonitor=true")
 	n.scrape(monitors, "fitz", n.pods("node")[0], "fitz_ready 1")
@@ -120,25 +121,6 @@ func anonymousBrokerServes(n *namespace) {
 	}
 	n.awaitRollout(1)
 	c, err := fitz.Connect(n.Context(), n.resolve("fitz://fitz:4191"))
-	n.must(err)
-	defer c.Close()
-	n.must(c.KV().Put(n.Context(), keyspace, "key", nil, nil))
-}
-
-func clientsUseTLS(n *namespace) {
-	files := filepath.Join(n.TempDir(), "tls")
-	out, err := command(nil, n.images["fitz:1"]["fitzd"], "key", "new", files).Output()
-	n.must(err)
-	pin := regexp.MustCompile(`sha256:[0-9a-f]+`).Find(out)
-	n.createSecret("fitz-tls", map[string][]byte{"tls.crt": []byte(read(n, files+".pem")), "tls.key": []byte(read(n, files+".key"))})
-	jwt := n.followNotes(n.installSingle())
-	notes := n.helm("upgrade", "fitz", chart, "--reuse-values", "--set", "secrets.files=fitz-tls",
-		"--set", "config.tls_cert=/etc/fitz/files/tls.crt,config.tls_key=/etc/fitz/files/tls.key")
-	if !strings.Contains(notes, "fitzs://fitz:4191") {
-		n.Errorf("the notes name no TLS address:\n%s", notes)
-	}
-	n.awaitRollout(1)
-	c, err := fitz.Connect(n.Context(), fmt.Sprintf("fitzs://%s@%s", pin, n.resolve("fitz:4191")), fitz.WithToken(jwt))
 	n.must(err)
 	defer c.Close()
 	n.must(c.KV().Put(n.Context(), keyspace, "key", nil, nil))

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -19,6 +20,7 @@ func TestWrongValuesAreNamed(t *testing.T) {
 		"nodes=2":                            "'/nodes': value must be one of 1, 3, 5",
 		"replicas=3":                         "additional properties 'replicas' not allowed",
 		"memory=2G":                          "'/memory': '2G' does not match",
+		"fsGroup=auto":                       "'/fsGroup': got string",
 		"auth=external":                      "config.jwks",
 		"nodes=1,resizing=true":              "resizing is only for",
 		"config.cluster_nodes.a=b":           "config.cluster_nodes is set by the chart",
@@ -92,6 +94,88 @@ func TestNotesMintAJWTWithTheConfiguredClaim(t *testing.T) {
 	notes, errs, err := runHelm(t, os.DevNull, "install", "fitz", chart, "--dry-run=client", "--set", "image=fitz,config.family_claim=org")
 	if err != nil || !strings.Contains(notes, "--family-claim 'org'") {
 		t.Errorf("%v\n%s%s", err, notes, errs)
+	}
+}
+
+func TestOpenShiftAssignsTheGroup(t *testing.T) {
+	const openShift = "--api-versions=security.openshift.io/v1"
+	for flags, want := range map[string]int{"": 65532, openShift: 0, openShift + " --set=fsGroup=1000680000": 1000680000} {
+		objects := render(t, append(strings.Fields(flags), "--set", everything)...)
+		for kind, name := range map[string]string{"StatefulSet": "fitz", "Job": "fitz-prepare", "Deployment": "fitz-connect"} {
+			var o struct{ Spec struct{ Template pod } }
+			find(t, objects, kind, name, &o)
+			if got := o.Spec.Template.Spec.SecurityContext.FSGroup; got != want {
+				t.Errorf("with %q, the %s has the group %d, want %d", flags, kind, got, want)
+			}
+		}
+	}
+}
+
+// An upgrade with --reuse-values lacks the values that are newer than the release.
+func TestAbsentValuesHaveTheirDefaults(t *testing.T) {
+	const absent = "manualRestarts=null,fsGroup=null,connect.terminationGracePeriodSeconds=null"
+	if !reflect.DeepEqual(render(t, "--set", everything), render(t, "--set", everything, "--set", absent)) {
+		t.Error("the templates and values.yaml have different defaults")
+	}
+}
+
+func TestRunnerHasTimeForTheLongestFunction(t *testing.T) {
+	constant := func(file, pattern string) int {
+		found := regexp.MustCompile(pattern).FindStringSubmatch(read(t, root+"/tools/connect/internal/"+file))
+		if found == nil {
+			t.Fatalf("%s lacks %s", file, pattern)
+		}
+		number, err := strconv.Atoi(found[1])
+		must(t, err)
+		return number
+	}
+	grace := func(values string) int {
+		var runner struct{ Spec struct{ Template pod } }
+		find(t, render(t, "--set", values), "Deployment", "fitz-connect", &runner)
+		return runner.Spec.Template.Spec.TerminationGracePeriodSeconds
+	}
+	drain := 60*constant("kind/sink.go", `PatienceMax = (\d+) \* time.Minute`) + constant("runner/runner.go", `DrainTimeout = (\d+) \* time.Second`)
+	if got := grace(everything); got <= drain {
+		t.Errorf("the runner has %d s for a drain of %d s", got, drain)
+	}
+	if got := grace(everything + ",connect.terminationGracePeriodSeconds=90"); got != 90 {
+		t.Errorf("the runner has %d s, want 90", got)
+	}
+}
+
+func TestNodesHaveAServiceAccountOnlyToSignInToVault(t *testing.T) {
+	for values, want := range map[string]string{
+		"config.vault_auth=approle":    "",
+		"config.vault_auth=kubernetes": "fitz-node",
+		"config.vault_auth=kubernetes,config.vault_credential_file=/etc/fitz/files/jwt": "",
+	} {
+		objects := render(t, "--set", everything+","+values)
+		var set struct{ Spec struct{ Template pod } }
+		find(t, objects, "StatefulSet", "fitz", &set)
+		spec := set.Spec.Template.Spec
+		if mounted := spec.AutomountServiceAccountToken == nil; spec.ServiceAccountName != want || mounted != (want != "") {
+			t.Errorf("%s: the account is %q, and mounted: %v", values, spec.ServiceAccountName, mounted)
+		}
+		if want != "" {
+			find(t, objects, "ServiceAccount", want, &struct{}{})
+		}
+	}
+}
+
+// The hook tells by the digest whether an upgrade restarts the nodes.
+func TestDigestChangesWithThePodTemplate(t *testing.T) {
+	template := func(values string) (digest string, rest object) {
+		rest = find(t, render(t, "--set", "image=fitz,"+values), "StatefulSet", "fitz", &struct{}{})["spec"].(object)["template"].(object)
+		annotations := rest["metadata"].(object)["annotations"].(object)
+		digest = annotations["fitz/template"].(string)
+		delete(annotations, "fitz/template")
+		return digest, rest
+	}
+	firstDigest, first := template("nodes=3")
+	for _, values := range []string{"memory=1Gi", "config.audit=false", "podAnnotations.a=b", "manualRestarts=true"} {
+		if digest, other := template(values); (digest == firstDigest) != reflect.DeepEqual(other, first) {
+			t.Errorf("%s: the digest is %s, and was %s", values, digest, firstDigest)
+		}
 	}
 }
 
