@@ -116,6 +116,7 @@ tasks:
 
   publish:
     desc: Publish dist/ to the destinations named after --; there is no default (-- --help lists them, and --dry-run)
+    interactive: true
     cmds:
       - go run ./tools/cmd/fitz-release publish {{.CLI_ARGS}}
 

@@ -82,7 +82,31 @@ func writeTarGz(w io.Writer, files []file, made time.Time, level int) error {
 	return compressed.Close()
 }
 
+// zipDataDescriptor is the flag of an entry whose checksum and sizes follow its content.
+const zipDataDescriptor = 1 << 3
+
+// writeZip writes no data descriptors, which PyPI rejects. archive/zip gives one to every entry that it compresses, so
+// the compressed entries are copied into a second archive.
 func writeZip(w io.Writer, files []file, made time.Time) error {
+	var streamed bytes.Buffer
+	if err := streamZip(&streamed, files, made); err != nil {
+		return err
+	}
+	compressed, err := zip.NewReader(bytes.NewReader(streamed.Bytes()), int64(streamed.Len()))
+	if err != nil {
+		return err
+	}
+	archive := zip.NewWriter(w)
+	for _, entry := range compressed.File {
+		entry.Flags &^= zipDataDescriptor
+		if err := archive.Copy(entry); err != nil {
+			return err
+		}
+	}
+	return archive.Close()
+}
+
+func streamZip(w io.Writer, files []file, made time.Time) error {
 	archive := zip.NewWriter(w)
 	for _, f := range ordered(files) {
 		header := &zip.FileHeader{Name: f.name, Method: zip.Deflate, Modified: made}

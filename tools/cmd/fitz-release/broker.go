@@ -76,7 +76,8 @@ func (p brokerPacker) readFolder(folder string, names ...string) ([]file, error)
 	return read(filepath.Join(p.root, filepath.FromSlash(folder)), names...)
 }
 
-// verifyBrokerPackages checks that a target's wheel and npm package carry the programs of its archive.
+// verifyBrokerPackages checks that a target's wheel and npm package carry the programs of its archive, and that
+// PyPI would accept the wheel.
 func verifyBrokerPackages(contents map[string][]byte, t target, archive []file) error {
 	for name, folder := range map[string]string{wheelName(wheelPlatforms[t]): wheelScripts, t.npmFile(): "package/bin"} {
 		if contents[name] == nil {
@@ -93,6 +94,10 @@ func verifyBrokerPackages(contents map[string][]byte, t target, archive []file) 
 				return fmt.Errorf("%s: %s is not the executable of the archive", name, program)
 			}
 		}
+	}
+	wheel := wheelName(wheelPlatforms[t])
+	if _, err := checkPythonPackage(file{wheel, modeFile, contents[wheel]}); err != nil {
+		return fmt.Errorf("%s: %w", wheel, err)
 	}
 	return nil
 }

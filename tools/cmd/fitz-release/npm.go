@@ -99,7 +99,10 @@ func (p brokerPacker) npmPackage(name string, files []file, m npmManifest) (file
 }
 
 // npmIdentity is what publishing needs of a package.json.
-type npmIdentity struct{ Name, Version, GitHead string }
+type npmIdentity struct {
+	Name, Version, GitHead string
+	Private                bool
+}
 
 // identifyNpm reads the manifest of a packed npm package.
 func identifyNpm(f file) (identity npmIdentity, err error) {

@@ -28,7 +28,7 @@ import (
 
 var (
 	testPackages = flag.Bool("packages", false, "publish to registries on loopback, and install from them")
-	testRelease  = flag.Bool("release", false, "the same for all platforms, the dry runs of cargo and helm, and an install from this clone")
+	testRelease  = flag.Bool("release", false, "the same for all platforms, the dry runs of cargo and helm, a push with dotnet, and an install from this clone")
 )
 
 // packSDKs returns the real packages of some SDKs.
@@ -120,14 +120,13 @@ func publishWithAFailure(p publishing, chosen []target, u user, npm, token, pyth
 	proxy := httputil.NewSingleHostReverseProxy(behind)
 	proxy.Transport = &http.Transport{DisableKeepAlives: true}
 	front := serve(p.T, func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodPost && uploads.Add(1) == 3 {
+		if r.Method == http.MethodPost && r.UserAgent() != userAgent && uploads.Add(1) == 3 {
 			http.Error(w, "quota exceeded", http.StatusBadRequest)
 			return
 		}
 		proxy.ServeHTTP(w, r)
 	})
 	p.Setenv("PATH", filepath.Join(u.python, "bin")+":"+os.Getenv("PATH"))
-	p.Setenv("NPM_TOKEN", token)
 	p.Setenv("TWINE_USERNAME", "test")
 	p.Setenv("TWINE_PASSWORD", "test")
 	misconfigure(p.T)
@@ -136,6 +135,9 @@ func publishWithAFailure(p publishing, chosen []target, u user, npm, token, pyth
 
 	// Besides those of the platforms, npm gets the launcher and the SDK, and Python also the SDK's source.
 	npmFiles, pythonFiles := len(chosen)+2, len(chosen)+3
+	p.Setenv("NPM_TOKEN", "expired")
+	p.publish(1, flags, "does not confirm NPM_TOKEN", "nothing was uploaded")
+	p.Setenv("NPM_TOKEN", token)
 	p.publish(1, flags, "publish "+npmLauncherFile, "400 Bad Request", "repeat the command")
 	p.publish(0, flags, npmLauncherFile+": already published", fmt.Sprintf("[1/%d] publish %s", pythonFiles-2, wheelModule))
 	out := p.publish(0, flags)
@@ -275,18 +277,22 @@ func TestPackagesPassTheDryRunsOfCargoAndHelm(t *testing.T) {
 			"-c", "conda-forge", "kubernetes-helm=4.2")
 	})
 	t.Setenv("PATH", filepath.Join(helm, "bin")+":"+os.Getenv("PATH"))
-	t.Setenv("CARGO_REGISTRY_TOKEN", "test")
-	registry := serve(t, func(w http.ResponseWriter, r *http.Request) {
-		switch {
-		case r.Method != http.MethodGet && r.Method != http.MethodHead:
-			t.Errorf("a dry run sent %s %s", r.Method, r.URL)
-		case r.URL.Path == "/config.json":
-			fmt.Fprintf(w, `{"dl": "http://%s", "api": "http://%[1]s"}`, r.Host)
-		default:
-			http.NotFound(w, r)
-		}
-	})
+	mock := newMockRegistry(t)
+	cratesIO.index = "" // under the name crates-io, cargo would not ask the mock
 	p := newPublishing(t, targets, standIns, packSDKs(t, "rust"))
-	p.publish(0, "--dry-run --crates "+registry+" --chart oci"+strings.TrimPrefix(registry, "http")+"/charts",
+	p.publish(0, "--dry-run --crates "+mock.url+" --chart oci://"+mock.host+"/charts",
 		"would publish the chart", "would publish fitzwire-"+version+".crate")
+}
+
+func TestPackagesArePushedByDotnetWithTheKey(t *testing.T) {
+	if !*testRelease {
+		t.Skip("packs the .NET SDK: ./task test:release, part of test:full")
+	}
+	p, mock := newPublishing(t, targets, standIns, packSDKs(t, "dotnet")), newMockRegistry(t)
+	p.publish(0, "--nuget "+mock.url+"/index.json")
+	mock.mu.Lock()
+	defer mock.mu.Unlock()
+	if !slices.Equal(mock.pushed, []string{secret, secret}) {
+		t.Errorf("the feed got uploads with the keys %q", mock.pushed)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/internal/dev/languages"
@@ -14,12 +15,12 @@ import (
 type publishCommand struct {
 	Dist    string   `default:"dist" placeholder:"DIR" help:"Folder of the release (default dist)."`
 	Targets []string `default:"*" placeholder:"OS/ARCH" help:"Platforms of the release (default all)."`
-	DryRun  bool     `help:"Look up what is published already, run each tool's own dry run, and upload nothing."`
+	DryRun  bool     `help:"Check the tools, the credentials and each registry's rules, and upload nothing."`
 
 	Git         string `placeholder:"REMOTE" help:"Name or URL of the git remote for the tags, which publish the Go modules."`
 	Image       string `placeholder:"HOST/NAME" help:"Repository of the container image, without a tag."`
 	Chart       string `placeholder:"oci://HOST/PATH" help:"Registry of the Helm chart."`
-	Npm         string `placeholder:"URL" help:"npm registry. Needs NPM_TOKEN."`
+	Npm         string `placeholder:"URL" help:"npm registry. Needs a terminal to log in, trusted publishing, or NPM_TOKEN."`
 	Python      string `placeholder:"URL" and:"python" help:"Upload address of the Python registry. Needs TWINE_USERNAME and TWINE_PASSWORD."`
 	PythonIndex string `placeholder:"URL" and:"python" help:"Simple index of the same registry, as pip reads it."`
 	Nuget       string `placeholder:"URL" help:"Service index of the NuGet feed. Needs NUGET_API_KEY."`
@@ -29,16 +30,16 @@ type publishCommand struct {
 // destination is a place that gets a part of the release.
 type destination struct {
 	flag, address string
-	tool          string
-	credentials   []string // environment variables that an upload needs
-	// plan returns the uploads that the destination still lacks. It fails if other content has taken the version.
+	tool          requirement
+	// plan returns the uploads that the destination still lacks. It fails if other content has taken the version,
+	// or if there are uploads and the destination rejects the credentials.
 	plan func(address string) ([]upload, error)
 }
 
 // upload is one step that cannot be undone.
 type upload struct {
 	name     string
-	rehearse func() error // the tool's own dry run; nil if it has none
+	rehearse func() error // applies the registry's rules, and runs the tool's own dry run
 	send     func() error
 }
 
@@ -50,20 +51,21 @@ type publisher struct {
 	targets  []target
 	source   source
 	work     string // temporary folder, in which the tools run
+	cleanups []func()
 }
 
 // destinations lists them in the order of publishing: first the tag, to which the READMEs link, and the broker before
 // the clients, as users upgrade.
 func (c *publishCommand) destinations(p *publisher) []destination {
 	return []destination{
-		{"git", c.Git, "git", nil, p.planTags},
-		{"image", c.Image, "docker", nil, p.planImage},
-		{"chart", c.Chart, "helm", nil, p.planChart},
-		{"npm", c.Npm, "npm", []string{"NPM_TOKEN"}, p.planNpm},
-		{"python", c.Python, "twine", []string{"TWINE_USERNAME", "TWINE_PASSWORD"},
+		{"git", c.Git, requirement{"git --version", "2.4.0", "pushes several tags atomically"}, p.planTags},
+		{"image", c.Image, requirement{"docker buildx version", "0.10.0", "builds with the buildx plugin"}, p.planImage},
+		{"chart", c.Chart, requirement{"helm version --short", "3.13.0", "has --plain-http"}, p.planChart},
+		{"npm", c.Npm, requirement{"npm --version", "11.5.1", "supports trusted publishing"}, p.planNpm},
+		{"python", c.Python, requirement{"twine --version", "6.1.0", "uploads metadata of version 2.4"},
 			func(address string) ([]upload, error) { return p.planPython(address, c.PythonIndex) }},
-		{"nuget", c.Nuget, "dotnet", []string{"NUGET_API_KEY"}, p.planNuget},
-		{"crates", c.Crates, "cargo", []string{"CARGO_REGISTRY_TOKEN"}, p.planCrate},
+		{"nuget", c.Nuget, requirement{"dotnet --version", "10.0.300", "reads NUGET_API_KEY"}, p.planNuget},
+		{"crates", c.Crates, requirement{"cargo --version", "1.100.0", "supports the crate"}, p.planCrate},
 	}
 }
 
@@ -89,27 +91,13 @@ func (c *publishCommand) Run(s *session) error {
 	if p.work, err = os.MkdirTemp("", "fitz-publish-"); err != nil {
 		return err
 	}
-	defer func() { _ = os.RemoveAll(p.work) }()
+	defer p.close()
 
-	var rehearsals, sends []step
-	for _, d := range named {
-		uploads, err := p.planFor(d, c.DryRun)
-		if err != nil {
-			return fmt.Errorf("--%s: %w", d.flag, err)
-		}
-		for _, u := range uploads {
-			sends = append(sends, step{"publish " + u.name + " to " + d.address, u.send})
-			if u.rehearse == nil {
-				s.say("left out: the dry run of %s, because %s has none", u.name, d.tool)
-			} else {
-				rehearsals = append(rehearsals, step{"dry run of " + u.name, u.rehearse})
-			}
-		}
-	}
 	if omitted != nil {
-		s.say("left out: %s", strings.Join(omitted, ", "))
+		p.leaveOut("%s", strings.Join(omitted, ", "))
 	}
-	if err := s.runSteps(rehearsals); err != nil {
+	sends, err := p.rehearse(named)
+	if err != nil {
 		return fmt.Errorf("%w\nnothing was uploaded", err)
 	}
 	if c.DryRun {
@@ -152,21 +140,55 @@ func (p *publisher) open(dist string, platforms []string) (err error) {
 	return nil
 }
 
-// planFor checks that a destination's tool and credentials are there, and returns its uploads.
-func (p *publisher) planFor(d destination, dryRun bool) ([]upload, error) {
-	if err := requireTool(d.tool); err != nil {
-		return nil, err
+// close ends the logins, and removes the temporary folder.
+func (p *publisher) close() {
+	for _, cleanup := range p.cleanups {
+		cleanup()
 	}
-	for _, name := range d.credentials {
-		switch {
-		case os.Getenv(name) != "":
-		case dryRun:
-			p.say("%s is not set, which --%s needs without --dry-run", name, d.flag)
-		default:
-			return nil, errors.New("set " + name)
+	_ = os.RemoveAll(p.work)
+}
+
+// rehearse returns the uploads that are still missing. It continues after a failed check, so that its error lists every
+// destination's and every file's.
+func (p *publisher) rehearse(named []destination) ([]step, error) {
+	var sends []step
+	var failures []error
+	for _, d := range named {
+		uploads, err := p.planFor(d)
+		if err != nil {
+			failures = append(failures, fmt.Errorf("--%s: %w", d.flag, err))
+		}
+		for _, u := range uploads {
+			if err := p.ctx.Err(); err != nil {
+				return nil, err
+			}
+			if err := p.withProgress("dry run of "+u.name, u.rehearse); err != nil {
+				failures = append(failures, fmt.Errorf("--%s: %s: %w", d.flag, u.name, err))
+			}
+			sends = append(sends, step{"publish " + u.name + " to " + d.address, u.send})
 		}
 	}
+	return sends, errors.Join(failures...)
+}
+
+// planFor checks a destination's tool, and returns its uploads.
+func (p *publisher) planFor(d destination) ([]upload, error) {
+	if err := d.tool.check(p.ctx, p.work); err != nil {
+		return nil, err
+	}
 	return d.plan(d.address)
+}
+
+// leaveOut reports something that this run does not do or cannot check.
+func (p *publisher) leaveOut(format string, args ...any) { p.say("left out: "+format, args...) }
+
+// requireVariables fails unless the environment has these credentials.
+func requireVariables(names ...string) error {
+	missing := slices.DeleteFunc(names, func(name string) bool { return os.Getenv(name) != "" })
+	if len(missing) > 0 {
+		return errors.New("set " + strings.Join(missing, " and "))
+	}
+	return nil
 }
 
 func (p *publisher) file(name string) file { return file{name, modeFile, p.contents[name]} }

@@ -3,14 +3,22 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 )
+
+// cratesIO has the host of crates.io's index, and the address of its API. Tests replace both with a server of their own.
+var cratesIO = struct {
+	index string
+	api   *url.URL
+}{"index.crates.io", &url.URL{Scheme: "https", Host: "crates.io", Path: "/api/v1"}}
 
 // planCrate publishes the Rust SDK. Cargo only publishes a folder, which it packs again, so the registry's checksum
 // differs from the release's, and a version that exists is skipped without a comparison.
@@ -42,14 +50,70 @@ func (p *publisher) planCrate(address string) ([]upload, error) {
 	if err := unpackCrate(p.file(name), p.work); err != nil {
 		return nil, err
 	}
+	if err := requireVariables("CARGO_REGISTRY_TOKEN"); err != nil {
+		return nil, err
+	}
 	// A variable beats every configuration file of Cargo.
-	cargo := tool{name: "cargo", dir: filepath.Join(p.work, crate+"-"+version), set: []string{
-		"CARGO_REGISTRIES_RELEASE_INDEX=sparse+" + index.String(),
-		"CARGO_REGISTRIES_RELEASE_TOKEN=" + os.Getenv("CARGO_REGISTRY_TOKEN"),
-	}}
+	cargo, registry := tool{name: "cargo", dir: filepath.Join(p.work, crate+"-"+version)}, "release"
+	public := index.Host == cratesIO.index
+	if public {
+		// Under any other name, Cargo takes the crate's dependencies for another registry's, which crates.io forbids.
+		registry, cargo.set = "crates-io", []string{"CARGO_REGISTRY_CREDENTIAL_PROVIDER=cargo:token"}
+		if err := p.checkCratesToken(); err != nil {
+			return nil, err
+		}
+	} else {
+		cargo.set = []string{
+			"CARGO_REGISTRIES_RELEASE_INDEX=sparse+" + index.String(),
+			"CARGO_REGISTRIES_RELEASE_CREDENTIAL_PROVIDER=cargo:token",
+			"CARGO_REGISTRIES_RELEASE_TOKEN=" + os.Getenv("CARGO_REGISTRY_TOKEN"),
+		}
+		p.leaveOut("the check of CARGO_REGISTRY_TOKEN, because only crates.io has one")
+	}
 	// ./task test:release has compiled this crate.
-	args := []string{"publish", "--registry", "release", "--no-verify", "--allow-dirty"}
-	return []upload{{name, cargo.later(p.ctx, append(args, "--dry-run")...), cargo.later(p.ctx, args...)}}, nil
+	args := []string{"publish", "--registry", registry, "--no-verify", "--allow-dirty"}
+	rehearse := func() error {
+		manifest, err := readCrateManifest(p.ctx, cargo.dir)
+		if err != nil {
+			return err
+		}
+		err = checkCrate(p.file(name), manifest)
+		if public {
+			err = errors.Join(err, p.checkCategories(manifest.Categories))
+		}
+		return errors.Join(err, cargo.run(p.ctx, append(args, "--dry-run")...))
+	}
+	return []upload{{name, rehearse, cargo.later(p.ctx, args...)}}, nil
+}
+
+// checkCratesToken asks crates.io for the token's account. No request that changes nothing accepts a token, but this one
+// says so only after it has authenticated the token.
+func (p *publisher) checkCratesToken() error {
+	header := http.Header{"Authorization": {os.Getenv("CARGO_REGISTRY_TOKEN")}}
+	got, err := exchange(p.ctx, http.MethodGet, cratesIO.api.JoinPath("me"), header, nil)
+	switch {
+	case err != nil:
+		return err
+	case got.code == http.StatusOK, strings.Contains(got.text(), "only be performed on the crates.io website"):
+		return nil
+	case got.isDenied():
+		return fmt.Errorf("crates.io rejects CARGO_REGISTRY_TOKEN: %s", got)
+	}
+	return fmt.Errorf("crates.io did not check CARGO_REGISTRY_TOKEN: %s", got)
+}
+
+// checkCategories fails unless crates.io knows each of a crate's categories.
+func (p *publisher) checkCategories(categories []string) error {
+	for _, slug := range categories {
+		page, err := lookUp(p.ctx, cratesIO.api.JoinPath("categories", slug), http.Header{})
+		if err != nil {
+			return err
+		}
+		if page == nil {
+			return fmt.Errorf("crates.io has no category %q", slug)
+		}
+	}
+	return nil
 }
 
 // unpackCrate restores the folder that a crate was packed from.

@@ -4,6 +4,7 @@ import (
 	"crypto/sha512"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -38,25 +39,53 @@ func (p *publisher) planNpm(address string) ([]upload, error) {
 		if err != nil {
 			return nil, err
 		}
-		publish := func(dryRun bool) func() error {
-			// Without --prefix, npm could take a parent folder for the project and read its .npmrc.
-			return npm.later(p.ctx, "publish", filepath.Join(p.dist, name), "--registry", registry.String(), "--prefix", npm.dir,
-				"--access", "public", "--ignore-scripts", "--loglevel", "error", fmt.Sprintf("--dry-run=%t", dryRun))
+		if published {
+			continue
 		}
-		if !published {
-			uploads = append(uploads, upload{name, publish(true), publish(false)})
-		}
+		// A provenance statement would claim that this job built the package, which it only uploads.
+		args := []string{"publish", filepath.Join(p.dist, name), "--access", "public", "--ignore-scripts", "--provenance=false"}
+		uploads = append(uploads, upload{name,
+			func() error { return p.rehearseNpm(npm, p.file(name), args) },
+			func() error { return npm.onTerminal(p.terminal()).run(p.ctx, args...) }})
+	}
+	if uploads == nil {
+		return nil, nil
+	}
+	if err := p.logInToNpm(npm, registry); err != nil {
+		return nil, err
 	}
 	return uploads, nil
+}
+
+// rehearseNpm runs npm's dry run, which accepts a private package and only warns if trusted publishing fails.
+func (p *publisher) rehearseNpm(npm tool, f file, args []string) error {
+	identity, err := identifyNpm(f)
+	if err != nil {
+		return err
+	}
+	if identity.Private {
+		return errors.New("package.json marks it as private")
+	}
+	out, err := npm.output(p.ctx, append(args, "--dry-run")...)
+	if err == nil && strings.Contains(out, "requires you to be logged in") {
+		return fmt.Errorf("the registry does not trust this job to publish %s: add a trusted publisher to the package, "+
+			"or publish its first version from a terminal", identity.Name)
+	}
+	return err
 }
 
 // isolatedNpm returns an npm that reads none of the user's settings, where a scope's registry would beat --registry.
 func (p *publisher) isolatedNpm(registry *url.URL) (tool, error) {
 	dir := filepath.Join(p.work, "npm")
-	// npm expands the variable, so the token is never in a file or on a command line.
-	user := fmt.Sprintf("//%s%s:_authToken=${NPM_TOKEN}\nupdate-notifier=false\n", registry.Host, registry.EscapedPath())
+	user := "update-notifier=false\nloglevel=warn\nbrowser=false\n"
+	if os.Getenv("NPM_TOKEN") != "" {
+		// npm expands the variable, so the token is never in a file or on a command line.
+		user += fmt.Sprintf("//%s%s:_authToken=${NPM_TOKEN}\n", registry.Host, registry.EscapedPath())
+	}
 	err := unpackTo(dir, []file{{"user.npmrc", modeFile, []byte(user)}, {"global.npmrc", modeFile, nil}})
-	return tool{name: "npm", dir: dir, unset: []string{"NPM_CONFIG_"}, set: []string{
+	// Without --prefix, npm could take a parent folder for the project and read its .npmrc.
+	flags := []string{"--registry", registry.String(), "--prefix", dir}
+	return tool{name: "npm", dir: dir, flags: flags, unset: []string{"NPM_CONFIG_"}, set: []string{
 		"npm_config_userconfig=" + filepath.Join(dir, "user.npmrc"),
 		"npm_config_globalconfig=" + filepath.Join(dir, "global.npmrc"),
 		"npm_config_cache=" + filepath.Join(dir, "cache"),

@@ -1,10 +1,19 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
+	"path"
 	"path/filepath"
 	"strings"
+
+	"oras.land/oras-go/v2/errdef"
+	"oras.land/oras-go/v2/registry/remote"
+	"oras.land/oras-go/v2/registry/remote/auth"
+	"oras.land/oras-go/v2/registry/remote/credentials"
 )
 
 // planImage builds the Dockerfile for the release's Linux platforms, and pushes one image index.
@@ -24,10 +33,11 @@ func (p *publisher) planImage(repository string) ([]upload, error) {
 		return nil, fmt.Errorf("an image needs Linux, and the release is for %s", listed(p.targets))
 	}
 	docker, image := tool{name: "docker", dir: p.root}, repository+":"+version
-	if err := docker.run(p.ctx, "buildx", "version"); err != nil {
-		return nil, fmt.Errorf("install Docker's buildx plugin: %w", err)
+	logins, err := credentials.NewStoreFromDocker(credentials.StoreOptions{})
+	if err != nil {
+		return nil, err
 	}
-	if published, err := p.isInRegistry(image, docker, "buildx", "imagetools", "inspect", image); published || err != nil {
+	if published, err := p.isInRepository("the image", repository, logins, "docker login"); published || err != nil {
 		return nil, err
 	}
 	build := func(result string) func() error {
@@ -44,7 +54,11 @@ func (p *publisher) planChart(registry string) ([]upload, error) {
 		return nil, fmt.Errorf("%s is not oci://HOST/PATH", registry)
 	}
 	helm, plain := tool{name: "helm", dir: p.root}, fmt.Sprintf("--plain-http=%t", isLoopback(u.Hostname()))
-	published, err := p.isInRegistry("the chart", helm, "show", "chart", u.JoinPath("fitz").String(), "--version", version, plain)
+	logins, err := p.helmLogins()
+	if err != nil {
+		return nil, err
+	}
+	published, err := p.isInRepository("the chart", path.Join(u.Host, u.Path, "fitz"), logins, "helm registry login")
 	if published || err != nil {
 		return nil, err
 	}
@@ -59,16 +73,65 @@ func (p *publisher) planChart(registry string) ([]upload, error) {
 	return []upload{{"the chart", rehearse, helm.later(p.ctx, "push", archive, registry, plain)}}, nil
 }
 
-// isInRegistry runs a command that reads a tag of an OCI registry. Such a registry lets a tag be overwritten, so only
-// its answer "not found" counts as absent, and any other failure stops the publishing.
-func (p *publisher) isInRegistry(name string, reader tool, args ...string) (bool, error) {
-	err := reader.run(p.ctx, args...)
-	switch {
-	case err == nil:
+// helmLogins returns the credentials that Helm uses: its own, and then Docker's.
+func (p *publisher) helmLogins() (credentials.Store, error) {
+	config, err := output(p.ctx, p.root, nil, "helm", "env", "HELM_REGISTRY_CONFIG")
+	if err != nil {
+		return nil, err
+	}
+	own, err := credentials.NewStore(config, credentials.StoreOptions{DetectDefaultNativeStore: true})
+	if err != nil {
+		return nil, err
+	}
+	docker, err := credentials.NewStoreFromDocker(credentials.StoreOptions{})
+	if err != nil {
+		return nil, err
+	}
+	return credentials.NewStoreWithFallbacks(own, docker), nil
+}
+
+// isInRepository reports whether an OCI repository has the version's tag. If not, it checks that the user may push. Such
+// a registry lets a tag be overwritten, so only the status 404 counts as absent.
+func (p *publisher) isInRepository(name, address string, logins credentials.Store, login string) (bool, error) {
+	repository, err := remote.NewRepository(address)
+	if err != nil {
+		return false, err
+	}
+	client := &auth.Client{Credential: credentials.Credential(logins), Cache: auth.NewCache(), Header: http.Header{"User-Agent": {userAgent}},
+		Client: &http.Client{Timeout: lookupTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}}}
+	base := &url.URL{Scheme: "https", Host: repository.Reference.Host()}
+	if isLoopback(base.Hostname()) {
+		base.Scheme = "http"
+	}
+	repository.Client, repository.PlainHTTP = client, base.Scheme == "http"
+	// Docker Hub tells only those who may push that a repository does not exist.
+	ctx := auth.AppendRepositoryScope(p.ctx, repository.Reference, auth.ActionPull, auth.ActionPush)
+	_, absent := repository.Resolve(ctx, version)
+	if absent == nil {
 		p.say("%s: already published", name)
 		return true, nil
-	case strings.HasSuffix(err.Error(), ":"+version+": not found"):
-		return false, nil
 	}
-	return false, err
+	if err := beginAndCancelUpload(ctx, client, base.JoinPath("/v2", repository.Reference.Repository, "blobs/uploads/")); err != nil {
+		return false, fmt.Errorf("cannot push to %s: %w\nrun %s, and create the repository if the registry needs that", address, err, login)
+	}
+	if !errors.Is(absent, errdef.ErrNotFound) {
+		return false, absent
+	}
+	return false, nil
+}
+
+// beginAndCancelUpload opens an upload of a blob, which needs the permission to push, and sends no content.
+func beginAndCancelUpload(ctx context.Context, client *auth.Client, uploads *url.URL) error {
+	got, err := exchangeWith(ctx, client, http.MethodPost, uploads, http.Header{}, nil)
+	if err != nil {
+		return err
+	}
+	if got.code != http.StatusAccepted {
+		return errors.New(got.String())
+	}
+	if opened, err := uploads.Parse(got.header.Get("Location")); err == nil && opened.Host == uploads.Host {
+		// Registries need not support this, and discard an unused upload anyway.
+		_, _ = exchangeWith(ctx, client, http.MethodDelete, opened, http.Header{}, nil)
+	}
+	return nil
 }

@@ -53,14 +53,16 @@ func (p publishing) publish(code int, flags string, wanted ...string) string {
 
 func (p publishing) tags() string { return sh(p, p.remote, "git tag") }
 
-// fakeTools puts scripts first on PATH that upload nothing, and returns a function that takes their command lines. A
-// tool that reads an OCI registry answers with the variable ANSWER, and fails unless it is empty.
+// fakeTools puts scripts first on PATH that upload nothing, and returns a function that takes their command lines. They
+// report the variable TOOL_VERSION as their version, and cargo reports CRATE as the manifest.
 func fakeTools(t *testing.T) (calls func() string) {
 	dir := t.TempDir()
 	const script = `#!/bin/sh
 case "$*" in
-"buildx version") ;;
-*"imagetools inspect"* | "show chart"*) echo "$ANSWER"; test -z "$ANSWER" ;;
+"buildx version" | "version --short" | --version) echo "tool v$TOOL_VERSION" ;;
+"env HELM_REGISTRY_CONFIG") echo "$HELM_REGISTRY_CONFIG" ;;
+metadata*) echo "{\"packages\": [$CRATE]}" ;;
+whoami*) test "$NPM_TOKEN" = ` + secret + ` ;;
 *) echo "${0##*/} $*" >>"${0%/*}/calls" ;;
 esac
 `
@@ -68,22 +70,26 @@ esac
 		must(t, unpackTo(dir, []file{{name, modeProgram, []byte(script)}}))
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-	for _, name := range []string{"NPM_TOKEN", "TWINE_USERNAME", "TWINE_PASSWORD", "NUGET_API_KEY", "CARGO_REGISTRY_TOKEN"} {
-		t.Setenv(name, "hunter2")
-	}
-	t.Setenv("ANSWER", "fitz:"+version+": not found")
+	t.Setenv("TOOL_VERSION", "99.0.0")
+	t.Setenv("CRATE", `{"description": "a", "license": "MIT", "categories": ["asynchronous"]}`)
+	t.Setenv("NPM_ID_TOKEN", "")
+	t.Setenv("ACTIONS_ID_TOKEN_REQUEST_URL", "")
 	return func() string { return sh(t, dir, "touch calls; cat calls; rm calls") }
 }
 
-// sdkStandIns returns small files in place of the SDKs' packages.
+// sdkStandIns returns small valid files in place of the SDKs' packages.
 func sdkStandIns(t *testing.T) map[string][]byte {
-	manifest := fmt.Appendf(nil, `{"name": "@fitzwire/client", "version": %q}`, version)
-	content, err := packed(".tgz", []file{{"package/package.json", modeFile, manifest}, {"fitzwire-" + version + "/Cargo.toml.orig", modeFile, nil}}, someDay)
-	must(t, err)
+	const stem = "fitzwire-" + version
 	sdks := map[string][]byte{}
-	for _, name := range []string{"fitzwire-client-%s.tgz", "fitzwire-%s-py3-none-any.whl", "fitzwire-%s.tar.gz", "fitzwire-%s.crate",
-		"Fitzwire.Client.%s.nupkg", "Fitzwire.Extensions.DependencyInjection.%s.nupkg"} {
-		sdks[fmt.Sprintf(name, version)] = content
+	for _, f := range []file{
+		pack(t, "fitzwire-client-"+version+".tgz", text("package/package.json", `{"name": "@fitzwire/client", "version": "`+version+`"}`)),
+		smallWheel(t, "any", pythonMetadata, slices.Clone),
+		pack(t, stem+".tar.gz", text(stem+"/PKG-INFO", pythonMetadata)),
+		pack(t, stem+".crate", text(stem+"/Cargo.toml.orig", "")),
+		smallNupkg(t, "Fitzwire.Client"),
+		smallNupkg(t, "Fitzwire.Extensions.DependencyInjection"),
+	} {
+		sdks[f.name] = f.content
 	}
 	return sdks
 }
@@ -117,21 +123,16 @@ func TestTagsArePushedOnceAndNeverMoved(t *testing.T) {
 }
 
 func TestEveryDestinationIsRehearsedBeforeTheFirstUpload(t *testing.T) {
-	p, calls, empty := newPublishing(t, targets, standIns, sdkStandIns(t)), fakeTools(t), serve(t, http.NotFound)
-	host := strings.TrimPrefix(empty, "http://")
-	flags := strings.NewReplacer("URL", empty, "HOST", host).Replace(
-		"--image HOST/fitz --chart oci://HOST/charts --npm URL --python URL --python-index URL --nuget URL --crates URL")
-	p.publish(0, flags+" --dry-run", "would publish the image", "the dry run of Fitzwire.Client", "because dotnet has none")
+	p, calls, mock := newPublishing(t, targets, standIns, sdkStandIns(t)), fakeTools(t), newMockRegistry(t)
+	host, flags := mock.host, mock.flags()
+	if out := p.publish(0, flags+" --dry-run", "would publish the image", "dry run of Fitzwire.Client"); strings.Count(out, "left out") != 1 {
+		t.Errorf("more than --git was left out:\n%s", out)
+	}
 	rehearsed := calls()
+	p.mustNotHaveUploaded(rehearsed)
 	out := p.publish(0, flags)
 	all := strings.Split(calls(), "\n")
 	sent := all[strings.Count(rehearsed, "\n")+1:]
-	for line := range strings.SplitSeq(rehearsed, "\n") {
-		harmless := func(mark string) bool { return strings.Contains(line+"\n", mark) }
-		if !slices.ContainsFunc([]string{"=type=cacheonly", "helm package", "helm lint", "--dry-run=true", "twine check", "--dry-run\n"}, harmless) {
-			t.Errorf("a dry run called %s", line)
-		}
-	}
 	wanted := []string{"--platform linux/amd64,linux/arm64", "helm push"}
 	wheels, npm := brokerFiles(targets)
 	wanted = slices.Concat(wanted, npm, []string{"fitzwire-client-"}, wheels, []string{"/fitzwire-" + version + "-py3", ".tar.gz",
@@ -140,18 +141,24 @@ func TestEveryDestinationIsRehearsedBeforeTheFirstUpload(t *testing.T) {
 		t.Fatalf("uploads:\n%s\nwant, in this order: %q", strings.Join(sent, "\n"), wanted)
 	}
 	for _, line := range sent[:len(sent)-1] { // cargo gets its index in a variable
-		if !strings.Contains(line, host) || strings.Contains(line+out, "hunter2") {
+		if !strings.Contains(line, host) || strings.Contains(line+out, secret) {
 			t.Errorf("%s lacks the destination, or shows a credential", line)
 		}
 	}
 
-	t.Setenv("ANSWER", "")
+	for _, repository := range []string{"/v2/fitz", "/v2/charts/fitz"} {
+		mock.replace(t, repository+"/manifests/"+version, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/vnd.oci.image.index.v1+json")
+			w.Header().Set("Docker-Content-Digest", "sha256:"+strings.Repeat("0", 64))
+			w.Header().Set("Content-Length", "2")
+		})
+	}
 	crates := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/fi/tz/fitzwire" {
 			fmt.Fprintf(w, "{\"vers\": \"0.0.1\"}\n{\"vers\": %q}\n", version)
 		}
 	})
-	out = p.publish(0, "--image "+host+"/fitz --chart oci://"+host+" --crates sparse+"+crates)
+	out = p.publish(0, "--image "+host+"/fitz --chart oci://"+host+"/charts --crates sparse+"+crates)
 	if called := calls(); called != "" || strings.Count(out, "already published") != 3 {
 		t.Errorf("a repeat called %s:\n%s", called, out)
 	}
@@ -185,10 +192,6 @@ func TestPublishRejectsBadInputBeforeAnyUpload(t *testing.T) {
 	} {
 		p.publish(1, git+flags, want)
 	}
-	t.Setenv("ANSWER", "unauthorized")
-	p.publish(1, git+"--chart oci://"+strings.TrimPrefix(empty, "http://"), "unauthorized")
-	t.Setenv("NPM_TOKEN", "")
-	p.publish(1, git+"--npm "+empty, "set NPM_TOKEN")
 
 	must(t, os.WriteFile(filepath.Join(p.tree, "new"), nil, modeFile))
 	p.publish(1, git, "-dirty: both must be the same commit")

@@ -35,7 +35,8 @@ func wheelName(platforms string) string {
 	return fmt.Sprintf("%s-%s-py3-none-%s.whl", wheelModule, version, platforms)
 }
 
-// wheel returns the wheel for some platform tags, which carries these programs.
+// wheel returns the wheel for some platform tags, which carries these programs. PyPA's wheel tools would need Python,
+// where a clone needs only Go, and their bytes would depend on its zlib. checkPythonPackage applies PyPI's rules instead.
 func (p brokerPacker) wheel(platforms string, carried []file) (file, error) {
 	module, err := p.readFolder("sdk-templates/python/broker/"+wheelModule, "__init__.py", "__main__.py", "py.typed")
 	if err != nil {
