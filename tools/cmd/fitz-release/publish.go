@@ -62,7 +62,7 @@ func (c *publishCommand) destinations(p *publisher) []destination {
 		{"image", c.Image, requirement{"docker buildx version", "0.10.0", "builds with the buildx plugin"}, p.planImage},
 		{"chart", c.Chart, requirement{"helm version --short", "3.13.0", "has --plain-http"}, p.planChart},
 		{"npm", c.Npm, requirement{"npm --version", "11.5.1", "supports trusted publishing"}, p.planNpm},
-		{"python", c.Python, requirement{"twine --version", "6.1.0", "uploads metadata of version 2.4"},
+		{"python", c.Python, requirement{"twine --version", "7.0.0", "reads metadata of version 2.5"},
 			func(address string) ([]upload, error) { return p.planPython(address, c.PythonIndex) }},
 		{"nuget", c.Nuget, requirement{"dotnet --version", "10.0.300", "reads NUGET_API_KEY"}, p.planNuget},
 		{"crates", c.Crates, requirement{"cargo --version", "1.100.0", "supports the crate"}, p.planCrate},

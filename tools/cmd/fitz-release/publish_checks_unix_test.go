@@ -52,7 +52,7 @@ func TestOneDryRunReportsEveryRejectedOrMissingCredential(t *testing.T) {
 func TestOldToolsAreRejected(t *testing.T) {
 	p, calls, mock := newPublishing(t, targets, standIns, sdkStandIns(t)), fakeTools(t), newMockRegistry(t)
 	t.Setenv("TOOL_VERSION", "0.9.9")
-	p.publish(1, "--git "+p.remote+" "+mock.flags(), "install 0.10.0", "install 3.13.0", "install 11.5.1", "install 6.1.0", "install 1.100.0",
+	p.publish(1, "--git "+p.remote+" "+mock.flags(), "install 0.10.0", "install 3.13.0", "install 11.5.1", "install 7.0.0", "install 1.100.0",
 		"dotnet --version prints 0.9.9: install 10.0.300 or newer, which reads NUGET_API_KEY")
 	for printed, code := range map[string]int{"10.0.299": 1, "10.0.300": 0, "9.0.1000": 1, "unknown": 1} {
 		t.Setenv("TOOL_VERSION", printed)
