@@ -124,3 +124,10 @@ func TestNpmPublishesAsATrustedPublisher(t *testing.T) {
 	p.publish(0, flags)
 	mock.expect(t, "PUT", "PUT", "PUT")
 }
+
+func TestPrivateNpmRegistryNeedNotSupportWhoami(t *testing.T) {
+	testtool.Require(t, "npm")
+	p := newPublishing(t, targets[:1], standIns, sdkStandIns(t))
+	t.Setenv("NPM_TOKEN", secret)
+	p.publish(0, fmt.Sprintf("--dry-run --targets %s --npm %s", targets[0], serve(t, http.NotFound)), "left out: the check of NPM_TOKEN")
+}

@@ -21,7 +21,11 @@ func (p *publisher) logInToNpm(npm tool, registry *url.URL) error {
 			return fmt.Errorf("%s wants a second factor with a token, and npm asks for it only on a terminal: "+
 				"use one, or unset NPM_TOKEN and use trusted publishing", npmjs)
 		}
-		if err := npm.run(p.ctx, "whoami"); err != nil {
+		switch err := npm.run(p.ctx, "whoami"); {
+		case err == nil:
+		case registry.Host != npmjs && strings.Contains(err.Error(), "code E404"):
+			p.leaveOut("the check of NPM_TOKEN, because the registry does not support npm whoami")
+		default:
 			return fmt.Errorf("the registry does not confirm NPM_TOKEN: %w", err)
 		}
 		return nil
