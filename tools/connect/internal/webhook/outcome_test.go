@@ -23,7 +23,7 @@ func TestAnswersAreClassified(t *testing.T) {
 		nil:                 {200, 202, 204},
 		kind.ErrBusy:        {429},
 		kind.ErrUnavailable: {502, 503, 504},
-		kind.ErrDenied:      {301, 307, 401, 405, 407, 410},
+		kind.ErrDenied:      {301, 307, 401, 402, 405, 407, 410},
 		kind.ErrRetry:       {403, 404, 408, 409, 425, 500, 507},
 		kind.ErrRejected:    {400, 413, 422},
 	} {

@@ -140,7 +140,10 @@ func (s *sink) post(ctx context.Context, m kind.Message) error {
 	case succeeded && s.isFunction():
 		return awaitEnd(ctx, answer.Body)
 	}
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, answerBytesMax)) // the status decides
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, answerBytesMax)) // the status counts even if the body is cut off
+	if err := platformRejection(answer, text, s.clock.Wall()); err != nil {
+		return err
+	}
 	return outcome(answer, func() string { return quotable(text, e) }, s.clock.Wall())
 }
 
