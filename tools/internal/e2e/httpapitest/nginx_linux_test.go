@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/testenv/devcert"
 	"github.com/fitzwire/fitz/internal/testenv/localcluster"
@@ -53,7 +54,8 @@ func (r *rig) issue() *certificates {
 }
 
 // startNginx runs the shipped configuration in front of three addresses, with the edits that its header describes.
-func (r *rig) startNginx(nodes []string, secure *certificates) web {
+// Any other servers come before it.
+func (r *rig) startNginx(nodes []string, secure *certificates, otherServers ...string) web {
 	shipped, err := os.ReadFile(root + "deploy/nginx/fitz.conf")
 	r.must(err)
 	address := r.Nodes[0].Address(localcluster.PortTokenHTTP)
@@ -72,7 +74,7 @@ func (r *rig) startNginx(nodes []string, secure *certificates) web {
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		config += kind + "_temp_path temporary;\n"
 	}
-	config += strings.NewReplacer(edits...).Replace(string(shipped)) + "}\n"
+	config += strings.NewReplacer(edits...).Replace(strings.Join(otherServers, "\n")+"\n"+string(shipped)) + "}\n"
 	r.must(os.WriteFile(filepath.Join(r.Dir, "nginx.conf"), []byte(config), 0o600))
 	args := []string{"-p", r.Dir, "-c", "nginx.conf", "-e", "errors.log"}
 	r.run("nginx", append(args, "-t")...)
@@ -282,5 +284,23 @@ func TestNginxRepeatsNoPostAndAnswersWithoutNodes(t *testing.T) {
 		if !strings.Contains(string(log), "queue.send") || strings.Contains(string(log), "a.secret.jwt") {
 			t.Errorf("%s lacks a failed request, or has a JWT:\n%s", name, log)
 		}
+	}
+}
+
+func TestNginxPassesAJWTAsLongAsTheBrokerTakes(t *testing.T) {
+	r := newRig(t, 1)
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		fmt.Fprint(w, len(strings.TrimPrefix(request.Header.Get("Authorization"), "Bearer ")+request.FormValue("access_token")))
+	}))
+	t.Cleanup(node.Close)
+	address := node.Listener.Addr().String()
+	w := r.startNginx([]string{address, address, address}, nil, "server { listen 443 ssl default_server; return 404; }")
+	const restOfHead = 128
+	jwt := strings.Repeat("j", bounds.HTTPHeaderBytesMax-restOfHead)
+	for query, header := range map[string]http.Header{"": {"Authorization": {"Bearer " + jwt}}, "?access_token=" + jwt: {}} {
+		request, err := http.NewRequestWithContext(r.ctx, "GET", w.base+"/v1/stream.follow"+query, nil)
+		r.must(err)
+		request.Host, request.Header, request.Close = "fitz.example.org", header, true
+		r.expect(summary(w.client.Do(request)), fmt.Sprintf("^200 .* %d$", len(jwt)))
 	}
 }
