@@ -513,6 +513,10 @@ bounds:
     {default: 1024, unit: "events for hooks and logger", scope: "SDK client", chosen_by: local, operator_may_change: false, reaction: drop,
      beyond: "the event is dropped",
      because: "a slow logger must not delay the client"}
+  sdk_metric_routes_max:
+    {default: 100, unit: "queue routes and selectors that metrics name", scope: "SDK client", chosen_by: local, reaction: none,
+     beyond: "further ones are recorded as `_OTHER`",
+     because: "each route adds time series that last as long as the process"}
   sdk_queue_failures_max:
     {default: 4096, unit: "messages", scope: "SDK consumer", chosen_by: local, reaction: none,
      beyond: "—",

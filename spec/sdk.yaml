@@ -177,13 +177,14 @@ telemetry:                          # what traces, metrics and events are called
       consumer: [queue.process]
       server: [rpc.process]
     # These names end with a space and the route. Streams and notices often have a route per entity, which would make too many names.
+    # The metrics of the same operations have the attribute destination, for up to sdk_metric_routes_max routes.
     route_in_name: [queue.send, queue.send_many, queue.submit, queue.submit_many, queue.outbox, queue.receive, queue.process, queue.complete, queue.settle]
     batches: [queue.send_many, queue.submit_many, queue.receive, stream.append, stream.read]     # they have the attribute batch_count
-  attributes:                       # of spans and of metrics; a route or an id is only in spans, and a token nowhere
+  attributes:                       # of spans and of metrics; an id is only in spans, and a token nowhere
     system: {name: messaging.system, doc: The name of the messaging system.}
     operation: {name: messaging.operation.name, doc: Name of the operation.}
     operation_type: {name: messaging.operation.type, doc: "What the operation does with messages: send, receive, process or settle."}
-    destination: {name: messaging.destination.name, doc: "The route or selector, in spans only."}
+    destination: {name: messaging.destination.name, doc: "The route or selector. Metrics have it if the span's name does, and have _OTHER beyond sdk_metric_routes_max routes."}
     message_id: {name: messaging.message.id, doc: "The id of the job that a handler has, in spans only."}
     attempt: {name: messaging.fitz.message.attempt, doc: "The job's attempt, from 1, in spans only."}
     batch_count: {name: messaging.batch.message_count, doc: "How many messages a batch operation sent or received, in spans only."}

@@ -26,16 +26,17 @@ vars:
   handled: {name: messaging.process.duration, unit: s, description: Time of a handler., buckets: $buckets, value: 1}
   sent: messaging.client.sent.messages
   consumed: messaging.client.consumed.messages
+  other: {attributes: {messaging.destination.name: _OTHER}}
   system: {$exact: true, messaging.system: fitz}
 steps:
   - {connect: c1, args: {opentelemetry: true}}
   - settle: all
   - do: telemetry.read   # Rust and .NET also trace the connect
 
-  # Each send is one producer span. Its metrics have the span's attributes, except the route and the count.
+  # Each send is one producer span. Its metrics have the span's attributes, except the count, and the route unless it is a queue's.
   - {do: outbox.open, on: c1, as: box, args: {route: "${Q}2", level: accepted}}
   - {do: stream.writer, on: c1, as: late, args: {route: "${S}2", offset: 7}}
-  - set: {row: {op: queue.outbox, route: "${Q}2", name: "fitz.queue.outbox ${Q}2", batch: $none, messages: 1, failed: false, error: $none}}
+  - set: {row: {op: queue.outbox, route: "${Q}2", queue: "${Q}2", name: "fitz.queue.outbox ${Q}2", batch: $none, messages: 1, failed: false, error: $none}}
   - routine: check_send
     steps:
       - settle: all
@@ -55,26 +56,28 @@ steps:
                 unit: s
                 buckets: $buckets
                 value: 1
-                attributes: {$exact: true, messaging.system: fitz, messaging.operation.name: $row.op, messaging.operation.type: send, server.address: 127.0.0.1, server.port: {$min: 1}, error.type: $row.error}
+                attributes: {$exact: true, messaging.system: fitz, messaging.operation.name: $row.op, messaging.operation.type: send, server.address: 127.0.0.1, server.port: {$min: 1}, error.type: $row.error,
+                             messaging.destination.name: $row.queue}
               - name: $sent
                 unit: "{message}"
                 value: $row.messages
-                attributes: {$exact: true, messaging.system: fitz, messaging.operation.name: $row.op, messaging.operation.type: send, server.address: 127.0.0.1, server.port: {$min: 1}, error.type: $row.error}
+                attributes: {$exact: true, messaging.system: fitz, messaging.operation.name: $row.op, messaging.operation.type: send, server.address: 127.0.0.1, server.port: {$min: 1}, error.type: $row.error,
+                             messaging.destination.name: $row.queue}
         save: {sender: spans.0.id}
   - {do: outbox.put, of: box}
   - run: check_send
   - each:
       in:
-        - {do: notice.publish, args: {route: $N}, op: notice.publish, route: $N, name: fitz.notice.publish, batch: $none, messages: 1, failed: false, error: $none}
-        - {do: stream.append, args: {route: $S, entries: [{}, {}, {}]}, op: stream.append, route: $S, name: fitz.stream.append, batch: 3, messages: 3, failed: false, error: $none}
-        - {do: queue.send, args: {route: "${Q}2"}, op: queue.send, route: "${Q}2", name: "fitz.queue.send ${Q}2", batch: $none, messages: 1, failed: false, error: $none}
-        - {do: method.call, args: {method: queue.submit, values: {route: "${Q}2", body: a}}, op: queue.submit, route: "${Q}2", name: "fitz.queue.submit ${Q}2", batch: $none, messages: 1, failed: false, error: $none}
+        - {do: notice.publish, args: {route: $N}, op: notice.publish, route: $N, queue: $none, name: fitz.notice.publish, batch: $none, messages: 1, failed: false, error: $none}
+        - {do: stream.append, args: {route: $S, entries: [{}, {}, {}]}, op: stream.append, route: $S, queue: $none, name: fitz.stream.append, batch: 3, messages: 3, failed: false, error: $none}
+        - {do: queue.send, args: {route: "${Q}2"}, op: queue.send, route: "${Q}2", queue: "${Q}2", name: "fitz.queue.send ${Q}2", batch: $none, messages: 1, failed: false, error: $none}
+        - {do: method.call, args: {method: queue.submit, values: {route: "${Q}2", body: a}}, op: queue.submit, route: "${Q}2", queue: "${Q}2", name: "fitz.queue.submit ${Q}2", batch: $none, messages: 1, failed: false, error: $none}
       var: row
       steps: [{do: $row.do, on: c1, args: $row.args}, {run: check_send}]
-  - set: {row: {op: stream.append, route: "${S}2", name: fitz.stream.append, batch: 2, messages: 2, failed: true, error: stream.concurrency_conflict}}
+  - set: {row: {op: stream.append, route: "${S}2", queue: $none, name: fitz.stream.append, batch: 2, messages: 2, failed: true, error: stream.concurrency_conflict}}
   - {do: stream.append, of: late, args: {entries: [{}, {}]}, err: stream.concurrency_conflict}
   - run: check_send
-  - set: {row: {op: queue.send_many, route: $Q, name: "fitz.queue.send_many $Q", batch: 2, messages: 2, failed: false, error: $none}}
+  - set: {row: {op: queue.send_many, route: $Q, queue: $Q, name: "fitz.queue.send_many $Q", batch: 2, messages: 2, failed: false, error: $none}}
   - {do: method.call, on: c1, args: {method: queue.send_many, values: {route: $Q, entries: [{body: a}, {body: b}]}}}
   - run: check_send
 
@@ -90,7 +93,7 @@ steps:
     ok:
       spans:
         - {name: "fitz.queue.receive $Q", kind: client, parent: $root, links: [$sender, $sender], attributes: {messaging.operation.type: receive, messaging.batch.message_count: 2}}
-      metrics: {$set: [$duration, {name: $consumed, unit: "{message}", value: 2, attributes: {messaging.operation.name: queue.receive, messaging.destination.name: $none}}]}
+      metrics: {$set: [$duration, {name: $consumed, unit: "{message}", value: 2, attributes: {messaging.operation.name: queue.receive, messaging.destination.name: $Q}}]}
   - {do: queue.complete, on: c1, args: {message: $a}}
   - {do: queue.retry, on: c1, args: {message: $b, reason: later, delay_ms: 1000}}
   - settle: all
@@ -99,7 +102,9 @@ steps:
       spans:
         - {name: "fitz.queue.complete $Q", kind: client, attributes: {messaging.operation.type: settle}}
         - {name: "fitz.queue.settle $Q", kind: client, attributes: {messaging.operation.type: settle}}
-      metrics: [$duration, $duration]
+      metrics:
+        - {name: $duration.name, unit: s, description: $duration.description, buckets: $buckets, value: 1, attributes: {messaging.destination.name: $Q}}
+        - {name: $duration.name, unit: s, description: $duration.description, buckets: $buckets, value: 1, attributes: {messaging.destination.name: $Q}}
 
   # Each attempt of a job is its sender's child and links to it. It is counted once, and the consumer's polls not at all.
   - {do: queue.consume, on: c1, as: worker, args: {selector: $Q}}
@@ -126,10 +131,11 @@ steps:
                              messaging.destination.name: $Q, messaging.message.id: $b, messaging.fitz.message.attempt: $row.attempt, fitz.route: $ignored}
             metrics:
               $set:
-                - $handled
+                - {name: $handled.name, unit: s, description: $handled.description, buckets: $buckets, value: 1, attributes: {messaging.destination.name: $Q}}
                 - name: $consumed
                   value: 1
-                  attributes: {$exact: true, messaging.system: fitz, messaging.operation.name: queue.process, messaging.operation.type: process, server.address: 127.0.0.1, server.port: {$min: 1}, error.type: $row.error}
+                  attributes: {$exact: true, messaging.system: fitz, messaging.operation.name: queue.process, messaging.operation.type: process, server.address: 127.0.0.1, server.port: {$min: 1}, error.type: $row.error,
+                               messaging.destination.name: $Q}
   - {do: queue.drain, of: worker}
 
   # A follower's polls make no spans, but its records are counted like a reader's.
@@ -192,3 +198,25 @@ steps:
           - {name: fitz.lease.renewals, unit: "", value: 1, attributes: $system}
           - {name: fitz.lease.lost, unit: "", value: 1, attributes: $system}
           - {name: fitz.reconnects, unit: "", value: 1, attributes: $system}
+
+  # Metrics name a limited number of routes, and never one that is too long. Spans name all.
+  - {connect: c2, args: {opentelemetry: true}}
+  - settle: all
+  - do: telemetry.read
+  - set: {long: {$repeat: {text: x, times: $bound.route_bytes_max}}}
+  - {do: queue.send, on: c2, args: {route: "${Q}$long"}, err: config.invalid}
+  - settle: all
+  - {do: telemetry.read, ok: {metrics: [$other, $other]}}
+  - repeat: {times: $bound.sdk_metric_routes_max, var: i, steps: [{do: queue.send, on: c2, args: {route: "${Q}-$i"}}]}
+  - settle: all
+  - {do: telemetry.read, ok: {metrics: {$not: {$contains: $other}}}}
+  - each:
+      in: [{route: "${Q}-more", named: _OTHER}, {route: "${Q}-1", named: "${Q}-1"}]
+      var: row
+      steps:
+        - {do: queue.send, on: c2, args: {route: $row.route}}
+        - settle: all
+        - do: telemetry.read
+          ok:
+            spans: [{name: "fitz.queue.send ${row.route}", attributes: {messaging.destination.name: $row.route}}]
+            metrics: [{attributes: {messaging.destination.name: $row.named}}, {attributes: {messaging.destination.name: $row.named}}]

@@ -322,6 +322,9 @@ const (
 	SDKStatusEvents = 64
 	// SDKEventsMax: events for hooks and logger, per SDK client. Beyond it: the event is dropped.
 	SDKEventsMax = 1024
+	// SDKMetricRoutesMax: queue routes and selectors that metrics name, per SDK client. Beyond it: further ones are
+	// recorded as `_OTHER`.
+	SDKMetricRoutesMax = 100
 	// SDKQueueFailuresMax: messages, per SDK consumer.
 	SDKQueueFailuresMax = 4096
 	// SDKQueueUnsettledMax: finished messages whose SETTLE is not answered, per SDK consumer. Beyond it: the consumer takes
@@ -1245,6 +1248,7 @@ var All = []Bound{
 	{Name: "sdk_cancelled_max", Default: SDKCancelledMax, Least: 1, Unit: "abandoned requests whose last reply is outstanding", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "the SDK reconnects", Because: "only a new session restores a known state"},
 	{Name: "sdk_status_events", Default: SDKStatusEvents, Least: 1, Unit: "events per status reader", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest is dropped, and the reader gets `missed(n)`", Because: "a lagging reader wants the newest events and a count of those it missed"},
 	{Name: "sdk_events_max", Default: SDKEventsMax, Unit: "events for hooks and logger", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionDrop, Beyond: "the event is dropped", Because: "a slow logger must not delay the client"},
+	{Name: "sdk_metric_routes_max", Default: SDKMetricRoutesMax, Unit: "queue routes and selectors that metrics name", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "further ones are recorded as `_OTHER`", Because: "each route adds time series that last as long as the process"},
 	{Name: "sdk_queue_failures_max", Default: SDKQueueFailuresMax, Unit: "messages", Scope: "SDK consumer", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "Deprecated and unused: the broker counts attempts."},
 	{Name: "sdk_queue_unsettled_max", Default: SDKQueueUnsettledMax, Unit: "finished messages whose SETTLE is not answered", Scope: "SDK consumer", ChosenBy: ChooserLocal, Reaction: ReactionPause, Beyond: "the consumer takes no more messages", Because: "These jobs run again if the worker crashes."},
 	{Name: "sdk_sub_buffer_max", Default: SDKSubBufferMax, Least: 1, Unit: "notifications", Scope: "SDK subscription", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)", Because: "the caller still gets the count"},

@@ -48,7 +48,7 @@ func WithPropagator(p propagation.TextMapPropagator) Option {
 }
 
 // WithOmitRouteInSpanNames leaves the route out of every span's name, so that "fitz.queue.send queue://acme/jobs/mail"
-// becomes "fitz.queue.send". The route stays an attribute of the span.
+// becomes "fitz.queue.send". The route stays an attribute of the span, but is left out of metrics too.
 func WithOmitRouteInSpanNames() Option { return func(c *config) { c.omitRouteInSpanNames = true } }
 
 // Instrument returns the option of fitz.Connect that records spans and metrics. The global providers may be set before
@@ -64,7 +64,10 @@ func Instrument(options ...Option) fitz.Option {
 	if c.meters == nil {
 		c.meters = otel.GetMeterProvider()
 	}
-	i := &instrumentation{config: c, tracer: c.tracers.Tracer(scope), metrics: newMetrics(c.meters.Meter(scope))}
+	i := &instrumentation{
+		config: c, tracer: c.tracers.Tracer(scope), metrics: newMetrics(c.meters.Meter(scope)),
+		routes: metricRoutes{named: map[string]bool{}},
+	}
 	return fitz.WithInstrumentation(fitz.Hooks{Begin: i.begin, Process: i.process, Inject: i.inject, Event: i.count})
 }
 
@@ -73,6 +76,7 @@ type instrumentation struct {
 	config
 	metrics
 	tracer trace.Tracer
+	routes metricRoutes
 }
 
 func (i *instrumentation) inject(ctx context.Context, headers map[string]string) {

@@ -385,7 +385,7 @@ const (
 	AttributeSystem        = "messaging.system"               // The name of the messaging system.
 	AttributeOperation     = "messaging.operation.name"       // Name of the operation.
 	AttributeOperationType = "messaging.operation.type"       // What the operation does with messages: send, receive, process or settle.
-	AttributeDestination   = "messaging.destination.name"     // The route or selector, in spans only.
+	AttributeDestination   = "messaging.destination.name"     // The route or selector. Metrics have it if the span's name does, and have _OTHER beyond sdk_metric_routes_max routes.
 	AttributeMessageID     = "messaging.message.id"           // The id of the job that a handler has, in spans only.
 	AttributeAttempt       = "messaging.fitz.message.attempt" // The job's attempt, from 1, in spans only.
 	AttributeBatchCount    = "messaging.batch.message_count"  // How many messages a batch operation sent or received, in spans only.

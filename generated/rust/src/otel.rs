@@ -2,8 +2,8 @@
 
 //! Connects the SDK's spans to OpenTelemetry's global propagator and meter provider.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Once};
+use std::collections::{HashMap, HashSet};
+use std::sync::{Arc, Mutex, Once, PoisonError};
 
 use opentelemetry::metrics::{Counter, Histogram};
 use opentelemetry::propagation::Extractor;
@@ -15,6 +15,7 @@ use tracing_opentelemetry::{OpenTelemetrySpanExt, SetParentError};
 use crate::base::logging::warn;
 use crate::core::options::{ConnectOptions, Headers};
 use crate::core::spans::{Ended, Instrumentation};
+use crate::generated::bounds::{ROUTE_BYTES_MAX, SDK_METRIC_ROUTES_MAX};
 use crate::generated::conventions::{BUCKETS, COUNTERS, HISTOGRAMS, span_rule};
 use crate::generated::names::{TELEMETRY_SYSTEM, attribute, event, metric, operation};
 
@@ -22,6 +23,9 @@ const NO_PROPAGATOR: &str =
     "Fitz cannot pass traces on to handlers: call opentelemetry::global::set_text_map_propagator";
 const NO_LAYER: &str = "Fitz cannot continue traces in handlers: the tracing subscriber has no layer from the version \
                         of tracing-opentelemetry that fitzwire depends on";
+
+/// Stands for the routes that metrics do not name.
+const OTHER_ROUTES: &str = "_OTHER";
 
 impl ConnectOptions {
     /// Continues each trace from a sender to its handler, and records the metrics of the messaging conventions. It
@@ -43,6 +47,7 @@ impl ConnectOptions {
         self.instrumentation = Some(Arc::new(OpenTelemetry {
             histograms: histograms.collect(),
             counters: counters.collect(),
+            routes: Mutex::default(),
             warned: Once::new(),
         }));
         self
@@ -52,8 +57,25 @@ impl ConnectOptions {
 struct OpenTelemetry {
     histograms: HashMap<&'static str, Histogram<f64>>,
     counters: HashMap<&'static str, Counter<u64>>,
+    /// The routes that metrics name.
+    routes: Mutex<HashSet<Arc<str>>>,
     /// A setup that breaks traces is logged once.
     warned: Once,
+}
+
+impl OpenTelemetry {
+    /// Returns the attribute with the route, if it has a slot or gets one. Each adds series that are never removed.
+    fn destination(&self, route: &str) -> KeyValue {
+        let mut routes = self.routes.lock().unwrap_or_else(PoisonError::into_inner);
+        let fits = (routes.len() as u64) < SDK_METRIC_ROUTES_MAX && route.len() as u64 <= ROUTE_BYTES_MAX;
+        if fits && !routes.contains(route) {
+            routes.insert(route.into());
+        }
+        match routes.get(route) {
+            Some(route) => KeyValue::new(attribute::DESTINATION, Arc::clone(route)),
+            None => KeyValue::new(attribute::DESTINATION, OTHER_ROUTES),
+        }
+    }
 }
 
 impl Instrumentation for OpenTelemetry {
@@ -76,7 +98,7 @@ impl Instrumentation for OpenTelemetry {
         span.add_link(sender_of(headers).span().span_context().clone()); // it ignores an invalid context
     }
 
-    fn measure(&self, &Ended { name, server, time, messages, error }: &Ended<'_>) {
+    fn measure(&self, &Ended { name, route, server, time, messages, error }: &Ended<'_>) {
         let rule = span_rule(name);
         let counter = rule.counter.filter(|_| messages > 0);
         if time.is_none() && counter.is_none() {
@@ -86,6 +108,7 @@ impl Instrumentation for OpenTelemetry {
             Some(KeyValue::new(attribute::SYSTEM, TELEMETRY_SYSTEM)),
             Some(KeyValue::new(attribute::OPERATION, name)),
             rule.operation_type.map(|kind| KeyValue::new(attribute::OPERATION_TYPE, kind)),
+            route.map(|route| self.destination(route)),
             Some(KeyValue::new(attribute::SERVER_ADDRESS, server.0.to_owned())),
             server.1.map(|port| KeyValue::new(attribute::SERVER_PORT, port)),
             error.map(|error| KeyValue::new(attribute::ERROR_TYPE, error)),

@@ -106,6 +106,10 @@ public sealed class OpenTelemetryTests : IDisposable
             ["fitz.queue.send", "fitz.queue.receive", "fitz.queue.complete", "fitz.queue.send", "fitz.queue.process"],
             Spans().Select(span => span.DisplayName));
         Assert.All(Spans(), span => Assert.Equal(Jobs, span.GetTagItem(DestinationAttribute)));
+        Assert.DoesNotContain(
+            Series(OperationDurationMetric).Concat(Series(ProcessDurationMetric)),
+            tags => Equals(tags.GetValueOrDefault(ServerPortAttribute), new Uri(_broker.Url).Port)
+                && tags.ContainsKey(DestinationAttribute));
     }
 
     [Fact]
@@ -152,7 +156,9 @@ public sealed class OpenTelemetryTests : IDisposable
         Assert.Contains(Series(OperationDurationMetric), tags => tags.ContainsValue("send"));
         Assert.DoesNotContain(
             Series(ProcessDurationMetric).Concat(Series(OperationDurationMetric)),
-            tags => tags.ContainsKey(DestinationAttribute) || tags.ContainsKey(MessageIdAttribute));
+            tags => tags.ContainsValue("rpc://a/b") || tags.ContainsValue("stream://a/b/c")
+                || tags.ContainsKey(MessageIdAttribute));
+        Assert.Contains(Series(ProcessDurationMetric), tags => tags.ContainsValue(Jobs));
 
         string Describe(Activity span) =>
             $"{span.DisplayName} {span.Kind} {span.GetTagItem(OperationTypeAttribute)} "

@@ -117,7 +117,8 @@ async def test_one_trace_runs_through_a_retry_a_call_and_a_stream(broker: dict[s
     points = {one.name: one.data.data_points for one in data.resource_metrics[0].scope_metrics[0].metrics}
     assert sum(point.count for point in points["messaging.process.duration"]) >= 4
     for name in "messaging.process.duration", "messaging.client.operation.duration":
-        assert not any("://" in str(dict(point.attributes)) for point in points[name])
+        routes = {point.attributes.get("messaging.destination.name") for point in points[name]}
+        assert routes & {jobs, service, log} == {jobs}
 
 
 @pytest.mark.asyncio
@@ -242,3 +243,16 @@ async def test_an_option_leaves_the_route_out_of_span_names(broker: dict[str, st
         "fitz.rpc.call": service,
         "fitz.rpc.process": service,
     }
+    recorded: Any = METRICS.get_metrics_data()
+    assert jobs not in recorded.to_json()
+
+
+@pytest.mark.asyncio
+async def test_a_route_that_cannot_be_encoded_does_not_break_the_export_of_metrics(broker: dict[str, str]) -> None:
+    jobs = route("queue")
+    async with fitzwire.connect(broker["tcp"], hooks=fitzwire.otel.Hooks()) as client:
+        with pytest.raises(fitzwire.FitzError):
+            await client.queue.send(f"{jobs}\ud800", "")
+    take_spans()
+    recorded: Any = METRICS.get_metrics_data()
+    assert f'"{jobs}?"' in recorded.to_json()

@@ -22,6 +22,7 @@ import { codeOf } from './base/failures.js';
 import { type Hooks, keepingLog, type OperationInfo, type ProcessInfo } from './base/telemetry.js';
 import { reasonOf } from './base/thrown.js';
 import { checkOptions } from './core/unknown.js';
+import { routeBytesMax, sdkMetricRoutesMax } from './gen/bounds.js';
 import { buckets, counters, histograms, spanRules } from './gen/conventions.js';
 import { specVersion } from './gen/defaults.js';
 import { Attribute, Metric, telemetrySystem } from './gen/telemetry.js';
@@ -38,11 +39,14 @@ const kinds = {
 
 const system = { [Attribute.system]: telemetrySystem };
 
+/** Stands for the routes that metrics do not name. */
+const otherRoutes = '_OTHER';
+
 /** Options of `openTelemetry`. */
 export interface OpenTelemetryOptions {
   /**
    * Leaves the route out of every span's name: `fitz.queue.send` in place of `fitz.queue.send queue://shop/jobs/mail`.
-   * The route remains an attribute. The default is false.
+   * The route remains an attribute of the span, but is left out of metrics too. The default is false.
    */
   readonly omitRouteInSpanNames?: boolean | undefined;
 }
@@ -60,17 +64,32 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Hooks {
   const instruments = currentInstruments();
   // By an operation, and by the headers of a job or call: what `inject` and `extract` know it by.
   const contexts = new WeakMap<object, Context>();
+  const metricRoutes = new Set<string>();
+
+  /** Returns the route that is in the span's name and in the metrics, or an empty string. */
+  function namedRoute({ name, route }: OperationInfo | ProcessInfo): string {
+    return spanRules[name]?.routeInName && !omitRouteInSpanNames && route ? String(route) : '';
+  }
+
+  /** Returns the attributes of metrics. Their routes are limited, because each adds series that are never removed. */
+  function metricAttributes(info: OperationInfo | ProcessInfo, error: unknown): Attributes {
+    const attributes = attributesOf(info, error);
+    const route = namedRoute(info);
+    if (route === '') return attributes;
+    if (metricRoutes.size < sdkMetricRoutesMax && route.length <= routeBytesMax) metricRoutes.add(route);
+    return { ...attributes, [Attribute.destination]: metricRoutes.has(route) ? route : otherRoutes };
+  }
 
   /** Adds the messages of an operation or a handler to its counter, if it has one. */
   function countMessages(info: OperationInfo | ProcessInfo, messages: number | undefined, error: unknown): void {
     const counter = instruments().counters.get(spanRules[info.name]?.counter ?? '');
-    if (messages) counter?.add(messages, attributesOf(info, error));
+    if (messages) counter?.add(messages, metricAttributes(info, error));
   }
 
   /** Starts a span, and returns it with the function that ends it and records its duration in a histogram. */
   function start(info: OperationInfo | ProcessInfo, parent: Context, histogram: string, links: Link[] = []) {
     const rule = spanRules[info.name];
-    const route = rule?.routeInName && !omitRouteInSpanNames ? info.route : '';
+    const route = namedRoute(info);
     const name = `${telemetrySystem}.${info.name}${route ? ` ${route}` : ''}`;
     const attributes = { ...attributesOf(info), ...identityOf(info) };
     const options = { kind: kinds[rule?.kind ?? 'client'], attributes, links };
@@ -79,7 +98,7 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Hooks {
     const end = (error: unknown): void => {
       if (error !== undefined) markFailed(span, error);
       const seconds = (performance.now() - began) / 1000;
-      instruments().histograms.get(histogram)?.record(seconds, attributesOf(info, error));
+      instruments().histograms.get(histogram)?.record(seconds, metricAttributes(info, error));
       span.end();
     };
     return { span, within: trace.setSpan(parent, span), end };
@@ -171,7 +190,7 @@ function attributesOf({ name, server }: OperationInfo | ProcessInfo, error?: unk
   };
 }
 
-/** Returns the attributes of spans only: a metric would get a series for each value. */
+/** Returns the attributes that identify what a span works on. */
 function identityOf({
   route,
   messageId,

@@ -88,7 +88,7 @@ test('one trace runs from a producer through a retry, a call and a stream consum
   assert.match(logged.mock.calls[0]?.arguments[0], /queue handler failed.*out of stock/);
 });
 
-test('four jobs are eight spans, and their metrics have no route', async (t) => {
+test('four jobs are eight spans, and their metrics name the queue', async (t) => {
   await using client = await connect(url, { hooks: openTelemetry() });
   const collector = new Collector();
   metrics.setGlobalMeterProvider(new MeterProvider({ readers: [collector] })); // later than the hooks
@@ -111,10 +111,14 @@ test('four jobs are eight spans, and their metrics have no route', async (t) => 
     ['messaging.client.sent.messages', 4],
     ['messaging.process.duration', 4],
   ]);
-  assert.doesNotMatch(JSON.stringify(recorded), /queue:\/\/|message\.id/);
+  for (const { dataPoints } of recorded) assert.equal(dataPoints[0]?.attributes['messaging.destination.name'], route);
+  assert.doesNotMatch(JSON.stringify(recorded), /message\.id/);
 });
 
-test('omitRouteInSpanNames leaves the route in the attributes only', async () => {
+test('omitRouteInSpanNames leaves the route in the attributes of spans only', async (t) => {
+  const collector = new Collector();
+  metrics.setGlobalMeterProvider(new MeterProvider({ readers: [collector] }));
+  t.after(() => metrics.disable());
   await using client = await connect(url, { hooks: openTelemetry({ omitRouteInSpanNames: true }) });
   const route = 'queue://otel/shop/plain';
   await queue(client).sendMany(route, [{ body: '' }]);
@@ -125,6 +129,9 @@ test('omitRouteInSpanNames leaves the route in the attributes only', async () =>
   assert.deepEqual(names(), ['fitz.queue.process', 'fitz.queue.receive', 'fitz.queue.send', 'fitz.queue.send_many']);
   for (const { attributes } of exporter.getFinishedSpans())
     assert.equal(attributes['messaging.destination.name'], route);
+  const recorded = JSON.stringify((await collector.collect()).resourceMetrics.scopeMetrics);
+  assert.match(recorded, /queue\.send/);
+  assert.doesNotMatch(recorded, /destination/);
 });
 
 test('a cluster is named by its first address', () => {

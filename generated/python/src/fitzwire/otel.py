@@ -16,6 +16,7 @@ from typing import Final
 import fitzwire
 from fitzwire import Attribute, Metric
 
+from ._gen.bounds import ROUTE_BYTES_MAX, SDK_METRIC_ROUTES_MAX
 from ._gen.telemetry import BUCKETS, COUNTERS, HISTOGRAMS, SPAN_RULES, SYSTEM, SpanRule
 
 try:
@@ -29,6 +30,9 @@ _SENDER: Final = ContextVar[trace.Span | None]("fitzwire.otel.sender", default=N
 """The span for `inject`. It is not made current, because an operation such as `rpc.stream` yields to the program."""
 
 _PLAIN: Final = SpanRule()
+
+_OTHER_ROUTES: Final = "_OTHER"
+"""Stands for the routes that metrics do not name."""
 
 _EVENT_COUNTERS: Final = {
     "fitz.connected": Metric.RECONNECTS,
@@ -44,11 +48,12 @@ class Hooks(fitzwire.Hooks):
     Polls and renewals get neither a span nor a duration. A subclass that overrides a hook must call the inherited one.
 
     omit_route_in_span_names: Names a span `fitz.queue.send` instead of `fitz.queue.send queue://acme/jobs/mail`. The
-    route stays an attribute. The default is False.
+    route stays an attribute of the span, but is left out of metrics too. The default is False.
     """
 
     def __init__(self, *, omit_route_in_span_names: bool | None = False) -> None:
         self._omit_route = bool(omit_route_in_span_names)
+        self._metric_routes: set[str] = set()
         meter = metrics.get_meter("fitzwire")
         self._tracer = trace.get_tracer("fitzwire")
         self._histograms: dict[str, metrics.Histogram] = {
@@ -112,7 +117,28 @@ class Hooks(fitzwire.Hooks):
         """Adds the messages of an operation or a handler to its counter, if it has one."""
         counter = SPAN_RULES.get(info.name, _PLAIN).counter
         if counter and messages > 0:
-            self._counters[counter].add(messages, _shared_attributes(info.name, info.server) | _failure(error))
+            self._counters[counter].add(messages, self._metric_attributes(info, error))
+
+    def _names_route(self, info: fitzwire.OperationInfo | fitzwire.ProcessInfo) -> bool:
+        """Returns whether the route is in the span's name and in the metrics."""
+        return SPAN_RULES.get(info.name, _PLAIN).route_in_name and bool(info.route) and not self._omit_route
+
+    def _metric_attributes(
+        self, info: fitzwire.OperationInfo | fitzwire.ProcessInfo, error: BaseException | None
+    ) -> dict[str, str | int]:
+        attributes = _shared_attributes(info.name, info.server) | _failure(error)
+        if self._names_route(info):
+            attributes[Attribute.DESTINATION.value] = self._admit(str(info.route))
+        return attributes
+
+    def _admit(self, route: str) -> str:
+        """Returns the route if it has a slot or gets one. Each adds time series that are never removed."""
+        encoded = route.encode(errors="replace")  # a lone surrogate would fail every later export
+        route = encoded.decode()
+        # Threads that share the hooks can each add one route too many. A lock could block the child of a fork.
+        if len(self._metric_routes) < SDK_METRIC_ROUTES_MAX and len(encoded) <= ROUTE_BYTES_MAX:
+            self._metric_routes.add(route)
+        return route if route in self._metric_routes else _OTHER_ROUTES
 
     def _start(
         self,
@@ -124,7 +150,7 @@ class Hooks(fitzwire.Hooks):
         """Starts a span, and returns it with the function that ends it and records its duration in a histogram."""
         rule, shared = SPAN_RULES.get(info.name, _PLAIN), _shared_attributes(info.name, info.server)
         name = f"{SYSTEM}.{info.name}"
-        if rule.route_in_name and info.route and not self._omit_route:
+        if self._names_route(info):
             name += f" {info.route}"
         destination = {Attribute.DESTINATION.value: info.route} if info.route else {}
         span = self._tracer.start_span(name, parent, trace.SpanKind[rule.kind.upper()], shared | destination, links)
@@ -136,7 +162,7 @@ class Hooks(fitzwire.Hooks):
                 span.set_attributes(failure)
                 span.set_status(trace.StatusCode.ERROR)
             span.end()
-            self._histograms[histogram].record(time.perf_counter() - began, shared | failure)
+            self._histograms[histogram].record(time.perf_counter() - began, self._metric_attributes(info, error))
 
         return span, end
 

@@ -72,6 +72,8 @@ pub(crate) trait Instrumentation: Send + Sync {
 #[cfg_attr(not(feature = "opentelemetry"), allow(dead_code))]
 pub(crate) struct Ended<'a> {
     pub name: &'static str,
+    /// The route, if metrics have it.
+    pub route: Option<&'a str>,
     /// The broker's host and port.
     pub server: (&'a str, Option<i64>),
     /// None for background work.
@@ -96,6 +98,8 @@ impl EventCounter {
 pub(crate) struct Traced {
     pub span: Span,
     name: &'static str,
+    /// The route, if metrics have it.
+    route: Option<Box<str>>,
     /// None if it is not measured.
     began: Option<Duration>,
 }
@@ -108,9 +112,9 @@ impl Engine {
     /// Begins an operation's span, unless it is background work.
     pub fn begin_operation(&self, name: &'static str, route: &str) -> Traced {
         if is_background() {
-            return Traced { span: Span::none(), name, began: None };
+            return Traced { span: Span::none(), name, route: self.metric_route(name, route), began: None };
         }
-        self.traced(name, self.span(name, route, None))
+        self.traced(name, route, self.span(name, route, None))
     }
 
     /// As [`operation`](Self::operation), for one that moves messages. `count` gets its span and any result, and
@@ -152,7 +156,7 @@ impl Engine {
             }
             span
         };
-        self.traced(name, catch_unwind(AssertUnwindSafe(begin)).unwrap_or_else(|_| Span::none()))
+        self.traced(name, route, catch_unwind(AssertUnwindSafe(begin)).unwrap_or_else(|_| Span::none()))
     }
 
     /// Records the duration and, after a failure, the `error.type`. The span closes when it is dropped.
@@ -170,13 +174,21 @@ impl Engine {
             }
             if let Some(instrumentation) = &self.options.instrumentation {
                 let time = traced.began.map(|began| self.clock().now().saturating_sub(began));
-                instrumentation.measure(&Ended { name: traced.name, server: self.server(), time, messages, error });
+                let (name, route) = (traced.name, traced.route.as_deref());
+                instrumentation.measure(&Ended { name, route, server: self.server(), time, messages, error });
             }
         }));
     }
 
-    fn traced(&self, name: &'static str, span: Span) -> Traced {
-        Traced { span, name, began: self.options.instrumentation.as_ref().map(|_| self.clock().now()) }
+    fn traced(&self, name: &'static str, route: &str, span: Span) -> Traced {
+        let began = self.options.instrumentation.as_ref().map(|_| self.clock().now());
+        Traced { span, name, route: self.metric_route(name, route), began }
+    }
+
+    /// Returns the route for an operation's metrics, which have it if the span's name does.
+    fn metric_route(&self, name: &'static str, route: &str) -> Option<Box<str>> {
+        let wanted = self.options.instrumentation.is_some() && !self.options.omit_route_in_span_names;
+        (wanted && span_rule(name).route_in_name && !route.is_empty()).then(|| route.into())
     }
 
     /// Returns the broker's host, and its port unless it has a Unix socket.

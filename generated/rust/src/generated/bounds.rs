@@ -382,6 +382,9 @@ pub const SDK_STATUS_EVENTS: u64 = 64;
 /// Events for hooks and logger, per SDK client.
 pub const SDK_EVENTS_MAX: u64 = 1024;
 
+/// Queue routes and selectors that metrics name, per SDK client.
+pub const SDK_METRIC_ROUTES_MAX: u64 = 100;
+
 /// Messages, per SDK consumer.
 pub const SDK_QUEUE_FAILURES_MAX: u64 = 4096;
 

@@ -352,7 +352,8 @@ pub mod attribute {
     pub const OPERATION: &str = "messaging.operation.name";
     /// What the operation does with messages: send, receive, process or settle.
     pub const OPERATION_TYPE: &str = "messaging.operation.type";
-    /// The route or selector, in spans only.
+    /// The route or selector. Metrics have it if the span's name does, and have _OTHER beyond sdk_metric_routes_max
+    /// routes.
     pub const DESTINATION: &str = "messaging.destination.name";
     /// The id of the job that a handler has, in spans only.
     pub const MESSAGE_ID: &str = "messaging.message.id";

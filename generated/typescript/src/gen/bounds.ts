@@ -381,6 +381,9 @@ export const sdkStatusEvents = 64;
 /** Events for hooks and logger, per SDK client. */
 export const sdkEventsMax = 1024;
 
+/** Queue routes and selectors that metrics name, per SDK client. */
+export const sdkMetricRoutesMax = 100;
+
 /** Messages, per SDK consumer. */
 export const sdkQueueFailuresMax = 4096;
 

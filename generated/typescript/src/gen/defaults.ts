@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x83f4f841d2d1eb10n;
+export const specFingerprint = 0xa48e3d2ef520a50bn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

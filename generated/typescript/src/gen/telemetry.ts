@@ -11,7 +11,10 @@ export const Attribute = {
   operation: 'messaging.operation.name',
   /** What the operation does with messages: send, receive, process or settle. */
   operationType: 'messaging.operation.type',
-  /** The route or selector, in spans only. */
+  /**
+   * The route or selector. Metrics have it if the span's name does, and have _OTHER beyond sdk_metric_routes_max
+   * routes.
+   */
   destination: 'messaging.destination.name',
   /** The id of the job that a handler has, in spans only. */
   messageId: 'messaging.message.id',

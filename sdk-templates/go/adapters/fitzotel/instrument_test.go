@@ -216,18 +216,19 @@ func TestAttributesFollowTheMessagingConventions(t *testing.T) {
 		host, port, _ := strings.Cut(address, ":")
 		common := "messaging.system=fitz,server.address=" + host + ",server.port=" + port
 		const (
+			queue   = "messaging.destination.name=" + orders + ","
 			sent    = "messaging.operation.name=queue.send,messaging.operation.type=send,"
 			process = "messaging.operation.name=queue.process,messaging.operation.type=process,"
 			failed  = "error.type=*errors.errorString,"
 		)
 		called := "error.type=" + string(fitz.CodeOf(err)) + ",messaging.operation.name=rpc.call,"
 		want := map[string]int64{
-			"messaging.client.operation.duration " + sent + common:    1,
-			"messaging.client.operation.duration " + called + common:  1,
-			"messaging.process.duration " + failed + process + common: 1,
-			"messaging.process.duration " + process + common:          1,
-			"messaging.client.sent.messages":                          1,
-			"messaging.client.consumed.messages":                      2,
+			"messaging.client.operation.duration " + queue + sent + common:    1,
+			"messaging.client.operation.duration " + called + common:          1,
+			"messaging.process.duration " + failed + queue + process + common: 1,
+			"messaging.process.duration " + queue + process + common:          1,
+			"messaging.client.sent.messages":                                  1,
+			"messaging.client.consumed.messages":                              2,
 		}
 		if got := r.counts(t); !maps.Equal(got, want) {
 			t.Errorf("got  %v\nwant %v", got, want)
@@ -353,6 +354,9 @@ func TestSpanNamesCanLeaveOutTheRoute(t *testing.T) {
 		}
 		if slices.Sort(names); !slices.Equal(names, []string{"fitz.queue.process", "fitz.queue.send"}) {
 			t.Errorf("the spans are %q", names)
+		}
+		if counts := fmt.Sprint(r.counts(t)); strings.Contains(counts, fitz.AttributeDestination) {
+			t.Errorf("a metric has the route: %s", counts)
 		}
 	})
 }

@@ -2,11 +2,14 @@ package fitzotel
 
 import (
 	"context"
+	"strings"
+	"sync"
 
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/fitzotel/conventions"
 )
@@ -39,10 +42,43 @@ func newMetrics(meter metric.Meter) metrics {
 	return m
 }
 
+// otherRoutes stands for the routes that metrics do not name.
+const otherRoutes = "_OTHER"
+
+// metricRoutes limits the routes that metrics name, because each adds time series that are never removed.
+type metricRoutes struct {
+	mu    sync.Mutex
+	named map[string]bool
+}
+
+// admit returns the route if it has a slot or gets one, and otherwise otherRoutes.
+func (r *metricRoutes) admit(route string) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.named[route] {
+		return route
+	}
+	if len(r.named) >= bounds.SDKMetricRoutesMax || len(route) > bounds.RouteBytesMax {
+		return otherRoutes
+	}
+	route = strings.Clone(route) // it may be part of a large message
+	r.named[route] = true
+	return route
+}
+
+// metricLabels returns the attributes of an operation's metrics. They have the route if the span's name does.
+func (i *instrumentation) metricLabels(op fitz.Operation, failure error) metric.MeasurementOption {
+	labels := labelsOf(op, failure)
+	if i.namesRoute(op) {
+		labels = append(labels, attribute.String(fitz.AttributeDestination, i.routes.admit(routeOf(op))))
+	}
+	return metric.WithAttributes(labels...)
+}
+
 // countMessages adds the messages of an operation or a handler to its counter, if it has one.
-func (m *metrics) countMessages(ctx context.Context, op fitz.Operation, messages int, err error) {
+func (i *instrumentation) countMessages(ctx context.Context, op fitz.Operation, messages int, err error) {
 	if name := conventions.Spans[op.Name].Counter; name != "" && messages > 0 {
-		m.counters[name].Add(context.WithoutCancel(ctx), int64(messages), metric.WithAttributes(labelsOf(op, err)...))
+		i.counters[name].Add(context.WithoutCancel(ctx), int64(messages), i.metricLabels(op, err))
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
-	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
 
@@ -69,16 +68,15 @@ func (i *instrumentation) linkTo(headers map[string]string) trace.Link {
 	return trace.LinkFromContext(i.currentPropagator().Extract(context.Background(), propagation.MapCarrier(headers)))
 }
 
-// start starts a span, and returns it with the function that ends it and records its duration in a histogram. The route
-// is only in the span, because a metric would have a series for each.
+// start starts a span, and returns it with the function that ends it and records its duration in a histogram.
 func (i *instrumentation) start(
 	ctx context.Context, op fitz.Operation, histogram string, options ...trace.SpanStartOption,
 ) (context.Context, trace.Span, func(error)) {
 	rule, name := conventions.Spans[op.Name], fitz.SpanPrefix+op.Name
 	attributes, began := labelsOf(op, nil), time.Now()
-	if route := strings.ToValidUTF8(op.Route, "\uFFFD"); route != "" {
+	if route := routeOf(op); route != "" {
 		attributes = append(attributes, attribute.String(fitz.AttributeDestination, route))
-		if rule.RouteInName && !i.omitRouteInSpanNames {
+		if i.namesRoute(op) {
 			name += " " + route
 		}
 	}
@@ -91,10 +89,17 @@ func (i *instrumentation) start(
 			span.SetStatus(codes.Error, strings.ToValidUTF8(fmt.Sprint(err), "\uFFFD"))
 		}
 		span.End()
-		labels := metric.WithAttributes(labelsOf(op, err)...)
-		i.histograms[histogram].Record(context.WithoutCancel(ctx), time.Since(began).Seconds(), labels)
+		i.histograms[histogram].Record(context.WithoutCancel(ctx), time.Since(began).Seconds(), i.metricLabels(op, err))
 	}
 }
+
+// namesRoute reports whether an operation's route is in its span's name and in its metrics.
+func (i *instrumentation) namesRoute(op fitz.Operation) bool {
+	return conventions.Spans[op.Name].RouteInName && !i.omitRouteInSpanNames && op.Route != ""
+}
+
+// routeOf returns an operation's route as valid UTF-8, which exporters require.
+func routeOf(op fitz.Operation) string { return strings.ToValidUTF8(op.Route, "\uFFFD") }
 
 // labelsOf returns the attributes that a span shares with its metrics.
 func labelsOf(op fitz.Operation, failure error) []attribute.KeyValue {

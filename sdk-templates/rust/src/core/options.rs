@@ -173,7 +173,7 @@ options!(ConnectOptions {
     /// The default is 16.
     transfers: usize,
     /// Leaves the route out of every span's name, which is then `fitz.queue.send` for any queue. The route stays an
-    /// attribute. The default is false.
+    /// attribute of the span, but is left out of metrics too. The default is false.
     omit_route_in_span_names: bool,
 });
 

@@ -170,7 +170,10 @@ async fn one_trace_runs_through_a_retry_a_call_and_a_stream() {
         let measured = MEASURED.lock().unwrap();
         let count = |metric| measured.iter().filter(|(name, _)| name == metric).count();
         assert_eq!((count("messaging.client.operation.duration"), count("messaging.process.duration")), (3, 4));
-        assert!(!format!("{measured:?}").contains("://"), "a metric has a route");
+        for (_, attributes) in measured.iter() {
+            let is_of_queue = value(attributes, "messaging.operation.name").starts_with("queue.");
+            assert_eq!(value(attributes, "messaging.destination.name").contains("://"), is_of_queue, "{attributes:?}");
+        }
     })
     .await;
 }
@@ -190,6 +193,7 @@ async fn the_route_can_be_left_out_of_span_names() {
             let span = spans.iter().find(|span| span.name == name).expect(name);
             assert_eq!(value(&span.attributes, "messaging.destination.name"), JOBS);
         }
+        assert!(!format!("{:?}", MEASURED.lock().unwrap()).contains("://"), "a metric has a route");
     })
     .await;
 }

@@ -69,7 +69,7 @@ public sealed class FitzClientOptions
 
     /// <summary>
     /// Leaves the route out of every span's name: <c>fitz.queue.send</c> instead of <c>fitz.queue.send ROUTE</c>. The
-    /// route remains an attribute. The default is false.
+    /// route remains an attribute of the span, but is left out of metrics too. The default is false.
     /// </summary>
     public bool OmitRouteInSpanNames { get; set; }
 

@@ -392,6 +392,9 @@ internal static class Bounds
     /// <summary>Events for hooks and logger, per SDK client.</summary>
     public const int SdkEventsMax = 1024;
 
+    /// <summary>Queue routes and selectors that metrics name, per SDK client.</summary>
+    public const int SdkMetricRoutesMax = 100;
+
     /// <summary>Messages, per SDK consumer.</summary>
     public const int SdkQueueFailuresMax = 4096;
 

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x83f4f841d2d1eb10;
+    public const ulong SpecFingerprint = 0xa48e3d2ef520a50b;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -312,7 +312,10 @@ public static class FitzTelemetry
     /// <summary>What the operation does with messages: send, receive, process or settle.</summary>
     public const string OperationTypeAttribute = "messaging.operation.type";
 
-    /// <summary>The route or selector, in spans only.</summary>
+    /// <summary>
+    /// The route or selector. Metrics have it if the span's name does, and have _OTHER beyond sdk_metric_routes_max
+    /// routes.
+    /// </summary>
     public const string DestinationAttribute = "messaging.destination.name";
 
     /// <summary>The id of the job that a handler has, in spans only.</summary>

@@ -386,6 +386,9 @@ SDK_STATUS_EVENTS: Final = 64
 SDK_EVENTS_MAX: Final = 1024
 """Events for hooks and logger, per SDK client."""
 
+SDK_METRIC_ROUTES_MAX: Final = 100
+"""Queue routes and selectors that metrics name, per SDK client."""
+
 SDK_QUEUE_FAILURES_MAX: Final = 4096
 """Messages, per SDK consumer."""
 

@@ -20,7 +20,9 @@ class Attribute(StrEnum):
     OPERATION_TYPE = "messaging.operation.type"
     """What the operation does with messages: send, receive, process or settle."""
     DESTINATION = "messaging.destination.name"
-    """The route or selector, in spans only."""
+    """The route or selector. Metrics have it if the span's name does, and have _OTHER beyond sdk_metric_routes_max
+    routes.
+    """
     MESSAGE_ID = "messaging.message.id"
     """The id of the job that a handler has, in spans only."""
     ATTEMPT = "messaging.fitz.message.attempt"

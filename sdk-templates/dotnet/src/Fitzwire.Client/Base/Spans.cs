@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
+using Fitzwire.Wire;
 
 namespace Fitzwire;
 
@@ -10,10 +11,16 @@ internal sealed partial class Telemetry
     /// <summary>Set during a poll or renewal, so that the operations it consists of are not reported either.</summary>
     private static readonly AsyncLocal<bool> InBackground = new();
 
+    /// <summary>Stands for the routes that metrics do not name.</summary>
+    private const string OtherRoutes = "_OTHER";
+
+    /// <summary>The routes that metrics name. It is its own lock.</summary>
+    private readonly HashSet<string> _metricRoutes = [];
+
     /// <summary>The activity whose context goes into the messages that are sent now. Null: nothing is traced.</summary>
     public static Activity? Sender => Source.HasListeners() ? Activity.Current : null;
 
-    /// <summary>Whether no span's name ends with its route.</summary>
+    /// <summary>Whether routes are left out of the spans' names and of metrics.</summary>
     public bool OmitsRouteInNames { get; init; }
 
     /// <summary>How to find the messages in an operation's result, and the headers of each job among them.</summary>
@@ -80,7 +87,8 @@ internal sealed partial class Telemetry
             {
                 foreach (ActivityLink link in headers(result).SelectMany(LinksTo)) activity.AddLink(link);
             }
-            Finish(activity?.SetEndTime(start + took), traced ? Duration : null, took, name, server, messages, failure);
+            activity?.SetEndTime(start + took);
+            Finish(activity, traced ? Duration : null, took, name, route, server, messages, failure);
         }
     }
 
@@ -97,10 +105,24 @@ internal sealed partial class Telemetry
         string name = $"{FitzTelemetry.SystemName}.{operation}";
         Activity? activity = Source.CreateActivity(name, rule.Kind, parent, tags, links);
         if (activity is null) return null;
-        bool hasRoute = rule.RouteInName && !OmitsRouteInNames && !string.IsNullOrEmpty(route);
-        if (hasRoute) activity.DisplayName = $"{name} {route}";
+        if (NamesRoute(operation, route)) activity.DisplayName = $"{name} {route}";
         if (startTime != default) activity.SetStartTime(startTime.UtcDateTime);
         return activity.Start();
+    }
+
+    /// <summary>Returns whether an operation's route is in its span's name and in its metrics.</summary>
+    private bool NamesRoute(string operation, string route) =>
+        TelemetryConventions.Of(operation).RouteInName && !OmitsRouteInNames && !string.IsNullOrEmpty(route);
+
+    /// <summary>Returns the route if it has a slot or gets one. Each adds time series that are never removed.</summary>
+    private string Admit(string route)
+    {
+        lock (_metricRoutes)
+        {
+            bool fits = _metricRoutes.Count < Bounds.SdkMetricRoutesMax && route.Length <= Bounds.RouteBytesMax;
+            if (fits) _metricRoutes.Add(route);
+            return _metricRoutes.Contains(route) ? route : OtherRoutes;
+        }
     }
 
     /// <summary>Returns the counter of an operation's messages, if it has one and something listens to it.</summary>
@@ -110,7 +132,8 @@ internal sealed partial class Telemetry
             : null;
 
     /// <summary>A handler that is being measured.</summary>
-    public sealed record Handling(string Operation, Endpoint Server, long Began, Activity? Activity);
+    public sealed record Handling(
+        Telemetry Owner, string Operation, string Route, Endpoint Server, long Began, Activity? Activity);
 
     /// <summary>Starts the activity of a job's handler. Null: nothing listens.</summary>
     public Handling? BeginJob(string route, IReadOnlyDictionary<string, string> headers, ulong id, uint attempt) =>
@@ -142,7 +165,7 @@ internal sealed partial class Telemetry
                 activity = Start(operation, route, Extract(headers), tags, job is null ? null : LinksTo(headers));
                 foreach ((string key, string? value) in Baggage(headers)) activity?.AddBaggage(key, value);
             });
-            return new(operation, server, Stopwatch.GetTimestamp(), activity);
+            return new(this, operation, route, server, Stopwatch.GetTimestamp(), activity);
         }
     }
 
@@ -150,27 +173,31 @@ internal sealed partial class Telemetry
     {
         if (handling is not null) End(handling, failure);
 
-        static void End(Handling ended, Exception? error) => Guard(() => Finish(
+        static void End(Handling ended, Exception? error) => Guard(() => ended.Owner.Finish(
             ended.Activity,
             ProcessDuration,
             Stopwatch.GetElapsedTime(ended.Began),
             ended.Operation,
+            ended.Route,
             ended.Server,
             messages: 1,
             error));
     }
 
     /// <summary>Records the metrics while their activity is current, for exemplars, and ends the activity.</summary>
-    private static void Finish(
+    private void Finish(
         Activity? activity,
         Histogram<double>? durations,
         TimeSpan took,
         string operation,
+        string route,
         Endpoint server,
         int messages,
         Exception? failure)
     {
         TagList tags = Tags(operation, server);
+        bool records = durations is not null || messages > 0; // an empty poll must not take a slot
+        if (records && NamesRoute(operation, route)) tags.Add(FitzTelemetry.DestinationAttribute, Admit(route));
         if (failure is not null)
         {
             string type = (failure as FitzException)?.Code ?? failure.GetType().Name;
@@ -204,7 +231,7 @@ internal sealed partial class Telemetry
         values = null;
     }
 
-    /// <summary>Returns the attributes that spans and metrics share. A route would make too many time series.</summary>
+    /// <summary>Returns the attributes that spans and metrics share.</summary>
     private static TagList Tags(string operation, Endpoint server)
     {
         var tags = new TagList

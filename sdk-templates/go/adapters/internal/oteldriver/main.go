@@ -33,19 +33,20 @@ type object = map[string]any
 type recorder struct {
 	spans   *tracetest.SpanRecorder
 	metrics *sdkmetric.ManualReader
-	option  fitz.Option
+	options []fitzotel.Option
 }
 
 func newRecorder() recorder {
 	spans := tracetest.NewSpanRecorder()
 	metrics := sdkmetric.NewManualReader(sdkmetric.WithTemporalitySelector(sdkmetric.DeltaTemporalitySelector))
-	return recorder{spans, metrics, fitzotel.Instrument(
+	return recorder{spans, metrics, []fitzotel.Option{
 		fitzotel.WithTracerProvider(sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans))),
-		fitzotel.WithMeterProvider(sdkmetric.NewMeterProvider(sdkmetric.WithReader(metrics))))}
+		fitzotel.WithMeterProvider(sdkmetric.NewMeterProvider(sdkmetric.WithReader(metrics))),
+	}}
 }
 
-// Instrument is part of driver.Recorder.
-func (r recorder) Instrument() fitz.Option { return r.option }
+// Instrument is part of driver.Recorder. Each client gets its own option, and so its own sdk_metric_routes_max routes.
+func (r recorder) Instrument() fitz.Option { return fitzotel.Instrument(r.options...) }
 
 // Read is part of driver.Recorder.
 func (r recorder) Read(ctx context.Context) (object, error) {
