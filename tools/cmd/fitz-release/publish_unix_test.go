@@ -23,9 +23,7 @@ type publishing struct {
 func newPublishing(t *testing.T, chosen []target, built func(target) []file, sdks map[string][]byte) publishing {
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	p := publishing{T: t, tree: repository(t), remote: t.TempDir()}
-	for _, folder := range []string{"deploy/helm", "deploy/prometheus", "deploy/grafana"} { // the chart links to the others
-		must(t, os.CopyFS(filepath.Join(p.tree, folder), os.DirFS(filepath.Join(root, folder))))
-	}
+	must(t, os.CopyFS(filepath.Join(p.tree, "deploy/helm"), os.DirFS(filepath.Join(root, "deploy/helm"))))
 	p.commit()
 	sh(t, p.remote, "git init --quiet --bare")
 	state, err := look(t.Context(), p.tree)
