@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -35,6 +36,9 @@ type destination struct {
 	// or if there are uploads and the destination rejects the credentials.
 	plan func(address string) ([]upload, error)
 }
+
+// addressWithLogin matches an address that contains a password or a token. The user name of an SSH address is neither.
+var addressWithLogin = regexp.MustCompile(`^((?i:https?|oci)://[^/@]*|[^/@]*:[^/@]*)@`)
 
 // upload is one step that cannot be undone.
 type upload struct {
@@ -75,9 +79,12 @@ func (c *publishCommand) Run(s *session) error {
 	var named []destination
 	var omitted []string
 	for _, d := range c.destinations(p) {
-		if d.address == "" {
+		switch {
+		case d.address == "":
 			omitted = append(omitted, "--"+d.flag)
-		} else {
+		case addressWithLogin.MatchString(d.address):
+			return fmt.Errorf("--%s: give the address without credentials, because it is printed; for git, name a remote", d.flag)
+		default:
 			named = append(named, d)
 		}
 	}

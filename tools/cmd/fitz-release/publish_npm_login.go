@@ -24,7 +24,7 @@ func (p *publisher) logInToNpm(npm tool, registry *url.URL) error {
 		switch err := npm.run(p.ctx, "whoami"); {
 		case err == nil:
 		case registry.Host != npmjs && strings.Contains(err.Error(), "code E404"):
-			p.leaveOut("the check of NPM_TOKEN, because the registry does not support npm whoami")
+			p.leaveOut("the check of NPM_TOKEN, because npm whoami gets 404: the registry lacks it, or the address is wrong")
 		default:
 			return fmt.Errorf("the registry does not confirm NPM_TOKEN: %w", err)
 		}
