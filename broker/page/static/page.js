@@ -4128,8 +4128,8 @@ function disable(unused) {
   } catch {
   }
 }
-function isInScope(owner) {
-  return storage?.getStore()?.some((scope2) => scope2.owner === owner) ?? false;
+function scopeOwners() {
+  return storage?.getStore()?.map(({ owner }) => owner) ?? [];
 }
 function isInSignalListener() {
   try {
@@ -4171,14 +4171,22 @@ var Holders = class {
     this.cancelling.abort(closed);
     for (const held of [...this.#holders.keys()]) held.cancelHolder(closed);
   }
+  /** Returns the leases of the functions that the caller runs in. */
+  callers() {
+    const callers = scopeOwners().filter((held) => this.#holders.has(held));
+    return callers.length > 0 && isInSignalListener() ? [] : callers;
+  }
+  /** Reports whether a tenure's holder was cancelled and is waited for. */
+  isAwaited(held) {
+    return held.cancelled !== void 0 && this.#holders.get(held)?.excused === false;
+  }
   /**
    * Lets no shutdown wait for the functions that the caller runs in, because they wait for the shutdown. A handle is
    * never excused: whoever has read its signal may have passed that to other work.
    */
   excuseCaller() {
-    if (isInSignalListener()) return;
-    for (const [held, holder] of this.#holders) {
-      if (!isInScope(held)) continue;
+    for (const held of this.callers()) {
+      const holder = this.#holders.get(held);
       holder.excused = true;
       holder.done.resolve();
     }
@@ -4186,7 +4194,7 @@ var Holders = class {
   /** Returns the cancelled holders for which a shutdown waits: all, or those of a kind and among some tenures. */
   #awaited(kind, among) {
     return [...this.#holders].filter(
-      ([held, holder]) => held.cancelled !== void 0 && !holder.excused && holder.kind === (kind ?? holder.kind) && (among?.has(held) ?? true)
+      ([held, holder]) => this.isAwaited(held) && holder.kind === (kind ?? holder.kind) && (among?.has(held) ?? true)
     );
   }
   /** Waits until the tenures of the awaited holders have ended. Undefined: there is none. */
@@ -4757,6 +4765,10 @@ var Places = class {
 };
 
 // ../../generated/typescript/src/lease/keys.ts
+function goawayAround(engine, callers) {
+  if (engine.closed !== void 0) return void 0;
+  return callers.some((held) => engine.service(Holders).isAwaited(held)) ? engine.live?.parted : void 0;
+}
 var Keys = class {
   #engine;
   /** Who waits for a key that is held or asked for, first in first out. */
@@ -4765,7 +4777,7 @@ var Keys = class {
     this.#engine = engine;
   }
   /** Takes a key, or waits until it is free in this client. */
-  async enter(key2, waitMs, signal) {
+  async enter(key2, waitMs, signal, callers) {
     signal?.throwIfAborted();
     const engine = this.#engine;
     const id = idOf2(key2);
@@ -4790,12 +4802,19 @@ var Keys = class {
     );
     const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
     const stopClosed = onAbort(engine.life, () => giveUp(engine.life.reason));
+    const stopCallers = callers.map(
+      (held) => onAbort(held.signal, () => {
+        const goaway2 = goawayAround(engine, callers);
+        if (goaway2 !== void 0) giveUp(goaway2);
+      })
+    );
     try {
       await turn.promise;
     } finally {
       stopTimer();
       stopSignal();
       stopClosed();
+      for (const stop of stopCallers) stop();
     }
   }
   /** Gives a key to the next in its line. */
@@ -5037,10 +5056,13 @@ var Lease = class {
 
 // ../../generated/typescript/src/lease/acquire.ts
 async function grant(engine, terms) {
-  const { key: key2, ttlMs, waitMs, began, signal } = terms;
+  const { key: key2, ttlMs, waitMs, began, signal, callers } = terms;
   const { clock: clock2 } = engine;
   let leftMs = waitMs;
   for (let useless = 0; ; ) {
+    signal?.throwIfAborted();
+    const goaway2 = goawayAround(engine, callers);
+    if (goaway2 !== void 0) throw goaway2;
     const session = await engine.ready(signal, void 0, Math.max(waitMs - (clock2.now() - began), 0), hasParted);
     leftMs = Math.min(leftMs, restOfWait(waitMs, clock2.now() - began));
     const turnMs2 = Math.min(leftMs, leaseWaitSecsMax * 1e3);
@@ -5840,6 +5862,9 @@ var LeaseClient = class extends LeaseMethods {
    * Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is released
    * or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the tail of the line
    * (L-101).
+   *
+   * While the broker stops in order, it waits for the next session. In Node, it rejects with `conn.goaway` instead if
+   * it is called from a function of `run` that the client is waiting for.
    */
   acquire(route, options) {
     checkOptions(options, acquireOptions, this.#engine);
@@ -5864,8 +5889,9 @@ var LeaseClient = class extends LeaseMethods {
    * is renewed until fn has ended or the shutdown's time is up, so that the next holder does not start before.
    *
    * When the broker stops in order, the signal aborts with the reason `broker_restarted` or `disconnected`. The client
-   * keeps its session and the lease until fn has ended, at most for four times the close timeout and the broker's grace
-   * period. A call whose fn has not begun acquires its lease in the next session.
+   * keeps its session and the lease until fn has ended or the broker closes the session after its grace period. It
+   * waits at most for that period plus the close timeout. A call whose fn has not begun acquires its lease in the next
+   * session, or rejects with `conn.goaway` as `acquire` does.
    */
   run(route, options, fn) {
     const running2 = this.#run(route, options, fn).catch((error) => {
@@ -5882,7 +5908,8 @@ var LeaseClient = class extends LeaseMethods {
     const { signal: cancelling } = holders.cancelling;
     const waitMs = options?.waitMs ?? acquireDefaults.waitMs;
     const began = this.#engine.clock.now();
-    const acquire = () => underBoth(cancelling, options?.signal, (either) => this.#acquire(route, waitMs, options, either, began));
+    const callers = holders.callers();
+    const acquire = () => underBoth(cancelling, options?.signal, (either) => this.#acquire(route, waitMs, options, either, began, callers));
     let lease = await acquire();
     while (cancelling.aborted || hasParted(Lease.heldOf(lease).session)) {
       await lease[Symbol.asyncDispose]();
@@ -5956,7 +5983,7 @@ var LeaseClient = class extends LeaseMethods {
     );
     return new InventoryObserver(this.#engine, selector, options);
   }
-  async #acquire(route, waitMs, options, signal, began = this.#engine.clock.now()) {
+  async #acquire(route, waitMs, options, signal, began = this.#engine.clock.now(), callers = this.#engine.service(Holders).callers()) {
     const engine = this.#engine;
     return engine.operation(leaseAcquire, route, async () => {
       const { ttlMs, ownerId, autoRenew = acquireDefaults.autoRenew } = options ?? {};
@@ -5968,9 +5995,9 @@ var LeaseClient = class extends LeaseMethods {
       if (autoRenew && !options.allowThrottledRenewal) checkThrottling(engine, "lease", ttlMs);
       leases.acquiring++;
       try {
-        await leases.keys.enter(key2, restOfWait(waitMs, engine.clock.now() - began), signal);
+        await leases.keys.enter(key2, restOfWait(waitMs, engine.clock.now() - began), signal, callers);
         try {
-          return await grant(engine, { key: key2, ttlMs, waitMs, began, autoRenew, signal });
+          return await grant(engine, { key: key2, ttlMs, waitMs, began, autoRenew, signal, callers });
         } catch (error) {
           leases.keys.leave(key2);
           throw error;
@@ -5990,7 +6017,7 @@ async function leave(engine, session, graceMs, reason) {
   session.taking = false;
   const retired = workersOf(engine).map((worker) => worker.retire());
   if (retired.length > 0) await until(session, graceMs, Promise.all(retired));
-  const parting = partHolders(session, reason);
+  const parting = partHolders(session, reason, leftMs());
   if (parting !== void 0) {
     await parting;
     if (engine.closing !== void 0) await until(session, leftMs(), engine.closing);
@@ -5998,12 +6025,13 @@ async function leave(engine, session, graceMs, reason) {
   engine.retire(session);
   if (session.over === void 0) await until(session, leftMs(), Promise.all([session.quiet(), confirm(engine)]));
 }
-function partHolders(session, reason) {
+function partHolders(session, reason, graceLeftMs) {
   const { engine } = session;
   session.parted = reason;
   const leases = new Set(engine.service(LeaseService).held);
   for (const lease of leases) lease.cancelIfParted();
-  return engine.service(Holders).ended(void 0, leases) && awaitHolders(engine, reason, leases);
+  const functionMs = graceLeftMs + engine.limits.closeTimeoutMs;
+  return engine.service(Holders).ended(void 0, leases) && awaitHolders(engine, reason, functionMs, leases);
 }
 async function drain(engine, signal) {
   engine.service(Holders).excuseCaller();
@@ -6043,15 +6071,15 @@ function drainHolders(engine, closed, signal) {
   if (ended === void 0) return void 0;
   if (signal !== void 0) return orAbort(ended, signal).catch(() => {
   });
-  return awaitHolders(engine, closed);
+  return awaitHolders(engine, closed, engine.limits.closeTimeoutMs * drainHolderFactor);
 }
-function awaitHolders(engine, reason, among) {
+function awaitHolders(engine, reason, functionMs, among) {
   const holders = engine.service(Holders);
-  const waitFor = async (kind, factor) => {
-    await atMost(engine.clock, engine.limits.closeTimeoutMs * factor, Promise.resolve(holders.ended(kind, among)));
+  const waitFor = async (kind, ms) => {
+    await atMost(engine.clock, ms, Promise.resolve(holders.ended(kind, among)));
     holders.releaseOverdue(reason, kind, among);
   };
-  return Promise.all([waitFor("function", drainHolderFactor), waitFor("handle", 1)]);
+  return Promise.all([waitFor("function", functionMs), waitFor("handle", engine.limits.closeTimeoutMs)]);
 }
 function patienceMs({ limits: limits2 }) {
   return limits2.closeTimeoutMs / 2;

@@ -25,7 +25,7 @@ export async function leave(engine: Engine, session: Session, graceMs: number, r
   const retired = workersOf(engine).map((worker) => worker.retire());
   if (retired.length > 0) await until(session, graceMs, Promise.all(retired));
   // Then the holders of leases, whose last write may need it too.
-  const parting = partHolders(session, reason);
+  const parting = partHolders(session, reason, leftMs());
   if (parting !== undefined) {
     await parting;
     // A close that has begun meanwhile still has keys to release and outboxes to flush, and then leaves the session.
@@ -36,15 +36,16 @@ export async function leave(engine: Engine, session: Session, graceMs: number, r
 }
 
 /**
- * Cancels the holders of a session's leases, and waits for them (L-109). Undefined: there is none. The grace period is no
- * limit: a broker that has to close the session makes its successor wait for the holders.
+ * Cancels the holders of a session's leases, and waits for them (L-109). Undefined: there is none. A function may
+ * outlast the grace period, because a broker that has to close the session makes its successor wait for the holders.
  */
-function partHolders(session: Session, reason: FitzError): Promise<unknown> | undefined {
+function partHolders(session: Session, reason: FitzError, graceLeftMs: number): Promise<unknown> | undefined {
   const { engine } = session;
   session.parted = reason;
   const leases = new Set(engine.service(LeaseService).held); // those of earlier sessions have ended
   for (const lease of leases) lease.cancelIfParted();
-  return engine.service(Holders).ended(undefined, leases) && awaitHolders(engine, reason, leases);
+  const functionMs = graceLeftMs + engine.limits.closeTimeoutMs;
+  return engine.service(Holders).ended(undefined, leases) && awaitHolders(engine, reason, functionMs, leases);
 }
 
 /** Finishes the work of a client, and closes it. When the signal aborts, what still runs is abandoned. */
@@ -93,20 +94,25 @@ function drainHolders(
   const ended = holders.ended();
   if (ended === undefined) return undefined;
   if (signal !== undefined) return orAbort(ended, signal).catch(() => {}); // the close that follows waits too
-  return awaitHolders(engine, closed);
+  return awaitHolders(engine, closed, engine.limits.closeTimeoutMs * drainHolderFactor);
 }
 
 /**
- * Waits for the cancelled holders, or for those of some leases, and releases the overdue ones. A handle gets less time
- * than a function, because a program may never release a handle that it believes lost (L-108).
+ * Waits for the cancelled holders, or for those of some leases, and releases the overdue ones. A handle gets only
+ * the close timeout, because a program may never release a handle that it believes lost (L-108).
  */
-function awaitHolders(engine: Engine, reason: FitzError, among?: ReadonlySet<Held>): Promise<unknown> {
+function awaitHolders(
+  engine: Engine,
+  reason: FitzError,
+  functionMs: number,
+  among?: ReadonlySet<Held>,
+): Promise<unknown> {
   const holders = engine.service(Holders);
-  const waitFor = async (kind: HolderKind, factor: number): Promise<void> => {
-    await atMost(engine.clock, engine.limits.closeTimeoutMs * factor, Promise.resolve(holders.ended(kind, among)));
+  const waitFor = async (kind: HolderKind, ms: number): Promise<void> => {
+    await atMost(engine.clock, ms, Promise.resolve(holders.ended(kind, among)));
     holders.releaseOverdue(reason, kind, among);
   };
-  return Promise.all([waitFor('function', drainHolderFactor), waitFor('handle', 1)]);
+  return Promise.all([waitFor('function', functionMs), waitFor('handle', engine.limits.closeTimeoutMs)]);
 }
 
 /** Returns how long a close waits for handlers, for lease holders, and for a broker that does not answer. */

@@ -311,6 +311,97 @@ for (const graceMs of [25_000, 600]) {
   });
 }
 
+for (const graceMs of [25_000, 600]) {
+  test(`a GOAWAY waits for a function for its grace of ${graceMs} ms plus the close timeout`, async (t) => {
+    const { client, clock, warnings } = await service(t, 1000);
+    await using _ = client;
+    const leader = await lead(client, () => {}, 600_000);
+    const session = await announceStop(client, graceMs);
+    for (let leftMs = graceMs + 999; leftMs > 0; leftMs -= 1000) {
+      await clock.pass(Math.min(leftMs, 1000));
+      assert((await client.lease.query(leader.route)).held); // the reply also keeps the session alive
+    }
+    assert.deepEqual(warnings(), []);
+    await clock.pass(1);
+    assert.deepEqual(warnings(), [`fitz: lease is released while its function still runs: route="${leader.route}"`]);
+    await session.ended.promise;
+  });
+}
+
+const refused = { code: 'conn.goaway', operation: 'lease.acquire' };
+const acquires = {
+  acquire: (client: Client, route: string) => client.lease.acquire(route, { ttlMs }),
+  tryAcquire: (client: Client, route: string) => client.lease.tryAcquire(route, { ttlMs }),
+  run: (client: Client, route: string) => client.lease.run(route, { ttlMs }, assert.fail as never),
+};
+
+for (const [name, acquire] of Object.entries(acquires)) {
+  test(`${name} fails at once in a function that a GOAWAY waits for`, async (t) => {
+    const { client, warnings } = await service(t);
+    await using _ = client;
+    const leader = await lead(client, () => assert.rejects(acquire(client, newRoute()), refused));
+    const session = await announceStop(client);
+    leader.finish();
+    await assert.rejects(leader.running, restarted);
+    await session.ended.promise;
+    assert.deepEqual(warnings(), []);
+  });
+}
+
+test("a function's queued acquire that is granted after a GOAWAY releases the lease and fails", async (t) => {
+  const { client } = await service(t);
+  await using _ = client;
+  const [taken, asked] = [await rival.lease.acquire(newRoute(), { ttlMs }), new Deferred<void>()];
+  const running = client.lease.run(newRoute(), { ttlMs }, async () => {
+    const acquiring = assert.rejects(client.lease.acquire(taken.route, { ttlMs }), refused);
+    await new Promise(setImmediate);
+    await client.lease.query(taken.route);
+    asked.resolve();
+    await acquiring;
+    assert(!(await isHeld(taken.route)));
+  });
+  await asked.promise;
+  await announceStop(client);
+  await Promise.all([taken.release(), assert.rejects(running, restarted)]);
+});
+
+test("a function's acquires do not wait behind another of the same lease after a GOAWAY", async (t) => {
+  const { client } = await service(t);
+  await using _ = client;
+  const [bare, asked] = [await client.lease.acquire(newRoute(), { ttlMs }), new Deferred<void>()];
+  const running = client.lease.run(newRoute(), { ttlMs }, async () => {
+    const before = client.lease.acquire(bare.route, { ttlMs });
+    asked.resolve();
+    await assert.rejects(before, refused);
+    await assert.rejects(client.lease.acquire(bare.route, { ttlMs }), refused);
+  });
+  await asked.promise;
+  await Promise.all([announceStop(client), assert.rejects(running, restarted)]);
+});
+
+test('a run that follows a cancelled function waits for the next session', async (t) => {
+  const { client, clock, events } = await service(t);
+  await using _ = client;
+  const [other, route, started, again] = [await lead(client), newRoute(), new Deferred<void>(), new Deferred<void>()];
+  const looping = (async () => {
+    const first = client.lease.run(route, { ttlMs }, (_, signal) => {
+      started.resolve();
+      return once(signal, 'abort');
+    });
+    await assert.rejects(first, restarted);
+    again.resolve();
+    return client.lease.run(route, { ttlMs }, () => client.status.sessions);
+  })();
+  await started.promise;
+  await announceStop(client);
+  await again.promise;
+  const left = once(events, 'fitz.connection_lost');
+  other.finish();
+  await left;
+  await clock.pass(1000);
+  assert.equal(await looping, 2);
+});
+
 test('a signal that is first read after a GOAWAY has aborted, and does not prolong the wait', async (t) => {
   const { client, warnings } = await service(t);
   await using _ = client;

@@ -5,10 +5,11 @@
 
 import { Deferred, onAbort } from '../base/clock.js';
 import type { FitzError } from '../base/error.js';
-import { isInScope, isInSignalListener, runInScope } from '../base/scope.js';
+import { isInSignalListener, runInScope, scopeOwners } from '../base/scope.js';
 import type { Tenure } from './tenure.js';
 
-type Holdable = Tenure<FitzError, unknown>;
+/** A lease or a held key. */
+export type Holdable = Tenure<FitzError, unknown>;
 
 /** The function of `run`, or a handle whose signal the program has read. */
 export type HolderKind = 'function' | 'handle';
@@ -58,14 +59,24 @@ export class Holders {
     for (const held of [...this.#holders.keys()]) held.cancelHolder(closed);
   }
 
+  /** Returns the leases of the functions that the caller runs in. */
+  callers(): Holdable[] {
+    const callers = (scopeOwners() as Holdable[]).filter((held) => this.#holders.has(held));
+    return callers.length > 0 && isInSignalListener() ? [] : callers;
+  }
+
+  /** Reports whether a tenure's holder was cancelled and is waited for. */
+  isAwaited(held: Holdable): boolean {
+    return held.cancelled !== undefined && this.#holders.get(held)?.excused === false;
+  }
+
   /**
    * Lets no shutdown wait for the functions that the caller runs in, because they wait for the shutdown. A handle is
    * never excused: whoever has read its signal may have passed that to other work.
    */
   excuseCaller(): void {
-    if (isInSignalListener()) return;
-    for (const [held, holder] of this.#holders) {
-      if (!isInScope(held)) continue;
+    for (const held of this.callers()) {
+      const holder = this.#holders.get(held) as Holder;
       holder.excused = true;
       holder.done.resolve();
     }
@@ -74,11 +85,7 @@ export class Holders {
   /** Returns the cancelled holders for which a shutdown waits: all, or those of a kind and among some tenures. */
   #awaited(kind: HolderKind | undefined, among: ReadonlySet<Holdable> | undefined): [Holdable, Holder][] {
     return [...this.#holders].filter(
-      ([held, holder]) =>
-        held.cancelled !== undefined &&
-        !holder.excused &&
-        holder.kind === (kind ?? holder.kind) &&
-        (among?.has(held) ?? true),
+      ([held, holder]) => this.isAwaited(held) && holder.kind === (kind ?? holder.kind) && (among?.has(held) ?? true),
     );
   }
 

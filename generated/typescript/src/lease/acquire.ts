@@ -5,12 +5,14 @@ import { FitzError } from '../base/error.js';
 import { expiry } from '../base/expiry.js';
 import { codeOf, failure, isUnsent, leaseLost, named, ownRefusal } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
+import type { Holdable } from '../core/holders.js';
 import type { Session } from '../core/session.js';
 import { leaseWaitSecsMax } from '../gen/bounds.js';
 import { releaseTimeoutMs, retryBackoff } from '../gen/defaults.js';
 import { type LeaseAcquireReply, LeaseGrantKind, leaseAcquire, leaseRelease, leaseRenew } from '../gen/lease.js';
 import type { LeaseLostReason } from '../gen/names.js';
 import { Held, Lease } from './handle.js';
+import { goawayAround } from './keys.js';
 
 /** A route and the owner that holds it, which it does once in a client (L-99). */
 export interface LeaseKey {
@@ -27,6 +29,8 @@ export interface Terms {
   readonly began: number;
   readonly autoRenew: boolean;
   readonly signal: AbortSignal | undefined;
+  /** The leases of the functions that have called the acquire. */
+  readonly callers: readonly Holdable[];
 }
 
 /**
@@ -34,10 +38,13 @@ export interface Terms {
  * which means to join the tail of the line (L-101).
  */
 export async function grant(engine: Engine, terms: Terms): Promise<Lease> {
-  const { key, ttlMs, waitMs, began, signal } = terms;
+  const { key, ttlMs, waitMs, began, signal, callers } = terms;
   const { clock } = engine;
   let leftMs = waitMs; // in whole seconds
   for (let useless = 0; ; ) {
+    signal?.throwIfAborted();
+    const goaway = goawayAround(engine, callers);
+    if (goaway !== undefined) throw goaway;
     const session = await engine.ready(signal, undefined, Math.max(waitMs - (clock.now() - began), 0), hasParted); // L-101
     leftMs = Math.min(leftMs, restOfWait(waitMs, clock.now() - began));
     const turnMs = Math.min(leftMs, leaseWaitSecsMax * 1000);

@@ -50,6 +50,11 @@ function disable(unused: Storage): void {
   }
 }
 
+/** Returns the owners of the scopes in which the caller is known to run. */
+export function scopeOwners(): object[] {
+  return storage?.getStore()?.map(({ owner }) => owner) ?? [];
+}
+
 /** Whether the caller is known to run in an owner's scope. */
 export function isInScope(owner: object): boolean {
   return storage?.getStore()?.some((scope) => scope.owner === owner) ?? false;

@@ -61,6 +61,9 @@ export class LeaseClient extends LeaseMethods {
    * Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is released
    * or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the tail of the line
    * (L-101).
+   *
+   * While the broker stops in order, it waits for the next session. In Node, it rejects with `conn.goaway` instead if
+   * it is called from a function of `run` that the client is waiting for.
    */
   acquire(route: string, options: AcquireOptions): Promise<Lease> {
     checkOptions(options, acquireOptions, this.#engine);
@@ -87,8 +90,9 @@ export class LeaseClient extends LeaseMethods {
    * is renewed until fn has ended or the shutdown's time is up, so that the next holder does not start before.
    *
    * When the broker stops in order, the signal aborts with the reason `broker_restarted` or `disconnected`. The client
-   * keeps its session and the lease until fn has ended, at most for four times the close timeout and the broker's grace
-   * period. A call whose fn has not begun acquires its lease in the next session.
+   * keeps its session and the lease until fn has ended or the broker closes the session after its grace period. It
+   * waits at most for that period plus the close timeout. A call whose fn has not begun acquires its lease in the next
+   * session, or rejects with `conn.goaway` as `acquire` does.
    */
   run<T>(
     route: string,
@@ -114,8 +118,9 @@ export class LeaseClient extends LeaseMethods {
     const { signal: cancelling } = holders.cancelling;
     const waitMs = options?.waitMs ?? acquireDefaults.waitMs;
     const began = this.#engine.clock.now();
+    const callers = holders.callers();
     const acquire = (): Promise<Lease> =>
-      underBoth(cancelling, options?.signal, (either) => this.#acquire(route, waitMs, options, either, began));
+      underBoth(cancelling, options?.signal, (either) => this.#acquire(route, waitMs, options, either, began, callers));
     let lease = await acquire();
     // No await may come between this check and the call of fn, or fn could miss its cancellation.
     while (cancelling.aborted || hasParted(Lease.heldOf(lease).session)) {
@@ -200,6 +205,7 @@ export class LeaseClient extends LeaseMethods {
     options: AcquireOptions,
     signal: AbortSignal | undefined,
     began = this.#engine.clock.now(),
+    callers = this.#engine.service(Holders).callers(),
   ): Promise<Lease> {
     const engine = this.#engine;
     return engine.operation(leaseAcquire, route, async () => {
@@ -213,9 +219,9 @@ export class LeaseClient extends LeaseMethods {
       if (autoRenew && !options.allowThrottledRenewal) checkThrottling(engine, 'lease', ttlMs);
       leases.acquiring++;
       try {
-        await leases.keys.enter(key, restOfWait(waitMs, engine.clock.now() - began), signal);
+        await leases.keys.enter(key, restOfWait(waitMs, engine.clock.now() - began), signal, callers);
         try {
-          return await grant(engine, { key, ttlMs, waitMs, began, autoRenew, signal });
+          return await grant(engine, { key, ttlMs, waitMs, began, autoRenew, signal, callers });
         } catch (error) {
           leases.keys.leave(key);
           throw error;

@@ -1,7 +1,18 @@
 import { Deferred, onAbort } from '../base/clock.js';
+import type { FitzError } from '../base/error.js';
 import { failure, ownRefusal } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
+import { type Holdable, Holders } from '../core/holders.js';
 import type { LeaseKey } from './acquire.js';
+
+/**
+ * Returns the reason of a GOAWAY that waits for one of the functions that have called an acquire. That acquire must not
+ * wait for the next session, which opens only after the function has returned (L-109).
+ */
+export function goawayAround(engine: Engine, callers: readonly Holdable[]): FitzError | undefined {
+  if (engine.closed !== undefined) return undefined; // the acquire fails with that error
+  return callers.some((held) => engine.service(Holders).isAwaited(held)) ? engine.live?.parted : undefined;
+}
 
 /** Lets a client hold or ask for each key once at a time (L-99). */
 export class Keys {
@@ -14,7 +25,12 @@ export class Keys {
   }
 
   /** Takes a key, or waits until it is free in this client. */
-  async enter(key: LeaseKey, waitMs: number, signal: AbortSignal | undefined): Promise<void> {
+  async enter(
+    key: LeaseKey,
+    waitMs: number,
+    signal: AbortSignal | undefined,
+    callers: readonly Holdable[],
+  ): Promise<void> {
     signal?.throwIfAborted();
     const engine = this.#engine;
     const id = idOf(key);
@@ -38,12 +54,20 @@ export class Keys {
     );
     const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
     const stopClosed = onAbort(engine.life, () => giveUp(engine.life.reason));
+    // After a GOAWAY, an acquire ahead of this one may keep the key until the next session.
+    const stopCallers = callers.map((held) =>
+      onAbort(held.signal, () => {
+        const goaway = goawayAround(engine, callers);
+        if (goaway !== undefined) giveUp(goaway);
+      }),
+    );
     try {
       await turn.promise;
     } finally {
       stopTimer();
       stopSignal();
       stopClosed();
+      for (const stop of stopCallers) stop();
     }
   }
 
