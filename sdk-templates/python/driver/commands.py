@@ -11,6 +11,7 @@ import math
 import random
 import ssl
 from collections.abc import AsyncIterator, Callable, Coroutine
+from contextlib import suppress
 from functools import partial
 from typing import Any, TypeAlias
 
@@ -22,6 +23,7 @@ from vector import read_vector
 
 from fitzwire import (
     ConnStatus,
+    FitzError,
     FitzEvent,
     HeldKey,
     Hooks,
@@ -260,6 +262,20 @@ def keep_lease(call: Call, lease: Lease) -> Result:
     return written(lease)
 
 
+def keep_bare_lease(call: Call, lease: Lease) -> Result:
+    """Is `keep_lease` for a lease without a block, which it releases when a GOAWAY waits for that."""
+    kept = keep_lease(call, lease)
+    call.driver.background(release_after_goaway(lease))
+    return kept
+
+
+async def release_after_goaway(lease: Lease) -> None:
+    lost = await lease.wait_lost()
+    if lost is not None and isinstance(lost.__cause__, FitzError) and lost.__cause__.code == "conn.goaway":
+        with suppress(FitzError):  # a failure is an event
+            await lease.release()
+
+
 async def report_loss(call: Call, held: Lease | HeldKey, event: str) -> None:
     lost = await held.wait_lost()
     if lost is not None:
@@ -277,13 +293,13 @@ def written(lease: Lease) -> Result:
 
 @command("lease.acquire")
 async def lease_acquire(call: Call) -> Result:
-    return keep_lease(call, await call.client.lease.acquire(**terms(call)))
+    return keep_bare_lease(call, await call.client.lease.acquire(**terms(call)))
 
 
 @command("lease.try_acquire")
 async def lease_try_acquire(call: Call) -> Result:
     lease = await call.client.lease.try_acquire(**terms(call))
-    return {"acquired": False} if lease is None else {**keep_lease(call, lease), "acquired": True}
+    return {"acquired": False} if lease is None else {**keep_bare_lease(call, lease), "acquired": True}
 
 
 @command("lease.extend")

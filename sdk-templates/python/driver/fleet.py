@@ -49,7 +49,11 @@ async def compete(number: int, client: fitzwire.Client, pair: int) -> None:
     """Tries at all times to hold the route of a client."""
     while True:
         try:
-            await watch(number, await client.lease.acquire(f"lease://fleet/{number}/{pair}", ttl=TTL))
+            lease = await client.lease.acquire(f"lease://fleet/{number}/{pair}", ttl=TTL)
+            await watch(number, lease)
+            cause = None if lease.lost is None else lease.lost.__cause__
+            if isinstance(cause, fitzwire.FitzError) and cause.code == "conn.goaway":
+                await lease.release()  # the client stays in its session until then
         except fitzwire.FitzError:
             await asyncio.sleep(AGAIN)
 

@@ -37,7 +37,8 @@ async def leave(engine: Engine, session: Session, goaway: FitzError, late: Secon
         consumer.leave()
     for worker in list(rpc.workers):  # first: handlers may need the session
         await worker.idle(late, session.ended)
-    blocks_late = engine.clock.now() + drain_time(engine)  # beyond the grace period, the broker closes the session
+    # Beyond the grace period: a broker that has to close the session makes its successor wait for the holders (W-37).
+    blocks_late = max(late, engine.clock.now()) + engine.close_timeout
     await engine.state(Holders).part(session, goaway, blocks_late)  # next: their last writes need the session (L-109)
     await engine.state(Leases).await_releases(session, blocks_late)
     await consumers.await_replies(session, late)

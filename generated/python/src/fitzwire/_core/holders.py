@@ -2,20 +2,20 @@
 
 """Keeps a lease or a held key through a shutdown until its `with` block has ended, or two would lead (L-108).
 
-A GOAWAY does the same to the blocks of leases (L-109).
+A GOAWAY does the same to the blocks of leases, and keeps a watched lease until it is released (L-109).
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Generator
+from collections.abc import Generator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from .._base.clock import Bell, Seconds, first
-from .._base.error import FitzError
+from .._base.error import FitzError, changed
 from .._base.logging import log
 from .service import Service
 
@@ -44,7 +44,7 @@ class Waiter:
 
 
 class Holders(Service):
-    """The leases and keys of one client that are held for a running block."""
+    """The leases and keys of one client that are held for a running block, or watched with `wait_lost`."""
 
     def __init__(self, engine: Engine) -> None:
         super().__init__(engine)
@@ -52,6 +52,8 @@ class Holders(Service):
         """Why no block begins any more."""
         self._calls: dict[Tenure[Any], set[Waiter]] = {}  # with the block's calls that wait for the shutdown
         self._parted: tuple[Session, FitzError] | None = None  # the latest one whose blocks a GOAWAY has ended, and why
+        self._watched: set[Tenure[Any]] = set()
+        self._release_by: dict[Tenure[Any], Seconds] = {}  # the watched leases without a block that a GOAWAY waits for
         self._changed = Bell()
         self._interrupted: set[Tenure[Any]] = set()  # whose blocks stand still until a signal handler returns
         self._resumed_time: Seconds = 0
@@ -65,8 +67,17 @@ class Holders(Service):
         self._calls[tenure] = set()
 
     def discard(self, tenure: Tenure[Any]) -> None:
-        if self._calls.pop(tenure, None) is not None:
+        self._watched.discard(tenure)
+        if tenure in self._calls or tenure in self._release_by:
+            self._calls.pop(tenure, None)
+            self._release_by.pop(tenure, None)
             self._changed.ring()
+
+    def watch(self, tenure: Tenure[Any]) -> None:
+        """Notes that the program has asked for the lost signal, which only a GOAWAY takes into account."""
+        if not tenure.signalled.done():
+            self._watched.add(tenure)
+            self._part_watched(tenure)
 
     @contextmanager
     def excusing_caller(self, shuts_down: bool = True) -> Generator[None]:
@@ -121,11 +132,8 @@ class Holders(Service):
 
     async def wait(self, late: Seconds | None) -> None:
         """Waits until the blocks have ended, at most until an instant."""
-        await self._wait_for(self._awaited, late)
-
-    async def _wait_for(self, running: Callable[[], list[Tenure[Any]]], late: Seconds | None) -> None:
         clock = self.engine.clock
-        while running() and (late is None or not clock.reached(late)):
+        while self._awaited() and (late is None or not clock.reached(late)):
             await first(clock, None if late is None else late - clock.now(), self._changed.next)
 
     def release_overdue(self, closed: FitzError) -> None:
@@ -150,14 +158,38 @@ class Holders(Service):
             if not any(call.shuts_down for call in calls) and self.lost_to_goaway(tenure) is not None
         ]
 
+    def check_not_awaited(self) -> None:
+        """Raises the error of a GOAWAY that waits for a block around the caller, and so delays the next session."""
+        if self._parted is None or self.engine.closed is not None:
+            return
+        if (enclosing := set(ENCLOSING.get())) and not enclosing.isdisjoint(self._parting()):
+            raise changed(self._parted[1])
+
+    def _part_watched(self, tenure: Tenure[Any]) -> None:
+        """Signals a GOAWAY's loss, if any, to a watched lease without a block, and starts its time to be released."""
+        if tenure not in self._calls and (loss := self.lost_to_goaway(tenure)) is not None:
+            self._release_by[tenure] = self.engine.clock.now() + self.engine.close_timeout
+            tenure.signal_loss(loss)
+            self._changed.ring()
+
     async def part(self, session: Session, goaway: FitzError, late: Seconds) -> None:
-        """Tells the blocks under a session's leases to end, and releases under those that still run at an instant."""
+        """Signals the loss to the blocks and watchers of a session's leases, and waits until those are released.
+
+        It releases them itself at an instant, and a watched lease already a close timeout after its signal.
+        """
+        clock = self.engine.clock
         self._parted = session, goaway
         for tenure in self._parting():
             tenure.signal_loss(self.lost_to_goaway(tenure))
-        await self._wait_for(self._parting, late)
-        for tenure in self._parting():
-            release_running(tenure)
+        for tenure in self._watched:
+            self._part_watched(tenure)
+        while awaited := dict.fromkeys(self._parting(), late) | self._release_by:
+            due = min(late, *awaited.values())
+            if clock.reached(due):
+                for tenure in [one for one, limit in awaited.items() if clock.reached(min(limit, late))]:
+                    release_running(tenure)
+            else:
+                await first(clock, due - clock.now(), self._changed.next)
 
     def release_rest(self) -> None:
         """Releases under the blocks that are closing the client."""

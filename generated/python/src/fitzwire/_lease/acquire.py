@@ -44,10 +44,12 @@ async def grant(engine: Engine, terms: Terms) -> Held:
     line (L-101).
     """
     clock, key = engine.clock, terms.key
-    has_parted = engine.state(Holders).has_parted
+    holders = engine.state(Holders)
+    has_parted = holders.has_parted
     left = terms.wait
     useless = 0
     while True:
+        holders.check_not_awaited()
         # However long the broker is away (L-101).
         session = await engine.ready(wait=max(terms.wait - (clock.now() - terms.began), 0), unfit=has_parted)
         left = max(min(left, terms.wait - int(clock.now() - terms.began + TICK)), 0)

@@ -11,6 +11,7 @@ from .._base.error import FitzError
 from .._base.failures import is_unsent, naming
 from .._base.inherited import listing_inherited
 from .._base.opening import Opening
+from .._core.holders import Holders
 from .._core.options import check_number, check_owner, check_seconds, check_ttl
 from .._core.session import check
 from .._core.subscription import BUFFER_MAX
@@ -70,6 +71,9 @@ class LeaseClient(LeaseMethods):
         Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
         released or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the
         tail of the line (L-101).
+
+        While the client leaves a broker that shuts down in order, an acquire waits for the next session. Inside the
+        block of a lease that the client is waiting for, it fails with `conn.goaway` instead.
         """
         wait = ACQUIRE_WAIT if wait is None else wait
         on_lost = "cancel" if on_lost is None else on_lost
@@ -148,6 +152,8 @@ class LeaseClient(LeaseMethods):
         check(LEASE_ACQUIRE, route)
         whole_ttl, whole_wait = check_ttl(ttl), check_seconds("wait", wait, 0, None)
         key = LeaseKey(route, engine.owner if owner_id is None else check_owner(owner_id))
+        if whole_wait > 0:  # the key may be taken until the session ends
+            engine.state(Holders).check_not_awaited()
         leases = engine.state(Leases)
         leases.acquiring += 1
         try:

@@ -181,8 +181,9 @@ class Lease(TenureHandle[LeaseLost]):
     As a context manager it is released at the end of the block. When the lease is lost, the block is cancelled and
     LeaseLost raised in its place; with `on_lost="signal"` the block goes on and LeaseLost is raised at its end.
     A client that closes or drains signals the loss in the same way, but keeps the lease until the block has ended: see
-    `Client.aclose`. So does a client whose broker shuts down in order. The block can then still use the client, and has
-    four times the close timeout, or until the broker closes the session.
+    `Client.aclose`. So does a client whose broker shuts down in order. The block can then still use the client, except
+    to acquire a lease. It has until the broker closes the session, at most the broker's grace period plus the close
+    timeout. For a lease without a block, see `wait_lost`.
     """
 
     def __init__(self, held: Held, on_lost: OnLost) -> None:

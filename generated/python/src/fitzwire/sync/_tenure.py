@@ -44,7 +44,12 @@ class TenureHandle(Handle[T], Generic[T, E]):
         return self._loop.get(lambda: self._inner.lost)
 
     def wait_lost(self, timeout: Seconds | timedelta | None = None) -> E | None:
-        """Waits until it is lost, or returns None once it is released. Raises TimeoutError after the timeout."""
+        """Waits until it is lost, or returns None once it is released. Raises TimeoutError after the timeout.
+
+        Release a lease when its work has stopped, also after a loss. If the broker shuts down in order, a lease on
+        which this was called is reported as lost first. Outside a `with` block, the client then keeps it until it is
+        released, at most for the close timeout.
+        """
         return self._loop.wait(self._inner.wait_lost, timeout)
 
     def release(self) -> None:

@@ -211,7 +211,7 @@ class Engine:
         return session.over or await self._depart(session, session.leaving.result())
 
     async def _depart(self, session: Session, goaway: Goaway) -> FitzError:
-        """Leaves a session that the broker will close, within its grace period (W-67)."""
+        """Leaves a session that the broker will close (W-67). Only lease holders delay it beyond the grace period."""
         reason = failure("conn.goaway", f"the broker is shutting down: {hide(goaway.reason, self._token)}")
         self.set_status("draining", reason=reason)
         await self._leave(self, session, reason, self.clock.now() + goaway.grace_ms / 1000)

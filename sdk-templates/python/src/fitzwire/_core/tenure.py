@@ -253,8 +253,13 @@ class TenureHandle(ABC, Generic[E]):
         """Waits until it has ended, and returns how it was lost, or None if it was released.
 
         It returns before the broker can pass it on because its time is over, and never waits for the network.
+
+        Release a lease when its work has stopped, also after a loss. If the broker shuts down in order, a lease on
+        which this was called is reported as lost first. Outside a `with` block, the client then keeps it until it is
+        released, at most for the close timeout.
         """
         self._tenure.look()
+        self._tenure.engine.state(Holders).watch(self._tenure)
         await asyncio.shield(self._tenure.signalled)
         return self._tenure.lost or self._tenure.dismissed
 
@@ -270,9 +275,11 @@ class TenureHandle(ABC, Generic[E]):
             if self._tenure.lost is not None:
                 self._scope.end(self._tenure.ending())
 
-        if self.state != "held":
-            raise self._tenure.ending()
         tenure, holders = self._tenure, self._tenure.engine.state(Holders)
+        if self.state != "held":
+            if tenure.dismissed is not None and tenure not in holders:
+                tenure.release()  # a GOAWAY waits for the release that the block's end would have sent
+            raise tenure.ending()
         if holders.closed is not None:
             tenure.release()
             raise changed(holders.closed)

@@ -27,7 +27,8 @@ class Lease(TenureHandle[fitzwire.Lease, LeaseLost]):
     lost, and LeaseLost is raised at its end. Check `state` between steps, and pass on the fencing token.
 
     When the broker shuts down in order, `state` becomes "lost" first, and the lease is kept until the block has ended:
-    for four times the close timeout, or until the broker closes the session.
+    until the broker closes the session, at most for its grace period plus the close timeout. An acquire in that block
+    fails with `conn.goaway`. For a lease without a block, see `wait_lost`.
     """
 
     @property
