@@ -38,15 +38,15 @@ pub(crate) fn supervise(engine: &Arc<Engine>, first: Arc<Session>) {
     engine.spawn(task, move || ending.finish(refuse(&ending))); // also when the task ends with its runtime
 }
 
-/// Finishes what is running in a session that the broker will close, within the grace period (W-67, L-109). Queue
+/// Finishes what is running in a session that the broker will close after the grace period (W-67, L-109). Queue
 /// handlers are not waited for: their reservations are stored, and resume in the next session.
 async fn leave(session: Arc<Session>, reason: Error, grace: Duration) {
     let (engine, scopes) = (&session.engine, session.engine.state::<Scopes>());
     let end = engine.clock().now().saturating_add(grace);
+    let grace_left = || end.saturating_sub(engine.clock().now());
     engine.clock().at_most(grace, finish_serving(&session)).await; // first: handlers may hold leases
     scopes.cancel_session(&session, reason);
-    // The grace period is no limit here: a broker that has to close the session makes its successor wait.
-    scopes.wait_in_drain(engine, |tenure| tenure.ends_with(&session)).await; // its last writes need the session
+    scopes.wait_after_goaway(&session, grace_left()).await; // the work's last writes need the session
     engine.retire_session();
     let finish = async {
         await_releases(&session).await;
@@ -54,7 +54,7 @@ async fn leave(session: Arc<Session>, reason: Error, grace: Duration) {
         settled(&session).await;
         session.shut_window().await;
     };
-    engine.clock().at_most(end.saturating_sub(engine.clock().now()), finish).await;
+    engine.clock().at_most(grace_left(), finish).await;
     scopes.log_unfinished(&session);
 }
 
@@ -77,7 +77,7 @@ pub(crate) async fn drain(engine: &Engine) {
     consumers.running.closed().await;
     // After the handlers, which may hold leases; before the outboxes that the work may fill.
     scopes.cancel(Shutdown::Drain, &engine.close_reason());
-    scopes.wait_in_drain(engine, |_| true).await;
+    scopes.wait_in_drain(engine).await;
     engine.state::<Outboxes>().empty().await;
     refuse(engine);
     engine.set_status(ConnState::Draining, None);

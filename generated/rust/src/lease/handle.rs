@@ -236,8 +236,9 @@ impl Lease {
     /// and a close for a quarter of it; then a warning is logged. So release the handle before you close the client
     /// from its own work. Any other handle is released without waiting.
     ///
-    /// When the broker stops in order, the client reports the loss too, and keeps its session for as long as a drain
-    /// would wait, or until the broker closes it. So release or drop the handle after any loss.
+    /// When the broker stops in order, the client reports the loss too, and keeps its session until the handle is
+    /// released or dropped, at most for the close timeout. So release or drop the handle after any loss, and before you
+    /// acquire again: that acquire waits for the next session.
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
         Arc::clone(&self.0.held.tenure).watch()
     }

@@ -38,7 +38,7 @@ fn address(tenure: &Tenure) -> usize {
 /// Waits until the client has sent the messages that it holds in memory.
 pub(crate) type Flush = fn(&Engine) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 
-/// Which step of a shutdown cancels the work. A GOAWAY follows the rules of a drain.
+/// Which step of a shutdown cancels the work. A GOAWAY cancels and awaits the same work as a drain.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Shutdown {
     Drain,
@@ -94,6 +94,8 @@ pub(crate) struct Scopes {
     waited: Once<()>,
     /// A shutdown may have less to wait for.
     fewer: Notify,
+    /// A GOAWAY has cancelled the work in its session.
+    session_cancelled: Notify,
     flush: Flush,
 }
 
@@ -108,6 +110,7 @@ impl Scopes {
             closing: Once::new(),
             waited: Once::new(),
             fewer: Notify::new(),
+            session_cancelled: Notify::new(),
             flush,
         }
     }
@@ -184,6 +187,24 @@ impl Scopes {
         for work in running.values().filter(|work| work.is_awaited(Shutdown::Drain)) {
             work.tenure.cancel_for_goaway();
         }
+        drop(running);
+        self.session_cancelled.notify_waiters();
+    }
+
+    /// Returns the `conn.goaway` error once a GOAWAY waits for the calling work, or for any that encloses it. Such work
+    /// must not wait for the next session, which begins only after it has returned (L-109).
+    pub async fn goaway_awaiting_caller(&self) -> Error {
+        let goaway_awaiting = |lease: &Arc<Tenure>| {
+            let is_awaited = lock(&self.running).get(&address(lease))?.is_awaited(Shutdown::Drain);
+            lease.goaway().filter(|_| is_awaited)
+        };
+        loop {
+            let cancelled = self.session_cancelled.notified();
+            if let Some(goaway) = enclosing().iter().find_map(goaway_awaiting) {
+                return goaway;
+            }
+            cancelled.await;
+        }
     }
 
     /// Counts the chosen watched handles as running work.
@@ -206,15 +227,27 @@ impl Scopes {
         }
     }
 
-    /// Waits for the cancelled work of the chosen tenures, during a drain or after a GOAWAY. A handle gets less time
-    /// than a scoped form, because a program may never release one that it believes lost.
-    pub async fn wait_in_drain(&self, engine: &Engine, includes: impl Fn(&Tenure) -> bool) {
-        let timeout = engine.options.close_timeout;
+    /// Waits for the work that a drain has cancelled.
+    pub async fn wait_in_drain(&self, engine: &Engine) {
+        let limit = engine.options.close_timeout.saturating_mul(DRAIN_HOLDER_FACTOR);
+        self.wait_for_holders(engine, limit, |_| true).await;
+    }
+
+    /// Waits for the work that a GOAWAY has cancelled. A scoped form is awaited beyond the grace period, because a
+    /// broker that has to close the session makes its successor wait for the holder.
+    pub async fn wait_after_goaway(&self, session: &Session, grace_left: Duration) {
+        let limit = grace_left.saturating_add(session.engine.options.close_timeout);
+        self.wait_for_holders(&session.engine, limit, |tenure| tenure.ends_with(session)).await;
+    }
+
+    /// Waits for the cancelled work of the chosen tenures. A scoped form gets `limit`. A handle gets only the close
+    /// timeout, because a program may never release one that it believes lost.
+    async fn wait_for_holders(&self, engine: &Engine, limit: Duration, includes: impl Fn(&Tenure) -> bool) {
         let is_handle = |work: &Work| includes(&work.tenure) && work.ending == Ending::Releases;
         let is_scoped = |work: &Work| includes(&work.tenure) && work.ending != Ending::Releases;
         tokio::join!(
-            self.wait(engine, Shutdown::Drain, timeout, is_handle),
-            self.wait(engine, Shutdown::Drain, timeout.saturating_mul(DRAIN_HOLDER_FACTOR), is_scoped),
+            self.wait(engine, Shutdown::Drain, engine.options.close_timeout, is_handle),
+            self.wait(engine, Shutdown::Drain, limit, is_scoped),
         );
     }
 
@@ -301,7 +334,7 @@ pub(crate) struct Scope<'a> {
 }
 
 impl Scope<'_> {
-    /// Runs the work so that a drain or close in it knows its caller.
+    /// Runs the work so that a drain, close or acquire in it knows its caller.
     pub fn run<F: Future>(&self, work: F) -> impl Future<Output = F::Output> + use<F> {
         let mut leases = enclosing();
         leases.push(Arc::clone(&self.lease));

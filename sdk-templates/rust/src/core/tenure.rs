@@ -205,6 +205,12 @@ impl Tenure {
         self.session.as_deref().is_some_and(|own| std::ptr::eq(own, session))
     }
 
+    /// Returns the `conn.goaway` error if a GOAWAY has cancelled the work in its session, until that session ends.
+    pub fn goaway(&self) -> Option<Error> {
+        let session = self.session.as_ref().filter(|session| !session.ended.happened())?;
+        session.work_cancelled.get().map(|(_, goaway)| goaway)
+    }
+
     /// Returns the loss to signal if a GOAWAY has cancelled the work in its session (L-109).
     pub fn goaway_loss(&self) -> Option<Error> {
         let (reason, cause) = self.session.as_ref()?.work_cancelled.get()?;

@@ -1,16 +1,17 @@
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tokio::sync::OwnedMutexGuard;
 
 use super::handle::{Extend, Held};
 use super::service::Leases;
+use crate::base::clock::Once;
 use crate::base::codec::Record;
 use crate::base::error::{Error, failure, lease_lost};
 use crate::base::expiry::expiry;
 use crate::base::telemetry::event;
 use crate::core::engine::Engine;
+use crate::core::scopes::Scopes;
 use crate::core::service::Then;
 use crate::core::session::{Session, State};
 use crate::core::session_requests::{Follow, Stages};
@@ -80,6 +81,7 @@ impl Turn {
                 biased;
                 guard = line.lock_owned() => guard,
                 reason = engine.ended.wait() => return Err(reason),
+                goaway = engine.state::<Scopes>().goaway_awaiting_caller() => return Err(goaway),
                 () = engine.clock().sleep_until(ends) => return Err(failure(Code::LeaseTimeout, "the wait timed out")),
             }
         });
@@ -100,14 +102,25 @@ impl Drop for Turn {
 /// One ACQUIRE, whose first reply may say that it waits in line.
 struct Acquire {
     key: Key,
-    in_line: AtomicBool,
+    in_line: Once<()>,
+}
+
+impl Acquire {
+    /// Returns the `conn.goaway` error once the request is queued and a GOAWAY waits for its caller. From then on, only
+    /// the next session could give it a lease (L-109).
+    async fn goaway_while_queued(&self, engine: &Engine) -> Error {
+        self.in_line.wait().await;
+        engine.state::<Scopes>().goaway_awaiting_caller().await
+    }
 }
 
 impl Stages for Acquire {
     fn announces(&self, value: &[u8]) -> bool {
         let queued = LeaseAcquireReply::decode(value)
             .is_ok_and(|reply| matches!(reply.kind, LeaseGrantKind::Queued | LeaseGrantKind::AlreadyQueued));
-        self.in_line.fetch_or(queued, Ordering::Relaxed);
+        if queued {
+            self.in_line.set(());
+        }
         queued
     }
 
@@ -145,11 +158,15 @@ pub(crate) async fn grant(engine: &Arc<Engine>, terms: Terms, turn: Turn) -> Res
     let mut useless = 0;
     loop {
         let rest = wait.saturating_sub(clock.now().saturating_sub(*began)); // however long the broker is away (L-101)
-        let session = engine.ready_where(0, rest, admits_work).await?;
+        let session = tokio::select! {
+            biased;
+            session = engine.ready_where(0, rest, admits_work) => session?,
+            goaway = engine.state::<Scopes>().goaway_awaiting_caller() => return Err(goaway),
+        };
         left = left.min(wait.saturating_sub(Duration::from_secs(clock.now().saturating_sub(*began).as_secs())));
         let step = left.min(Duration::from_secs(LEASE_WAIT_SECS_MAX));
         let mut sent = clock.now();
-        let acquire = Arc::new(Acquire { key: key.clone(), in_line: AtomicBool::new(false) });
+        let acquire = Arc::new(Acquire { key: key.clone(), in_line: Once::new() });
         let request = LeaseAcquireRequest {
             route: key.route.clone(),
             owner_id: key.owner.clone(),
@@ -158,8 +175,12 @@ pub(crate) async fn grant(engine: &Arc<Engine>, terms: Terms, turn: Turn) -> Res
             ..Default::default()
         };
         let follow = Follow::Staged(acquire.clone());
-        let reply = session.exchange_with(&request, follow, step).await;
-        let queued = acquire.in_line.load(Ordering::Relaxed);
+        let reply = tokio::select! {
+            biased;
+            reply = session.exchange_with(&request, follow, step) => reply,
+            goaway = acquire.goaway_while_queued(engine) => return Err(goaway),
+        };
+        let queued = acquire.in_line.happened();
         let reply = match reply {
             Ok(reply) => reply,
             Err(error) if error.is_unsent() => continue, // another session can have it

@@ -72,7 +72,8 @@ impl LeaseClient {
     ///
     /// # Errors
     ///
-    /// `lease.timeout` when the wait is over, or what a request has failed with.
+    /// `lease.timeout` when the wait is over, or what a request has failed with. `conn.goaway` if the cancelled work
+    /// itself awaits the acquire, because the next session begins only after that work has returned.
     pub async fn acquire(&self, route: impl AsRef<str>, options: AcquireOptions) -> Result<Lease, Error> {
         acquire_unless(self, route.as_ref(), options, self.0.engine().clock().now(), pending()).await
     }
@@ -99,8 +100,10 @@ impl LeaseClient {
     /// that the work itself awaits does not wait for it, unless it runs in a spawned task.
     ///
     /// When the broker stops in order, the client cancels the work as a drain does, with the reason `BrokerRestarted`
-    /// or `Disconnected`. It keeps its session until the work has ended, or until the broker closes it. Work
-    /// that has not started by then waits for a lease of the next session.
+    /// or `Disconnected`. It keeps its session until the work has ended, or until the broker closes it after its grace
+    /// period. If the broker does not, the client leaves a close timeout later, with a warning. Work that has not
+    /// started by the cancellation waits for a lease of the next session. An acquire or `run` inside the cancelled work
+    /// fails with `conn.goaway` instead, unless it runs in a spawned task.
     ///
     /// # Errors
     ///

@@ -129,7 +129,7 @@ fn work_that_ignores_its_cancellation_is_waited_for_within_the_limits_and_logged
         assert_eq!(stderr.matches(&warning).count(), 4, "{stderr}");
         return;
     }
-    for grace in [HOUR, 7 * SECOND] {
+    for grace in [10 * CLOSE_TIMEOUT, 7 * SECOND] {
         World::run(async |world| {
             let lease = world.client.lease().acquire(LEADER, AcquireOptions::ttl(HOUR)).await.unwrap();
             assert_eq!(tokio::join!(lease.ended(), world.stay(grace)).1, CLOSE_TIMEOUT.as_secs());
@@ -139,10 +139,82 @@ fn work_that_ignores_its_cancellation_is_waited_for_within_the_limits_and_logged
                 _ = world.client.lease().run(LEADER, finishing(HOUR), |_| pending::<Result<(), Error>>()) => {
                     unreachable!("the work never ends")
                 }
-                stayed = world.stay(grace) => assert_eq!(stayed, (4 * CLOSE_TIMEOUT).as_secs()),
+                stayed = world.stay(grace) => assert_eq!(stayed, (grace + CLOSE_TIMEOUT).as_secs()),
             }
         });
     }
+}
+
+#[test]
+fn an_acquire_or_run_inside_cancelled_work_fails_at_once() {
+    World::run(async |world| {
+        let leases = world.client.lease();
+        let work = async |lease: Lease| {
+            lease.ended().await;
+            for route in [OTHER, LEADER] {
+                let acquired = leases.acquire(route, finishing(HOUR).wait(HOUR)).await;
+                assert_eq!(acquired.unwrap_err().code(), Code::ConnGoaway);
+            }
+            assert_eq!(leases.try_acquire(OTHER, finishing(HOUR)).await.unwrap_err().code(), Code::ConnGoaway);
+            leases.run(OTHER, finishing(HOUR), async |_| Ok::<_, Error>(())).await
+        };
+        let (led, stayed) = tokio::join!(leases.run(LEADER, finishing(HOUR), work), world.stay(HOUR));
+        assert_eq!((led.unwrap_err().code(), stayed), (Code::ConnGoaway, 0));
+    });
+}
+
+#[test]
+fn a_queued_acquire_fails_when_its_work_is_cancelled() {
+    for holds_itself in [true, false] {
+        World::run(async |world| {
+            let holder = if holds_itself { &world.client } else { &world.rival };
+            let _held = holder.lease().acquire(OTHER, AcquireOptions::ttl(HOUR)).await.unwrap();
+            let leases = world.client.lease();
+            let work = async |_| leases.acquire(OTHER, AcquireOptions::ttl(HOUR).wait(HOUR)).await;
+            let (led, stayed) = tokio::join!(leases.run(LEADER, finishing(HOUR), work), world.stay(HOUR));
+            assert_eq!((led.unwrap_err().code(), stayed), (Code::ConnGoaway, 0));
+        });
+    }
+}
+
+#[test]
+fn work_that_has_outlasted_its_session_acquires_in_the_next_one() {
+    World::run(async |world| {
+        let leases = world.client.lease();
+        let work = async |lease: Lease| {
+            lease.ended().await;
+            world.broker.cut();
+            while world.client.status().state == ConnState::Draining {
+                world.clock.sleep(SECOND / 1000).await;
+            }
+            leases.acquire(OTHER, AcquireOptions::ttl(HOUR)).await?;
+            assert_eq!(world.client.status().sessions, 2);
+            Ok::<_, Error>(())
+        };
+        let (led, ()) = tokio::join!(leases.run(LEADER, finishing(HOUR), work), world.announce(HOUR));
+        assert_eq!(led.unwrap_err().lease_lost(), RESTARTED);
+    });
+}
+
+#[test]
+fn a_run_after_cancelled_work_has_returned_waits_for_the_next_session() {
+    World::run(async |world| {
+        let leases = world.client.lease();
+        let lead = async {
+            let work = async |lease: Lease| Err::<(), _>(lease.ended().await.unwrap());
+            assert_eq!(leases.run(LEADER, finishing(HOUR), work).await.unwrap_err().lease_lost(), RESTARTED);
+            assert_eq!(world.client.status().sessions, 1);
+            leases.run(LEADER, finishing(HOUR), async |_| Ok::<_, Error>(world.client.status().sessions)).await
+        };
+        // Other work in the same task keeps the client in its session meanwhile.
+        let slow = leases.run(OTHER, finishing(HOUR), async |lease: Lease| {
+            lease.ended().await;
+            world.clock.sleep(5 * SECOND).await;
+            Ok::<_, Error>(())
+        });
+        let (sessions, _, stayed) = tokio::join!(lead, slow, world.stay(HOUR));
+        assert_eq!((sessions.unwrap(), stayed), (2, 5));
+    });
 }
 
 #[test]
