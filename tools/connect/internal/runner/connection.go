@@ -53,12 +53,16 @@ func (c *connector) connectOnce(ctx, idle context.Context) (err error) {
 		return err
 	}
 	var achieved config.Guarantee
+	logged := false
 	running := func() {
 		attributes := []any{"guarantee", achieved.String()}
 		if achieved.Assumes = c.File.Public(achieved.Assumes); achieved.Assumes != "" {
 			attributes = append(attributes, "assumes", achieved.Assumes)
 		}
-		c.log.Info("connector running", attributes...)
+		if !logged || c.report.snapshot().State != connectors.Retrying { // not after each pause of a busy server
+			logged = true
+			c.log.Info("connector running", attributes...)
+		}
 		c.report.enter(connectors.Running, "", &achieved)
 	}
 	if c.def.Role == config.Sink {

@@ -18,8 +18,12 @@ const (
 	turnPatience = 30 * time.Second
 	// slotPatience is how long such a message is held while no other passes. All held messages may be at fault.
 	slotPatience = 2 * turnPatience
-	// heldWaitMax is the longest wait for which a pump keeps its messages. In the queue they can expire or be cancelled.
+	// heldWaitMax is the longest wait for which a pump keeps its messages. In the queue they can expire or be cancelled,
+	// and a crash of the runner costs them no attempt.
 	heldWaitMax = 5 * time.Second
+	// headStart lets other messages go before those that a stalled server has turned away. Each new pump gets the same
+	// messages in the same order, and the first of them may be the cause.
+	headStart = 20 * time.Millisecond
 	// denialsMax is how many probes in a row try the same message, which may itself be the cause of their denial.
 	denialsMax = 3
 )
@@ -39,6 +43,9 @@ const (
 // decides whether a failure is that of the message or that of the server.
 func (p *sinkPump) deliver(ctx context.Context, id uint64, m kind.Message, turn <-chan struct{}) (result, error) {
 	p.await(turn)
+	if p.peer.hasTried(id) {
+		pause(p.sending, headStart)
+	}
 	var delay backoff
 	for tries := (tries{passed: p.peer.passed()}); p.enterWindow(); delay.wait(p.sending) {
 		if ctx.Err() != nil { // its reservation is lost, so another handler may be sending it
@@ -65,12 +72,7 @@ func (p *sinkPump) deliver(ctx context.Context, id uint64, m kind.Message, turn 
 			return p.judge(id, err), err
 		}
 		p.noteRetry(err)
-		if p.peer.shrink(id, kind.WaitOf(err)) {
-			p.notePause(id, err)
-		}
-		if kind.WaitOf(err) > heldWaitMax && !p.once {
-			p.halt(errRestart)
-		}
+		p.slowDown(id, err)
 		switch unavailable := tries.unavailableFor(); {
 		case unavailable > slotPatience && tries.strikes == 0:
 			return postponed, err
@@ -79,6 +81,21 @@ func (p *sinkPump) deliver(ctx context.Context, id uint64, m kind.Message, turn 
 		}
 	}
 	return unsent, nil
+}
+
+// slowDown ends a send that a busy server has turned away. Before a long wait it halts the pump, which returns its
+// messages to the queue.
+func (p *sinkPump) slowDown(id uint64, err error) {
+	paused := p.peer.shrink(id, kind.WaitOf(err))
+	// The message may have caused an outage or a timeout, and a new pump would forget its tries.
+	blameless := !errors.Is(err, kind.ErrUnavailable) && !errors.Is(err, kind.ErrOverdue)
+	stalled := !p.once && blameless && p.peer.stall(id)
+	if paused || stalled {
+		p.notePause(id, err)
+	}
+	if stalled || !p.once && kind.WaitOf(err) > heldWaitMax {
+		p.halt(errRestart)
+	}
 }
 
 // await returns when an event has happened or the pump has halted.

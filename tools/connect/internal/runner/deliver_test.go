@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -123,6 +124,97 @@ func TestStatusShowsAWaitAlthoughRunningSendsPass(t *testing.T) {
 		if context.Cause(p.sending) != errRestart || time.Since(began) > time.Minute {
 			t.Error("the pump has kept its messages during the wait")
 		}
+	})
+}
+
+// pumpAll delivers the messages 1 to count at once, as a new pump does, and returns how many the server has taken.
+func (p *sinkPump) pumpAll(t *testing.T, count int) int {
+	p.awaitPause(t.Context())
+	p.sending, p.halt = context.WithCancelCause(t.Context())
+	halt := p.halt
+	defer time.AfterFunc(time.Hour, func() { halt(nil) }).Stop()
+	before := p.peer.passed()
+	var sends sync.WaitGroup
+	for id := 1; id <= count; id++ {
+		sends.Go(func() {
+			if got := p.deliverNow(uint64(id), kind.Message{ID: strconv.Itoa(id)}); got != taken && got != unsent {
+				t.Errorf("message %d has the result %d", id, got)
+			}
+		})
+		synctest.Wait()
+	}
+	sends.Wait()
+	return int(p.peer.passed() - before)
+}
+
+func TestMessagesWaitInTheQueueWhileTheServerStaysBusy(t *testing.T) {
+	for name, c := range map[string]struct {
+		messages int
+		asked    time.Duration
+	}{
+		"a window":              {10, 0},
+		"one message":           {1, 0},
+		"short waits, repeated": {10, time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				answer := kind.Busy(errServer, c.asked)
+				p := newTestPump(t, func(string) error { return answer })
+				for round := range 30 {
+					p.awaitPause(t.Context())
+					began, limit := time.Now(), 2*headStart
+					if round == 0 {
+						limit = 3 * heldWaitMax
+					}
+					p.pumpAll(t, c.messages)
+					if held := time.Since(began); held > limit || context.Cause(p.sending) != errRestart || !p.peer.pauses() {
+						t.Fatalf("pump %d has kept its messages for %v: %v", round, held, context.Cause(p.sending))
+					}
+				}
+				answer = nil
+				if got := p.pumpAll(t, c.messages); got != c.messages {
+					t.Errorf("the server has taken %d messages after its recovery", got)
+				}
+			})
+		})
+	}
+}
+
+func TestBriefThrottlingDoesNotHaltThePump(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var until time.Time
+		p := newTestPump(t, func(string) error {
+			if time.Now().Before(until) {
+				return kind.Busy(errServer, time.Second)
+			}
+			return nil
+		})
+		for range 5 {
+			until = time.Now().Add(3 * time.Second)
+			if got := p.pumpAll(t, 10); got != 10 || p.sending.Err() != nil {
+				t.Fatalf("the server has taken %d messages, and the pump %v", got, context.Cause(p.sending))
+			}
+		}
+	})
+}
+
+func TestMessagesTakeTurnsAfterLongPauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		accepted := ""
+		p := newTestPump(t, func(id string) error {
+			if id == accepted {
+				return nil
+			}
+			return kind.Busy(errServer, 0)
+		})
+		p.pumpAll(t, 10)
+		accepted = "10"
+		for range 20 {
+			if p.pumpAll(t, 10) > 0 {
+				return
+			}
+		}
+		t.Error("messages that are always turned away have kept another from being sent")
 	})
 }
 

@@ -29,9 +29,12 @@ type window struct {
 	firstBusy uint64 // the first message that was turned away since the last pass, or 0
 	delay     backoff
 	notBefore time.Time
+
+	stalledSince time.Time       // when a busy server first left no send running, since the last pass
+	tried        map[uint64]bool // the messages that have each prolonged that stall in the current round
 }
 
-func newWindow(most int) *window { return &window{most: most, size: most} }
+func newWindow(most int) *window { return &window{most: most, size: most, tried: map[uint64]bool{}} }
 
 // enter waits until a send may start, which must then call leave, pass or shrink.
 func (w *window) enter(ctx context.Context) error {
@@ -77,7 +80,8 @@ func (w *window) pass() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.passes++
-	w.firstBusy, w.delay = 0, backoff{}
+	w.firstBusy, w.delay, w.stalledSince = 0, backoff{}, time.Time{}
+	clear(w.tried)
 	if w.calm++; w.calm >= passesPerGrowth {
 		w.size, w.calm = min(w.size+1, w.most), 0
 	}
@@ -101,15 +105,50 @@ func (w *window) shrink(id uint64, wait time.Duration) (paused bool) {
 	if wait <= 0 && others == 0 && id != w.firstBusy {
 		wait = w.delay.next()
 	}
-	wait = min(wait, serverWaitMax)
+	w.pauseFor(min(wait, serverWaitMax))
+	w.release()
+	return wait > 0 || others == 0
+}
+
+// stall follows shrink, and reports whether the server will have worked on nothing for longer than heldWaitMax when the
+// next send starts. All sends then pause, even for one message alone.
+func (w *window) stall(id uint64) (long bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.running > 0 {
+		return false
+	}
+	if w.stalledSince.IsZero() {
+		w.stalledSince = time.Now()
+	}
+	if max(time.Since(w.stalledSince), w.notBefore.Sub(w.stalledSince)) <= heldWaitMax {
+		return false
+	}
+	if w.notBefore.IsZero() {
+		w.pauseFor(w.delay.next())
+	}
+	if w.tried[id] || len(w.tried) >= 2*w.most { // every message that a pump holds has had its turn
+		clear(w.tried)
+	}
+	w.tried[id] = true
+	return true
+}
+
+// hasTried reports whether a message has had its turn in a long stall.
+func (w *window) hasTried(id uint64) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.tried[id]
+}
+
+// pauseFor lets no send start for at least wait.
+func (w *window) pauseFor(wait time.Duration) {
 	if until := time.Now().Add(wait); wait > 0 && until.After(w.notBefore) {
 		if w.notBefore.IsZero() {
 			time.AfterFunc(wait, w.resume)
 		}
 		w.notBefore = until
 	}
-	w.release()
-	return wait > 0 || others == 0
 }
 
 // resume ends the pause, unless it has been extended.
