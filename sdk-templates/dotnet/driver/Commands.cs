@@ -441,14 +441,18 @@ internal static partial class Commands
         return terms with { Wait = Arguments.Time(call.Args.WaitMs, terms.Wait) };
     }
 
-    /// <summary>Keeps a lease and reports its loss. Unless it has a body, it then releases it.</summary>
+    /// <summary>Keeps a lease and reports its loss. Without a body, it releases it if the client waits.</summary>
     private static JsonObject Keep(Call call, Lease lease, bool hasBody = false)
     {
         call.Keep(lease);
         lease.LostToken.Register(() =>
         {
-            if (lease.Lost is { } lost) call.Emit("lease.lost", Driver.Describe(lost));
-            if (!hasBody && lease.Lost is not null) _ = lease.DisposeAsync().AsTask();
+            if (lease.Lost is not { } lost) return;
+            call.Emit("lease.lost", Driver.Describe(lost));
+            // After any other loss, a release would only add a span.
+            bool isAwaited = lost is { Reason: LeaseLostReason.ClientClosed }
+                or { InnerException: ConnectionDrainingException };
+            if (!hasBody && isAwaited) _ = lease.DisposeAsync().AsTask();
         });
         return Write(lease);
     }

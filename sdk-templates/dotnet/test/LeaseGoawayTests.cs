@@ -8,6 +8,7 @@ namespace Fitzwire.Tests;
 public sealed class LeaseGoawayTests : IAsyncLifetime
 {
     private const string Route = "lease://a/b/leader";
+    private const string Other = "lease://a/b/other";
     private const string Keys = "kv://a/b/c";
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan CloseTimeout = new FitzClientOptions().CloseTimeout;
@@ -60,6 +61,21 @@ public sealed class LeaseGoawayTests : IAsyncLifetime
         return lost.Reason;
     }
 
+    /// <summary>Sends GOAWAY during a body that then does its cleanup, and returns the task of its call.</summary>
+    private async Task<Task> CleanUpAfterGoawayAsync(Func<Task> cleanUp)
+    {
+        var started = new Deferred();
+        Task running = _client.Lease.RunAsync(Route, Ttl, async (_, _) =>
+        {
+            started.SetResult();
+            await _return.Task;
+            await cleanUp();
+        });
+        await started.Task.WaitAsync(Patience);
+        await GoAwayAsync();
+        return running;
+    }
+
     /// <summary>Checks that the client stays for exactly that time, and then releases with a warning.</summary>
     private async Task AssertStaysAsync(TimeSpan time)
     {
@@ -95,9 +111,9 @@ public sealed class LeaseGoawayTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(60_000, 20_000)]
-    [InlineData(2_000, 20_000)]
-    public async Task ABodyGetsFourTimesTheCloseTimeoutWhateverTheGracePeriod(uint graceMs, int staysMs)
+    [InlineData(60_000, 65_000)]
+    [InlineData(2_000, 7_000)]
+    public async Task ABodyGetsTheGracePeriodAndTheCloseTimeout(uint graceMs, int staysMs)
     {
         Task running = await LeadAsync();
         await GoAwayAsync(graceMs);
@@ -127,7 +143,7 @@ public sealed class LeaseGoawayTests : IAsyncLifetime
     [Fact]
     public async Task ATokenThatIsFirstReadDuringTheWaitIsCancelledAndItsHandleIsKept()
     {
-        Lease lease = await _client.Lease.AcquireAsync("lease://a/b/other", Ttl);
+        Lease lease = await _client.Lease.AcquireAsync(Other, Ttl);
         Task running = await LeadAsync();
         await GoAwayAsync();
         Assert.True(lease.LostToken.IsCancellationRequested);
@@ -149,6 +165,68 @@ public sealed class LeaseGoawayTests : IAsyncLifetime
         await _peer.ReleaseAsync();
         await _time.UntilAsync(() => running);
         Assert.Equal(2, await running);
+    }
+
+    [Theory]
+    [InlineData("acquire")]
+    [InlineData("try")]
+    [InlineData("run")]
+    public async Task AnAcquireInsideACancelledBodyFailsAtOnce(string call)
+    {
+        Task running = await CleanUpAfterGoawayAsync(() => call switch
+        {
+            "acquire" => _client.Lease.AcquireAsync(Other, Ttl),
+            "try" => _client.Lease.TryAcquireAsync(Other, Ttl),
+            _ => _client.Lease.RunAsync(Other, Ttl, (_, _) => Task.CompletedTask),
+        });
+        _return.SetResult();
+        var error = await Assert.ThrowsAsync<ConnectionDrainingException>(() => running.WaitAsync(Patience));
+        Assert.Equal((ErrorCodes.ConnGoaway, Other), (error.Code, error.Route));
+        await _time.Loop.Idle();
+        Assert.Equal((true, 1), (HasLeft, Sent(Operations.LeaseAcquire)));
+    }
+
+    [Fact]
+    public async Task ACancelledBodyDoesNotQueueBehindAnAcquireThatWaitsForTheNextSession()
+    {
+        Task running = await CleanUpAfterGoawayAsync(
+            () => _client.Lease.AcquireAsync(Other, Ttl, new() { Wait = Ttl }));
+        Task<Lease> outside = _time.Loop.Do(() => _client.Lease.AcquireAsync(Other, Ttl));
+        _return.SetResult();
+        await Assert.ThrowsAsync<ConnectionDrainingException>(() => running.WaitAsync(Patience));
+        await _time.UntilAsync(() => outside);
+        Assert.Equal((LeaseState.Held, 2L), ((await outside).State, _client.Status.Sessions));
+    }
+
+    [Fact]
+    public async Task ALoopWhoseBodyHasReturnedWaitsForTheNextSession()
+    {
+        _ = (await _client.Lease.AcquireAsync(Other, Ttl)).LostToken; // keeps the client in the session
+        var started = new Deferred();
+        var again = new Deferred();
+        Task<long> looping = _time.Loop.Do(LoopAsync);
+        await started.Task.WaitAsync(Patience);
+        await GoAwayAsync();
+        _return.SetResult();
+        await again.Task.WaitAsync(Patience);
+        await _time.Loop.Idle();
+        Assert.Equal((false, false), (HasLeft, looping.IsCompleted));
+        await _time.PassAsync(CloseTimeout);
+        await _time.UntilAsync(() => looping);
+        Assert.Equal(2, await looping);
+
+        async Task<long> LoopAsync()
+        {
+            Task first = _client.Lease.RunAsync(Route, Ttl, (_, _) =>
+            {
+                started.SetResult();
+                return _return.Task;
+            });
+            await Assert.ThrowsAsync<LeaseLostException>(() => first);
+            Task<long> second = _client.Lease.RunAsync(Route, Ttl, (_, _) => Task.FromResult(_client.Status.Sessions));
+            again.SetResult();
+            return await second;
+        }
     }
 
     [Theory]

@@ -22,7 +22,7 @@ internal sealed class Shutdown(Engine engine)
     /// <summary>How long a close waits for cancelled handlers, and for the work under leases and held keys.</summary>
     private TimeSpan Patience => engine.Options.CloseTimeout / 4;
 
-    /// <summary>How long a drain without a time limit waits for a watched handle. Functions get a multiple.</summary>
+    /// <summary>How long a GOAWAY, or a drain without a time limit, waits for a watched handle.</summary>
     private static TimeSpan HandleTimeout(Engine engine) => Units.Min(engine.Options.CloseTimeout, Clock.Longest);
 
     /// <summary>
@@ -46,9 +46,9 @@ internal sealed class Shutdown(Engine engine)
             await clock.AtMost(Rest(), Clock.First(session.Ended.Task, worker.IdleAsync()));
         }
         // Before the session is retired, because the cancelled work may need it for its last writes.
-        // The grace period is no limit here: a broker that has to close the session makes its successor wait.
+        // Functions get more than the grace period: a broker that has to close the session makes its successor wait.
         TimeSpan timeout = HandleTimeout(engine);
-        await engine.State<Holders>().LeaveAsync(session, reason, timeout * Defaults.DrainHolderFactor, timeout);
+        await engine.State<Holders>().LeaveAsync(session, reason, Rest() + timeout, timeout);
         if (consumers.Count > 0)
         {
             await clock.AtMost(Rest(), kept);

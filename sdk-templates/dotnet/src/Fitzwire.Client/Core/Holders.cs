@@ -37,9 +37,22 @@ internal sealed class Holders(Engine engine) : Service
     /// <summary>The scopes that a shutdown waits for.</summary>
     private Scope[] Awaited => [.. _open.Values.Where(scope => scope.Shutdowns == 0)];
 
+    /// <summary>The open scopes of this client whose functions the caller runs in.</summary>
+    private Scope[] AroundCaller => [.. (Inside.Value ?? []).Where(scope => _open.ContainsKey(scope.Tenure))];
+
     public void ThrowIfClosed()
     {
         if (_closed is not null) throw _closed;
+    }
+
+    /// <summary>
+    /// Throws the error of a GOAWAY that waits for the caller's own work. That work must not wait for the next session,
+    /// which opens only after it has returned (L-109).
+    /// </summary>
+    public void ThrowIfCallerDelaysLeave()
+    {
+        if (engine.Closed is not null || engine.Open?.WorkCancelledBy is not { } goaway) return;
+        if (AroundCaller.Any(scope => scope is { DelaysLeave: true, Shutdowns: 0 })) throw goaway;
     }
 
     /// <summary>
@@ -84,7 +97,7 @@ internal sealed class Holders(Engine engine) : Service
     /// <summary>Keeps shutdowns from waiting for the caller's own work, until the result is disposed.</summary>
     public IDisposable ExemptCaller()
     {
-        Scope[] own = [.. (Inside.Value ?? []).Where(scope => _open.ContainsKey(scope.Tenure))];
+        Scope[] own = AroundCaller;
         foreach (Scope scope in own) scope.Shutdowns++;
         _changed.Ring();
         return new Place(engine.Loop, () => Array.ForEach(own, scope => scope.Shutdowns--));

@@ -22,6 +22,7 @@ internal sealed record Acquire(
         TimeSpan left = Wait; // in whole seconds
         for (int useless = 0; ;)
         {
+            Engine.State<Holders>().ThrowIfCallerDelaysLeave();
             TimeSpan rest = Max(Wait - (clock.Now - began), TimeSpan.Zero);
             Session session = await Engine.ReadyAsync(CancellationToken, wait: rest, fits: AcceptsWork); // L-101
             var waited = TimeSpan.FromSeconds(Math.Floor((clock.Now - began).TotalSeconds));

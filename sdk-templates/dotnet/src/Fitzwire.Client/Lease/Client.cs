@@ -44,6 +44,11 @@ public partial class LeaseClient
     /// Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
     /// released or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the
     /// tail of the line (L-101).
+    /// <para>
+    /// While the broker stops in order, an acquire waits for the next session. Inside a body of
+    /// <see cref="RunAsync{T}"/> that the stop has cancelled, it throws <see cref="ConnectionDrainingException"/>
+    /// instead, because the next session waits for that body.
+    /// </para>
     /// </remarks>
     public virtual Task<Lease> AcquireAsync(
         string route, TimeSpan ttl, AcquireOptions? options = null, CancellationToken cancellationToken = default)
@@ -75,6 +80,8 @@ public partial class LeaseClient
             Check.Subject(Operations.LeaseAcquire, route);
             Check.Ttl(ttl);
             Check.Seconds("Wait", wait, 0, int.MaxValue);
+            // The key may be taken by another acquire, which waits for the next session.
+            if (wait > TimeSpan.Zero) Engine.State<Holders>().ThrowIfCallerDelaysLeave();
             Leases leases = Engine.State<Leases>();
             leases.Acquiring++;
             try
@@ -110,8 +117,9 @@ public partial class LeaseClient
     /// <see cref="ConnectionClosedException"/> and starts no body.
     /// <para>
     /// A broker that stops in order cancels the body too. The client keeps the lease and its session until the body has
-    /// returned, for at most four times the close timeout or until the broker closes it. A call whose body has
-    /// not started waits for the next session.
+    /// returned or the broker closes the session, at most for the broker's grace period plus the close timeout. A call
+    /// whose body has not started waits for the next session. If it was made inside a cancelled body, it throws
+    /// <see cref="ConnectionDrainingException"/> instead.
     /// </para>
     /// </remarks>
     public virtual async Task<T> RunAsync<T>(
