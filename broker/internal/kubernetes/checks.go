@@ -50,7 +50,8 @@ func (e existing) checkNodes(r *release) error {
 		return fmt.Errorf("%w: there are volumes of %d nodes, and no cluster answers. Start it with nodes=%d first. "+
 			"If %s and %s are left over from a change to three nodes, delete them", ErrResize, has, has, r.claim(3), r.claim(4))
 	default:
-		return fmt.Errorf("%w: the cluster has %d nodes, and nodes is %d. Nothing was changed. Take these steps:\n%s",
+		return fmt.Errorf("%w: the cluster has %d nodes, and nodes is %d. Nothing was changed. "+
+			"When all nodes are ready, take these steps:\n%s",
 			ErrResize, has, want, r.resizeSteps())
 	}
 }

@@ -19,18 +19,22 @@ import (
 
 // The reasons for which Prepare rejects a release. Its errors wrap them.
 var (
-	ErrNoPod       = errors.New("this command runs only in a pod with a service account")
-	ErrGrace       = errors.New("a pod would be killed while it drains")
-	ErrOlderFormat = errors.New("a rollback cannot cross a data format")
-	ErrResize      = errors.New("the number of nodes cannot change in one step")
-	ErrMajority    = errors.New("restarting a node would lose the majority, and stop all writes")
-	ErrPartition   = errors.New("the StatefulSet is in the middle of a partitioned update")
-	ErrSecret      = errors.New("a Secret cannot be used")
+	ErrNoPod           = errors.New("this command runs only in a pod with a service account")
+	ErrGrace           = errors.New("a pod would be killed while it drains")
+	ErrOlderFormat     = errors.New("a rollback cannot cross a data format")
+	ErrResize          = errors.New("the number of nodes cannot change in one step")
+	ErrResizeWhileDown = errors.New("a resize cannot begin while a node is down")
+	ErrMajority        = errors.New("restarting a node would lose the majority, and stop all writes")
+	ErrPartition       = errors.New("the StatefulSet is in the middle of a partitioned update")
+	ErrSecret          = errors.New("a Secret cannot be used")
 )
 
-// pendingRollback is needed because Helm leaves a release in the state pending-rollback if this command fails.
+// pendingRollback is needed because Helm leaves a release in the state pending-rollback if this command fails, and
+// records the attempt as a revision.
 const pendingRollback = `If this was a helm rollback, roll back to the revision that "helm history" shows as deployed. ` +
-	"Until then Helm rejects upgrades."
+	"Until then Helm rejects upgrades.\n" +
+	`To try a rollback again, name the revision that you want: "helm rollback RELEASE REVISION". This attempt counts ` +
+	"as a revision, so a rollback without a number would report success and undo nothing."
 
 // release is what the chart is about to apply.
 type release struct {
@@ -62,17 +66,22 @@ func Prepare(ctx context.Context, c *config.Config, env func(string) string, out
 	if err := errors.Join(found.checkFormat(uint64(store.Formats().Latest())), found.checkNodes(r)); err != nil {
 		return fmt.Errorf("%w\n%s", err, pendingRollback)
 	}
-	nodes, err := r.readWorkload(ctx)
+	nodes, err := r.readWorkload(ctx, found.members)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(r.checkPartition(nodes), r.checkMajority(nodes, found.voters)); err != nil {
+	err = errors.Join(r.checkPartition(nodes), r.checkResizeStart(nodes, found), r.checkMajority(nodes, found.voters))
+	if err != nil {
 		return fmt.Errorf("%w\n%s", err, pendingRollback)
 	}
 	if err := r.ensureSecrets(ctx); err != nil {
 		return err
 	}
-	return r.clearRollingUpdate(ctx, nodes)
+	if err := r.clearRollingUpdate(ctx, nodes); err != nil {
+		return err
+	}
+	r.announceManualRestarts()
+	return nil
 }
 
 // nodes returns how many nodes the release has.

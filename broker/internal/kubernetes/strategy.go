@@ -30,3 +30,17 @@ func (r *release) clearRollingUpdate(ctx context.Context, w workload) error {
 	fmt.Fprintf(r.out, "updateStrategy.rollingUpdate is removed from the StatefulSet %s.\n", r.Name)
 	return nil
 }
+
+// announceManualRestarts says that the release restarts no node. A rollback prints no notes, so only this tells its user.
+func (r *release) announceManualRestarts() {
+	if !r.manualRestarts {
+		return
+	}
+	value := "manualRestarts"
+	if r.Resizing {
+		value = "resizing"
+	}
+	fmt.Fprintf(r.out, "No node restarts automatically, because this revision has %[1]s=true. Upgrades that reuse its values "+
+		"restart none either, until you set %[1]s=false.\n"+
+		"If this is a helm rollback that should restart the nodes, name a revision without that value.\n", value)
+}

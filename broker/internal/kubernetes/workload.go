@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // templateAnnotation is on each node's pod, with the chart's digest of its template.
@@ -17,8 +18,15 @@ type workload struct {
 	previous string
 }
 
+type container struct {
+	Env []struct{ Name, Value string }
+}
+
 type podSet struct {
-	Template       struct{ Metadata metadata }
+	Template struct {
+		Metadata metadata
+		Spec     struct{ Containers []container }
+	}
 	UpdateStrategy struct {
 		Type          string
 		RollingUpdate *struct{ Partition int }
@@ -26,6 +34,18 @@ type podSet struct {
 }
 
 func (s podSet) template() string { return s.Template.Metadata.Annotations[templateAnnotation] }
+
+// nodes returns how many nodes the template lists as the cluster's members.
+func (s podSet) nodes() int {
+	for _, c := range s.Template.Spec.Containers {
+		for _, variable := range c.Env {
+			if variable.Name == "FITZ_CLUSTER_NODES" {
+				return strings.Count(variable.Value, "=") // each is name=address
+			}
+		}
+	}
+	return 1
+}
 
 type statefulSet struct {
 	Metadata metadata
@@ -62,12 +82,13 @@ func (w workload) partition() int {
 	return w.set.Spec.UpdateStrategy.RollingUpdate.Partition
 }
 
-func (r *release) readWorkload(ctx context.Context) (w workload, err error) {
+// readWorkload reads the pods of the release's nodes, and those of the members that a resize removes.
+func (r *release) readWorkload(ctx context.Context, members int) (w workload, err error) {
 	if r.template == "" { // the role of such a chart may not read them
 		fmt.Fprintln(r.out, "The majority is not checked, because the chart does not set FITZ_CHART_TEMPLATE.")
 		return w, nil
 	}
-	w.pods = make([]*pod, r.nodes())
+	w.pods = make([]*pod, max(r.nodes(), min(members, large)))
 	for ordinal := range w.pods {
 		if w.pods[ordinal], err = read[pod](ctx, r.api, "pods", r.pod(ordinal)); err != nil {
 			return w, err

@@ -78,7 +78,8 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   {{- include "fitz.hook" . | nindent 2 }}
-    helm.sh/hook-output-log-policy: hook-failed
+    {{- /* A rollback prints no notes, so the hook's log must say that no node restarts. */}}
+    helm.sh/hook-output-log-policy: hook-failed{{ if include "fitz.manualRestarts" . }},hook-succeeded{{ end }}
 spec:
   backoffLimit: 0
   activeDeadlineSeconds: 600

@@ -212,8 +212,8 @@ func (n *namespace) helm(args ...string) string {
 	return out
 }
 
-// helmFails checks that a command fails, says why, and leaves the pods as they are.
-func (n *namespace) helmFails(because string, args ...string) {
+// helmFails checks that a command fails, says why, and leaves the pods as they are. It returns the output.
+func (n *namespace) helmFails(because string, args ...string) string {
 	n.Helper()
 	generation := func() int {
 		var set struct{ Metadata metadata }
@@ -225,6 +225,7 @@ func (n *namespace) helmFails(because string, args ...string) {
 	if err == nil || !strings.Contains(out+errs, because) || generation() != before {
 		n.Fatalf("helm %q must fail with %q, and change nothing: %v\n%s%s", args, because, err, out, errs)
 	}
+	return out + errs
 }
 
 // render returns the chart's objects as Argo CD gets them: without a cluster.
