@@ -715,7 +715,7 @@ clauses:
   P-23: {proof: [{scenario: rpc/RPC-IDLE}, {test: broker/rpc TestWaitingCallsAreBounded}]}
   P-24: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-IDLE}, {test: broker/rpc TestModel}]}
   P-25: {proof: [{test: broker/rpc TestCallsWaitForTheWorkersOfAnEarlierLifetime}, {test: broker/rpc TestCallsWaitForAWorkerThatWasSentAway}, {test: broker/rpc TestLeavingClientsDoNotWaitForThemselves}, {test: broker/cluster TestRestartOfAnyNodeFailsNoCall}]}
-  P-26: {proof: [{test: broker/rpc TestHandoverFinishesRunningCallsAndRejectsTheOthers}, {test: broker/cluster TestRestartOfAnyNodeFailsNoCall}, {test: broker/cluster TestLeaseIsFreeSoonAfterAHandoverThatCutsACall}]}
+  P-26: {proof: [{test: broker/rpc TestHandoverFinishesRunningCallsAndRejectsTheOthers}, {test: broker/cluster TestRestartOfAnyNodeFailsNoCall}, {test: broker/cluster TestHolderIsOutwaitedAfterAHandoverThatCutsItsCall}]}
   P-27: {proof: [{test: broker/cluster TestEndlessStreamDelaysNobodyAtARestart}]}
   P-28: {proof: [{scenario: rpc/RPC-HEADERS}, {test: broker/rpc TestOlderWorkerGetsTheSameBytes}, {test: broker/rpc TestLargestCallWithHeadersReachesItsWorker}, {test: broker/rpc TestCallWithHeadersAndNoTimeoutLastsWhileFramesCome}]}
   P-30: {proof: [{scenario: rpc/RPC-CANCEL}]}

@@ -120,8 +120,9 @@ func TestEndlessStreamDelaysNobodyAtARestart(t *testing.T) {
 	}
 }
 
-// P-26, CL-09: a holder whose call never ends uses its whole grace, and still counts as having left.
-func TestLeaseIsFreeSoonAfterAHandoverThatCutsACall(t *testing.T) {
+// P-26, CL-09, L-109: a holder whose call never ends uses its whole grace. It learns of the loss only with the close, so the
+// next leader waits for the horizon.
+func TestHolderIsOutwaitedAfterAHandoverThatCutsItsCall(t *testing.T) {
 	inCluster(t, func(w *world) {
 		old := w.awaitLeader()
 		holder, rival := w.connect("holder", w.others(old)...), w.connect("rival", w.others(old)...)
@@ -146,7 +147,7 @@ func TestLeaseIsFreeSoonAfterAHandoverThatCutsACall(t *testing.T) {
 		}
 		_, err = rival.Lease().Acquire(background, contested, time.Minute, &fitz.AcquireOptions{Wait: time.Minute})
 		w.must(err)
-		if took := time.Since(left); took > 2*time.Second {
+		if took := time.Since(left); took < 5*time.Second || took > 7*time.Second {
 			w.Errorf("nobody held the lease for %v", took)
 		}
 		if err := <-cut; err == nil || fitz.OutcomeOf(err) != fitz.OutcomeUnknown {
