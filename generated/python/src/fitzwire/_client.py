@@ -7,7 +7,7 @@ import warnings
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import aclosing
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, Unpack
+from typing import TYPE_CHECKING, Final, Unpack
 
 from . import _shutdown
 from ._base.failures import naming
@@ -242,14 +242,13 @@ class Client(GeneratedDomains):
         await self._engine.state(Supervisor).block.__aenter__()
         return self
 
-    async def __aexit__(self, *details: Any) -> None:
+    async def __aexit__(self, *_: object) -> None:
         supervisor = self._engine.state(Supervisor)
-        kind, error, trace = details or (None, None, None)
         try:
-            await supervisor.block.__aexit__(kind, error, trace)
+            await supervisor.block.__aexit__(*_)
         finally:
             await self.aclose()
-        if error is None:
+        if not any(_):
             supervisor.raise_unobserved()
 
     def __del__(self) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, Mapping
 from datetime import timedelta
 from math import inf
-from typing import Any
 
 from .._base.awaiting import check_async
 from .._base.clock import Seconds
@@ -143,9 +142,9 @@ class RpcWorker:
         await self._worker.supervised.__aenter__()
         return self
 
-    async def __aexit__(self, *details: Any) -> None:
+    async def __aexit__(self, *_: object) -> None:
         try:
-            await self._worker.supervised.__aexit__(*details)
+            await self._worker.supervised.__aexit__(*_)
             await self.drain()
         finally:
             self._worker.close()

@@ -138,9 +138,9 @@ class Client(GeneratedDomains):
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *details: object) -> None:
+    def __exit__(self, *_: object) -> None:
         self.close()
-        if not any(details):
+        if not any(_):
             Background.current().end(self._connection.raise_unobserved)
 
 

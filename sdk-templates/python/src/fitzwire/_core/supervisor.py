@@ -46,9 +46,10 @@ class Block:
         self.task, self._scope = asyncio.current_task(), Scope()
         await self._scope.__aenter__()
 
-    async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: object) -> None:
+    async def __aexit__(self, *details: Any) -> None:
         scope, self._scope = self._scope, Scope()
         self.task = self._owner = None
+        kind, error, trace = details or (None, None, None)
         await scope.__aexit__(kind, error, trace)
 
     @property
@@ -84,11 +85,9 @@ class Supervised:
         await self.block.__aenter__()
         self._supervisor.interrupt()  # the worker may have failed already
 
-    async def __aexit__(
-        self, kind: type[BaseException] | None = None, error: BaseException | None = None, trace: object = None
-    ) -> None:
+    async def __aexit__(self, *details: object) -> None:
         with suppress(FitzError):  # the drain that follows raises it
-            await self.block.__aexit__(kind, error, trace)
+            await self.block.__aexit__(*details)
 
     @contextmanager
     def draining(self) -> Generator[None]:

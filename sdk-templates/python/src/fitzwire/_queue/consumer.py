@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from contextvars import copy_context
 from dataclasses import dataclass, replace
 from math import ceil, inf
-from typing import Any, TypeAlias
+from typing import TypeAlias
 
 from .._base.clock import Alarm, Seconds, first, sleep
 from .._base.error import FitzError
@@ -496,9 +496,9 @@ class QueueConsumer:
         await self._consumer.supervised.__aenter__()
         return self
 
-    async def __aexit__(self, *details: Any) -> None:
+    async def __aexit__(self, *_: object) -> None:
         try:
-            await self._consumer.supervised.__aexit__(*details)
+            await self._consumer.supervised.__aexit__(*_)
             await self.drain()
         finally:
             self._consumer.close()
