@@ -39,7 +39,7 @@ func TestClusterFixturesOpenWhole(t *testing.T) {
 			for _, name := range nodeNames {
 				fitzd(nil, "check", filepath.Join(dirs, name)) // it reads the attachment files too
 			}
-			fitzd(nil, "restore", restored+".backup", restored)
+			restore(nil, restored)
 			expectContents(t, nil, restored, fixture)
 		})
 	}

@@ -17,6 +17,8 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/internal/program"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/disk"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/internal/backup"
 )
 
@@ -41,7 +43,7 @@ func TestFixturesOpenWhole(t *testing.T) {
 				if name == "backup.gz" {
 					expectEveryTable(t, content, format)
 					check(os.WriteFile(dir+".backup", content, 0o600))
-					fitzd(nil, "restore", dir+".backup", dir)
+					restore(nil, dir)
 				} else {
 					unpack(content, dir)
 					expectFormat(t, dir, format)
@@ -73,13 +75,24 @@ func TestFixturesSurviveAMigration(t *testing.T) {
 	fitzd(formats, "check", killed)
 	expectFormat(t, killed, 1)
 	check(os.WriteFile(restored+".backup", decompress(fixture+"/backup.gz"), 0o600))
-	if log := fitzd(formats, "restore", restored+".backup", restored); !strings.Contains(log, "migration finished") {
+	if log := restore(formats, restored); !strings.Contains(log, "migration finished") {
 		t.Errorf("the restore has logged no migration:\n%s", log)
 	}
 	for _, dir := range []string{killed, restored} {
 		expectContents(t, formats, dir, fixture)
 		expectFormat(t, dir, formats.Latest())
 	}
+}
+
+// restore makes a directory of the backup next to it, and returns the log. It then erases the time of the restore, which the
+// clocks of these tests never reach. So leases wait only for their stored horizons, and only stored rows raise the counters.
+func restore(formats store.History, dir string) (log string) {
+	log = fitzd(formats, "restore", dir+".backup", dir)
+	limits := bounds.Default()
+	engine := must(disk.Open(disk.Options{Dir: dir, Limits: &limits, Formats: formats, Fail: check}))
+	check(engine.Apply([]store.Batch{store.Restored(time.Unix(0, 0))}, true))
+	check(engine.Close())
+	return log
 }
 
 func failOnError(t *testing.T) {
