@@ -103,7 +103,7 @@ messages:                           # what a flow's errors say after `step "NAME
   flow_results_too_early: "has no final results before its wait. Wait for it first"
   flow_other_kind: "has the name of another kind of call, as when a step and a wait share one. Give this call another name"
   flow_not_abandoned: "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
-  flow_opened_twice: "a handler opens one flow, and makes no call of the message's step, wait, sleep or as_parent once it has. Put all steps into that flow"
+  flow_opened_twice: "a handler opens one flow. Put all steps into that flow"
   flow_stored_failure: "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
   flow_failure_held: "still runs, and the failure of another step waits for it. Give it a timeout"
   flow_still_running: "Its function did not return when it was cancelled, so its effect may yet happen"
@@ -157,7 +157,6 @@ telemetry:                          # what traces, metrics and events are called
     queue_keep: {name: queue.keep, doc: Store or renew the reservation of a running handler.}
     queue_settle: {name: queue.settle, doc: "Complete, retry, reject, snooze or release messages."}
     queue_progress: {name: queue.progress, doc: Report how far a reserved job has come.}
-    queue_await_step: {name: queue.await_step, doc: "Return a step that is done, or suspend the job until it is."}
     queue_outbox: {name: queue.outbox, doc: "Put a message into an outbox, or wait for its level."}
     queue_subscribe: {name: queue.subscribe, doc: Subscribe to queue notifications.}
     stream_append: {name: stream.append, doc: Store records in one commit.}

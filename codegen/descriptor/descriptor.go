@@ -43,6 +43,8 @@ type Domain struct {
 	Records    []*Record // every group of fields; structs and unions come first, then operations and messages
 
 	StoredFields []*Record // the generated parts of the broker's rows, which are not among Records
+
+	spec *model.Spec
 }
 
 // Full returns the name of a part of the domain as it is among those of all domains: lease_acquire. The domain with the number 0, which

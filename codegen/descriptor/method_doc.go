@@ -7,6 +7,12 @@ import (
 	"strings"
 )
 
+// BrokerMayLack reports whether an SDK can be connected to a broker without a capability, which may be "".
+func (d *Domain) BrokerMayLack(capability string) bool {
+	c := d.spec.Capability(capability)
+	return c != nil && !c.Required
+}
+
 // Documentation returns the paragraphs of a method's API documentation, without those of its arguments.
 func (m *Method) Documentation() []string {
 	text := Sentence(cmp.Or(m.Method.Doc, m.Doc))
@@ -16,7 +22,7 @@ func (m *Method) Documentation() []string {
 	if m.Wait != nil {
 		text += " Its time limit grows by wait, and cancelling it ends the wait in the broker."
 	}
-	if m.Needs != "" {
+	if m.Domain.BrokerMayLack(m.Needs) {
 		text += " It fails with conn.unsupported if the broker lacks the capability " + m.Needs + "."
 	}
 	return []string{text, m.Refusals()}
@@ -39,7 +45,7 @@ func (v *Value) Documentation() string {
 	if v.Omittable {
 		sentences = append(sentences, v.defaultDoc())
 	}
-	if v.Needs != "" {
+	if v.Owner.Domain.BrokerMayLack(v.Needs) {
 		sentences = append(sentences,
 			"Setting it fails with conn.unsupported if the broker lacks the capability "+v.Needs+".")
 	}
@@ -61,7 +67,7 @@ func (v *Value) limitDoc() (sentences []string) {
 	switch {
 	case v.Fraction != nil:
 		add("It is rounded up to milliseconds.")
-		if v.Fraction.Needs != "" {
+		if v.Owner.Domain.BrokerMayLack(v.Fraction.Needs) {
 			add("Unless it is whole seconds, it needs the broker's capability %s.", v.Fraction.Needs)
 		}
 		if v.Max != nil {
@@ -92,8 +98,7 @@ func (v *Value) limitDoc() (sentences []string) {
 	case v.mayTravelInBlocks():
 		add("The limit is the client's body_max (sdk_body_max by default).")
 	case v.MayBeLarge():
-		add("The limit is queue_value_bytes_max, or %d bytes (%s) with a broker that lacks the capability job_history.",
-			v.Bound.Default, v.Bound.Name)
+		add("The limit is queue_value_bytes_max.")
 	case v.Kind == List:
 		add("It holds at most %d items (%s).", v.Bound.Default, v.Bound.Name)
 	case v.Above == "cut":

@@ -11,7 +11,7 @@ import (
 func Layouts(spec *model.Spec) (*Protocol, error) {
 	p := &Protocol{Spec: spec, parts: map[string]*Record{}}
 	for _, md := range spec.Domains {
-		d := &Domain{Named: md.Named, Number: md.Number, Scheme: md.Scheme, Mistakes: md.Mistakes, Reasons: md.Reasons, Handler: md.Handler}
+		d := &Domain{Named: md.Named, Number: md.Number, Scheme: md.Scheme, Mistakes: md.Mistakes, Reasons: md.Reasons, Handler: md.Handler, spec: spec}
 		p.Domains = append(p.Domains, d)
 		if md.Client != nil {
 			d.Client = &Client{Client: md.Client}

@@ -92,7 +92,7 @@ func (f *file) subscribe(d *descriptor.Domain) {
 		"Each item is a " + source.Pascal(s.Item.Name) + " or a NoticeGap. When the reader is too slow the oldest items " +
 			"are dropped, and after a reconnect the subscription is restored. Both leave a gap.",
 	}
-	if s.Needs != "" {
+	if s.Domain.BrokerMayLack(s.Needs) {
 		doc = append(doc, "It fails with conn.unsupported if the broker lacks the capability "+s.Needs+".")
 	}
 	f.P("")

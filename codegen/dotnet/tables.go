@@ -235,6 +235,9 @@ func (f *file) capabilities() {
 	f.P("{")
 	f.P("    /// <summary>What a broker of this specification announces.</summary>")
 	f.P("    public const Capability Announced = (Capability)0x%x;", announced)
+	f.P("")
+	f.P("    /// <summary>The capabilities without which the SDK does not connect.</summary>")
+	f.P("    public const Capability Required = (Capability)0x%x;", f.RequiredCapabilities())
 	f.P("}")
 }
 

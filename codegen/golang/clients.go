@@ -46,7 +46,7 @@ func (g *lines) subscribe(s *descriptor.Subscription) {
 	name, method := g.exported(s.Domain.Name), g.exported(s.SDKName)
 	feed, view := g.use(sdkNamesPath, name+"Feed"), g.use(wirePath, g.typeName(s.Push)+"View")
 	text := "The subscription is restored and has gaps, like one to notices."
-	if s.Needs != "" {
+	if s.Domain.BrokerMayLack(s.Needs) {
 		text += " It fails with conn.unsupported if the broker lacks the capability " + s.Needs + "."
 	}
 	opening := method + " "

@@ -129,7 +129,7 @@ func (g *lines) options(m *descriptor.Method) {
 	g.fields(m.Options)
 	if m.Attaches() {
 		g.comment("A payload of any size from Client.Upload, or a received one. Only receivers that ask for attachments get " +
-			"the message. Setting it fails with conn.unsupported if the broker lacks the capability transfer.")
+			"the message.")
 		g.P("Attachment *Attachment")
 	}
 	g.P("}")

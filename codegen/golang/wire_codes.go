@@ -175,6 +175,9 @@ func (g printer) capabilities() {
 	g.f.Add(doc("AnnouncedCapabilities are the bits that a broker of this specification announces."))
 	g.f.Const().Id("AnnouncedCapabilities").Op("=").Add(g.announced())
 	g.f.Line()
+	g.f.Add(doc("RequiredCapabilities are the bits without which no SDK connects."))
+	g.f.Const().Id("RequiredCapabilities").Id("Capabilities").Op("=").Id(fmt.Sprintf("%#x", g.RequiredCapabilities()))
+	g.f.Line()
 	g.f.Add(doc("Has reports whether all bits of other are set."))
 	g.f.Func().Params(jen.Id("c").Id("Capabilities")).Id("Has").Params(jen.Id("other").Id("Capabilities")).Bool().Block(
 		jen.Return(jen.Id("c").Op("&").Id("other").Op("==").Id("other")))

@@ -225,6 +225,7 @@ func capability(v node) *model.Capability {
 		Named:     named(v.get("name").str(), v, v),
 		Bit:       int(v.get("bit").integer()),
 		Announced: v.get("announced").boolean(),
+		Required:  v.get("required").boolean(),
 		Needs:     v.get("needs").str(),
 		WaitsFor:  v.get("waits_for").str(),
 		Format:    int(v.get("format").integer()),

@@ -88,6 +88,16 @@ func (s *Spec) Scheme(name string) *Scheme { return find(s.Routes.Schemes, name)
 // Capability returns the capability of that name, nil when there is none.
 func (s *Spec) Capability(name string) *Capability { return find(s.Wire.Capabilities, name) }
 
+// RequiredCapabilities returns the mask of the capabilities without which no SDK connects.
+func (s *Spec) RequiredCapabilities() (mask uint64) {
+	for _, c := range s.Wire.Capabilities {
+		if c.Required {
+			mask |= 1 << c.Bit
+		}
+	}
+	return mask
+}
+
 // CloseReason returns the close reason of that name, nil when there is none.
 func (s *Spec) CloseReason(name string) *CloseReason { return find(s.Wire.CloseReasons, name) }
 

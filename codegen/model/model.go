@@ -169,6 +169,7 @@ type Capability struct {
 	Named
 	Bit       int
 	Announced bool
+	Required  bool // the SDKs connect only to a broker that announces it
 	Needs     string
 	WaitsFor  string
 	Format    int // the data format that the broker needs to store what it brings; 0 if any will do

@@ -84,7 +84,7 @@ func (f *file) subscribeHead(s *descriptor.Subscription, result string) {
 	f.P("    def %s(self, selector: str, *, buffer: int = %s) -> %s:",
 		local(s.SDKName), f.use(".defaults", "SUBSCRIPTION_BUFFER"), result)
 	doc := s.Doc + " The subscription is restored and has gaps, like one to notices."
-	if s.Needs != "" {
+	if s.Domain.BrokerMayLack(s.Needs) {
 		doc += " It fails with conn.unsupported if the broker lacks the capability " + s.Needs + "."
 	}
 	f.docstring("        ", doc, s.Refusals(),

@@ -165,6 +165,9 @@ func (f *file) capabilities() {
 		f.P("    %s = 0x%X", constant(c.Name), uint64(1)<<c.Bit)
 		f.docstring("    ", descriptor.Sentence(c.Doc))
 	}
+	f.section()
+	f.P("REQUIRED_CAPABILITIES: %s = 0x%X", f.use("typing", "Final"), f.RequiredCapabilities())
+	f.docstring("", "The capabilities without which the SDK does not connect.")
 }
 
 // refusals writes the function that reads a refusal.

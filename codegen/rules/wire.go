@@ -79,6 +79,9 @@ func capabilityBits(c *checker) {
 		if needs := c.spec.Capability(k.Needs); needs != nil && k.Announced && !needs.Announced {
 			c.add(k.Where("announced"), fmt.Sprintf("%s is announced without %s, which it needs", k.Name, k.Needs), "announce both or none")
 		}
+		if k.Required && !k.Announced {
+			c.add(k.Where("required"), fmt.Sprintf("%s is required but not announced, so no SDK could connect", k.Name), "announce it or do not require it")
+		}
 		if k.Announced == (k.WaitsFor != "") {
 			c.add(k.Where("announced"), fmt.Sprintf("%s is either announced or waits for something", k.Name), "give announced: true, or announced: false with waits_for")
 		}

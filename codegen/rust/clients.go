@@ -46,7 +46,7 @@ func (f *file) subscription(s *descriptor.Subscription) {
 		"Both leave a gap.")
 	f.P("    ///\n    /// # Errors\n    ///")
 	failure := "config.invalid for an invalid selector or option, "
-	if s.Needs != "" {
+	if s.Domain.BrokerMayLack(s.Needs) {
 		failure += "conn.unsupported if the broker lacks the capability " + s.Needs + ", "
 	}
 	f.comment("    ", failure+"or the error of the request. "+s.Refusals())

@@ -186,6 +186,9 @@ func (f *file) capabilities() {
 	}
 	f.P("    pub static NAMES: &[(&str, u64)] = &[%s];", strings.Join(names, ", "))
 	f.P("}")
+	f.P("")
+	f.P("/// The capabilities without which the SDK does not connect.")
+	f.P("pub const REQUIRED_CAPABILITIES: u64 = %#x;", f.RequiredCapabilities())
 }
 
 // refusals writes the function that reads a refusal.

@@ -73,7 +73,7 @@ func (f *file) subscribingMembers(s *descriptor.Subscription) {
 	f.P("    this.#engine = engine;")
 	f.P("  }")
 	doc := s.Doc + " The subscription is restored after a reconnect and has gaps, like one to notices."
-	if s.Needs != "" {
+	if s.Domain.BrokerMayLack(s.Needs) {
 		doc += " It fails with conn.unsupported if the broker lacks the capability " + s.Needs + "."
 	}
 	f.P("")

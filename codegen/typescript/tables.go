@@ -153,6 +153,9 @@ func (f *file) capabilities() {
 		f.P("  %s: %dn,", source.Camel(c.Name), uint64(1)<<c.Bit)
 	}
 	f.P("};")
+	f.P("")
+	f.P("/** The capabilities without which the SDK does not connect. */")
+	f.P("export const requiredCapabilities = %#xn;", f.RequiredCapabilities())
 }
 
 // refusals writes the forms of a refusal and the function that reads one.

@@ -24,10 +24,7 @@ const (
 )
 
 // Usual values of a hello. A scripted broker asks for no heartbeat, because it answers only by script.
-var (
-	usualCapabilities = []string{"correlation", "session_metadata", "lifecycle", "live_inventory"}
-	usualLifetime     = strings.Repeat("fb", 16)
-)
+var usualLifetime = strings.Repeat("fb", 16)
 
 const usualIncarnation = 1
 
@@ -39,11 +36,10 @@ func (c *composer) hello(h *Hello) ([]byte, error) {
 	if h.Hex != "" {
 		return unhex(h.Hex)
 	}
-	names := h.Capabilities
+	names, bits := h.Capabilities, uint64(0)
 	if names == nil {
-		names = usualCapabilities
+		names, bits = []string{"session_metadata"}, c.codec.RequiredCapabilities()
 	}
-	bits := uint64(0)
 	for _, name := range names {
 		bit, ok := c.codec.Capability(name)
 		if !ok {

@@ -16,6 +16,7 @@ type Codec interface {
 	trace.Codec
 	Error(nameOrNumber any) (oracle.ErrorRow, bool)
 	Messages() []oracle.MessageInfo
+	RequiredCapabilities() uint64
 }
 
 // Script defines what a scripted broker does. It is data, so that a scenario can hold it.

@@ -57,7 +57,7 @@ func (s *Spec) laterCapabilities() []any {
 				received = received || f.needs == name && m.down
 			}
 		}
-		if !later {
+		if !later || s.isRequired(name) {
 			continue
 		}
 		var supported, unsupported, asked []any

@@ -42,7 +42,7 @@ func (s *Spec) jobOptions() []any {
 		for _, value := range f.settings(samples[f.name]) {
 			cases = append(cases, example(alone(f, value)))
 		}
-		if f.needs != "" && !slices.Contains(requiredCapabilities, f.needs) {
+		if f.needs != "" && !s.isRequired(f.needs) {
 			needs = append(needs, map[string]any{
 				"name": f.name, "capability": f.needs,
 				"options": publicFields(set, alone(f, samples[f.name]), asArgument),

@@ -273,6 +273,9 @@ func (l *loader) capabilities(root node) {
 		if c.get("announced").yes() {
 			w.announced |= mask
 		}
+		if c.get("required").yes() {
+			w.required |= mask
+		}
 	}
 }
 

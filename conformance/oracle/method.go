@@ -61,9 +61,6 @@ func methodOf(name string, keys, op node, request, reply *message) method {
 	}
 }
 
-// requiredCapabilities are those without which no SDK connects. The scenario's old broker has no others.
-var requiredCapabilities = []string{"correlation", "lifecycle", "live_inventory"}
-
 // Methods returns the cases of every generated method, as the variable $methods of scenarios has them.
 func (s *Spec) Methods() []any {
 	var all []any
@@ -74,7 +71,7 @@ func (s *Spec) Methods() []any {
 		for _, x := range m.exchanges(s) {
 			call := m.call(x.request, x.replies)
 			calls, requests = append(calls, call), requests+len(x.replies)
-			if missing := m.missingCapability(x.request); missing != "" {
+			if missing := m.missingCapability(s, x.request); missing != "" {
 				unsupported = append(unsupported, map[string]any{"values": call["values"], "capability": missing})
 			} else {
 				supported = append(supported, call)
@@ -221,9 +218,8 @@ func (m method) resultFields(reply Value) map[string]any {
 
 // missingCapability returns a pattern of the capabilities that a request needs and the oldest supported broker lacks.
 // It is empty if there are none.
-func (m method) missingCapability(request Value) string {
-	needs := slices.DeleteFunc(m.capabilities(request), func(name string) bool { return slices.Contains(requiredCapabilities, name) })
-	return strings.Join(needs, "|")
+func (m method) missingCapability(s *Spec, request Value) string {
+	return strings.Join(slices.DeleteFunc(m.capabilities(request), s.isRequired), "|")
 }
 
 // capabilities returns what a request needs for its operation, its options and the later fields of its items.

@@ -280,6 +280,7 @@ type wireRules struct {
 	bits       map[string]uint64
 	bitNames   map[uint64]string
 	announced  uint64 // the capabilities that a broker announces
+	required   uint64 // those without which no SDK connects
 	closes     []CloseReason
 }
 
@@ -381,6 +382,12 @@ func (s *Spec) Capability(name string) (uint64, bool) {
 	mask, ok := s.wire.bits[name]
 	return mask, ok
 }
+
+// RequiredCapabilities returns the mask of the capabilities without which no SDK connects.
+func (s *Spec) RequiredCapabilities() uint64 { return s.wire.required }
+
+// isRequired reports whether no SDK connects without a capability.
+func (s *Spec) isRequired(capability string) bool { return s.wire.required&s.wire.bits[capability] != 0 }
 
 // find is the message of a number that travels in a direction; labels distinguish refusals later.
 func (s *Spec) find(number uint16, dir Direction) *message {

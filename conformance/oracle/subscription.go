@@ -34,7 +34,7 @@ func (s *Spec) subscriptionExamples() []any {
 				"id": id, "reply": registered(sub.reply.layout, s.example(sub.reply), id), "push": registered(push.layout, full, id),
 			})
 		}
-		if sub.missingCapability(nil) != "" {
+		if sub.missingCapability(s, nil) != "" {
 			needs = append(needs, sub.needs)
 		}
 		selector := s.sampleRoute(d.scheme, true)

@@ -2078,7 +2078,7 @@ layouts["queue.await_step.request"] = {
   {name = "message_id", kind = "number", size = 8,
     doc = "The ID of the job."},
   {name = "token", kind = "number", size = 8,
-    doc = "The reservation."},
+    doc = "The reservation token of the job's message."},
   {name = "name", kind = "string",
     doc = "The name of the step. It is not empty."},
   {name = "timeout", kind = "number", size = 8, unit = "ms", presence = "flag",

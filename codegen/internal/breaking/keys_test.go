@@ -26,7 +26,8 @@ var harmless = map[string][]string{
 	"it shapes an SDK or a program, which check:compat compares": {
 		"sdk", "broker", "admin", "answer", "metrics", "errors.local", "bounds.bounds.least", "bounds.bounds.operator_may_change",
 		"method", "domain.operations.method", "domain.client", "field.nullable", "field.fraction_of",
-		"domain.operations.other_methods", "domain.operations.sdk_name", "domain.structs.method"},
+		"domain.operations.other_methods", "domain.operations.sdk_name", "domain.structs.method",
+		"wire.capabilities.required"},
 	"its rows join those of the shared files, where their keys are compared": {
 		"domain.declares"},
 	"it shapes the HTTP API, which TestEndpointsKeepWhatHTTPClientsUse compares": {

@@ -97,8 +97,7 @@ type QueueEntry struct {
 	// The message. The limit is the client's body_max (sdk_body_max by default).
 	Body []byte
 	// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-	// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-	// (queue_delay_secs_max). The default is 0.
+	// The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
 	Delay time.Duration
 	// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
 	// empty.
@@ -107,37 +106,31 @@ type QueueEntry struct {
 	// The minimum is 1. The default is unset, and zero selects it.
 	MaxAttempts uint32
 	// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-	// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
-	// needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-	// unset, and zero selects it.
+	// delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+	// (queue_delay_secs_max). The default is unset, and zero selects it.
 	ExpiresAfter time.Duration
 	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-	// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-	// the capability job_control.
+	// -100 to 100 (queue_priority_max). The default is 0.
 	Priority int32
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_control.
+	// (queue_group_bytes_max). The default is empty.
 	Group string
 	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-	// 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-	// lacks the capability job_control.
+	// 128 bytes (queue_unique_bytes_max). The default is empty.
 	Unique string
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-	// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_control.
+	// needs write access. The default is false.
 	Replace bool
 	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
 	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// is unset.
 	KeepFinished *time.Duration
 	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// The default is unset.
 	RunAt time.Time
 	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
 	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_endings.
+	// unset, and zero selects it.
 	DefaultKeepFinished time.Duration
 }
 
@@ -259,19 +252,14 @@ type QueueMessageInfo struct {
 	// limit is 65535 bytes (record_value_max). The default is empty.
 	Body []byte
 	// Whether it counts as delayed because it waits for its group, its unique key or a step. The default is false.
-	// Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
 	Blocked bool
-	// Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails
-	// with conn.unsupported if the broker lacks the capability job_steering.
+	// Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
 	Group string
-	// Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it
-	// fails with conn.unsupported if the broker lacks the capability job_steering.
+	// Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty.
 	Unique string
-	// Its priority, unless that is 0. The default is unset. Setting it fails with conn.unsupported if the broker lacks
-	// the capability job_steering.
+	// Its priority, unless that is 0. The default is unset.
 	Priority *int32
-	// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-	// fails with conn.unsupported if the broker lacks the capability job_states.
+	// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false.
 	Superseded bool
 }
 
@@ -736,8 +724,7 @@ type QueueJobRecord struct {
 	LastError string
 	// What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).
 	Progress string
-	// The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes
-	// (queue_result_bytes_max) with a broker that lacks the capability job_history.
+	// The result that its handler has set, or empty. The limit is queue_value_bytes_max.
 	Result []byte
 	// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
 	ResultDropped bool
@@ -751,28 +738,22 @@ type QueueJobRecord struct {
 	// When it was completed or cancelled, or became a dead letter. It is truncated to milliseconds. The default is
 	// unset.
 	FinishedAt time.Time
-	// The step that it is a child of, if any. The default is unset. Setting it fails with conn.unsupported if the
-	// broker lacks the capability flows.
+	// The step that it is a child of, if any. The default is unset.
 	Parent *QueueParent
-	// How many ancestors it has, if any. The default is unset. Setting it fails with conn.unsupported if the broker
-	// lacks the capability flows.
+	// How many ancestors it has, if any. The default is unset.
 	Depth *uint32
 	// The step that it waits for, or waited for when it became a dead letter. The limit is 128 bytes
-	// (queue_step_name_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-	// capability flows.
+	// (queue_step_name_bytes_max). The default is empty.
 	AwaitedStep string
 	// Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most
-	// 32 items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-	// lacks the capability job_states.
+	// 32 items (queue_wait_causes_max). The default is empty.
 	Waits []QueueJobWait
-	// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-	// fails with conn.unsupported if the broker lacks the capability job_states.
+	// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false.
 	Superseded bool
-	// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting it
-	// fails with conn.unsupported if the broker lacks the capability job_history.
+	// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false.
 	HistoryKept bool
 	// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
-	// The default is false. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+	// The default is false.
 	HistoryDropped bool
 }
 
@@ -880,6 +861,39 @@ func _decodeQueueStepValue(r wire.QueueSetStepReply) (v QueueStepValue) {
 	return v
 }
 
+// QueueAwaitState is the result of waiting for a step.
+type QueueAwaitState string
+
+// The values of QueueAwaitState.
+const (
+	// The step has a value or its jobs have ended, and the handler continues.
+	QueueAwaitStateDone QueueAwaitState = "done"
+	// The step's deadline has passed, and the handler continues.
+	QueueAwaitStateTimedOut QueueAwaitState = "timed_out"
+	// The reservation has ended, and the handler must stop without an outcome.
+	QueueAwaitStateSuspended QueueAwaitState = "suspended"
+)
+
+var _numbersOfQueueAwaitState = map[QueueAwaitState]wire.QueueAwaitState{
+	QueueAwaitStateDone:      0,
+	QueueAwaitStateTimedOut:  1,
+	QueueAwaitStateSuspended: 2,
+}
+
+// QueueAwaitedStep is the result of queue.await_step.
+type QueueAwaitedStep struct {
+	// Whether the handler continues.
+	State QueueAwaitState
+	// The step's value, or empty.
+	Value []byte
+}
+
+func _decodeQueueAwaitedStep(r wire.QueueAwaitStepReply) (v QueueAwaitedStep) {
+	v.State = decodeWord(r.State, _numbersOfQueueAwaitState)
+	v.Value = r.Value
+	return v
+}
+
 // QueueStepState is whether a job that waits for a step can continue.
 type QueueStepState string
 
@@ -946,25 +960,20 @@ type QueueStep struct {
 	Failed uint32
 	// When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset.
 	Deadline time.Time
-	// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-	// (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
+	// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max. The default is empty.
 	Value []byte
-	// Whether it is done, and no signal or retry can change it. The default is false. Setting it fails with
-	// conn.unsupported if the broker lacks the capability flow_scope.
+	// Whether it is done, and no signal or retry can change it. The default is false.
 	Closed bool
-	// Why its function failed, if the handler has acted on that. The default is unset. Setting it fails with
-	// conn.unsupported if the broker lacks the capability flow_scope.
+	// Why its function failed, if the handler has acted on that. The default is unset.
 	Failure *QueueStepFailure
 	// The steps of which it waits for one, until it has the winner's name as its value. It holds at most 256 items
-	// (queue_any_steps_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-	// capability flow_scope.
+	// (queue_any_steps_max). The default is empty.
 	Any []string
 	// When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
-	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+	// The default is unset.
 	CreatedAt time.Time
 	// When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
-	// milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_history.
+	// milliseconds. The default is unset.
 	DoneAt time.Time
 }
 
@@ -1010,8 +1019,7 @@ type QueueStepJob struct {
 	// What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
 	// step's finished job and left no record.
 	State QueueJobState
-	// The result that it was completed with, or empty. The limit is queue_value_bytes_max, or 16384 bytes
-	// (queue_result_bytes_max) with a broker that lacks the capability job_history.
+	// The result that it was completed with, or empty. The limit is queue_value_bytes_max.
 	Result []byte
 	// Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes
 	// (queue_reason_bytes_max).
@@ -1341,36 +1349,31 @@ type ScheduleInfo struct {
 	// The policy after downtime, if there is a queue. The default is unset.
 	Missed ScheduleMissedPolicy
 	// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
-	// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// selects it.
 	MaxAttempts uint32
 	// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
 	// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is unset,
-	// and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// and zero selects it.
 	ExpiresAfter time.Duration
 	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-	// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-	// the capability job_control.
+	// -100 to 100 (queue_priority_max). The default is 0.
 	Priority int32
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_control.
+	// (queue_group_bytes_max). The default is empty.
 	Group string
 	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-	// 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-	// lacks the capability job_control.
+	// 128 bytes (queue_unique_bytes_max). The default is empty.
 	Unique string
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-	// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_control.
+	// needs write access. The default is false.
 	Replace bool
 	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
 	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// is unset.
 	KeepFinished *time.Duration
 	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
 	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_endings.
+	// unset, and zero selects it.
 	DefaultKeepFinished time.Duration
 }
 
@@ -1446,8 +1449,7 @@ type KVIncrementOptions struct {
 
 // Increment adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit
 // integer in decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes
-// nothing. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails with
-// conn.unsupported if the broker lacks the capability kv_control.
+// nothing. Its time limit grows by wait, and cancelling it ends the wait in the broker.
 //
 // The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict,
 // kv.not_an_integer, kv.backend_error, request.cancelled, storage.corrupt.
@@ -1485,74 +1487,62 @@ func (c *KVClient) Increment(ctx context.Context, route string, key string, amou
 // SendOptions are the options of Send. Nil and the zero value mean the defaults.
 type SendOptions struct {
 	// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-	// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-	// (queue_delay_secs_max). The default is 0.
+	// The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
 	Delay time.Duration
 	// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
-	// empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+	// empty.
 	Headers *Headers
 	// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
-	// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker
-	// lacks the capability jobs.
+	// The minimum is 1. The default is unset, and zero selects it.
 	MaxAttempts uint32
 	// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-	// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
-	// needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+	// delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+	// (queue_delay_secs_max). The default is unset, and zero selects it.
 	ExpiresAfter time.Duration
 	// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
-	// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
-	// conn.unsupported if the broker lacks the capability jobs.
+	// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
 	Key string
 	// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
-	// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
-	// lacks the capability jobs.
+	// the latest. A skipped number is rejected. The default is 0.
 	Sequence uint64
 	// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
-	// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-	// levels.
+	// sync succeeds. The default is false.
 	Buffered bool
 	// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
 	// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+	// unset, and zero selects it.
 	KeyLifetime time.Duration
 	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-	// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-	// the capability job_control.
+	// -100 to 100 (queue_priority_max). The default is 0.
 	Priority int32
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_control.
+	// (queue_group_bytes_max). The default is empty.
 	Group string
 	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-	// 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-	// lacks the capability job_control.
+	// 128 bytes (queue_unique_bytes_max). The default is empty.
 	Unique string
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-	// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_control.
+	// needs write access. The default is false.
 	Replace bool
 	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
 	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// is unset.
 	KeepFinished *time.Duration
 	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// The default is unset.
 	RunAt time.Time
 	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
 	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_endings.
+	// unset, and zero selects it.
 	DefaultKeepFinished time.Duration
 	// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
 	// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-	// Setting it fails with conn.unsupported if the broker lacks the capability flows.
 	Parent *QueueParent
 	// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-	// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+	// is false.
 	AllowFailure bool
 	// A payload of any size from Client.Upload, or a received one. Only receivers that ask for attachments get the
-	// message. Setting it fails with conn.unsupported if the broker lacks the capability transfer.
+	// message.
 	Attachment *Attachment
 }
 
@@ -1636,80 +1626,67 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 // QueueSubmitOptions are the options of Submit. Nil and the zero value mean the defaults.
 type QueueSubmitOptions struct {
 	// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-	// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-	// (queue_delay_secs_max). The default is 0.
+	// The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
 	Delay time.Duration
 	// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
-	// empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+	// empty.
 	Headers map[string]string
 	// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
-	// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker
-	// lacks the capability jobs.
+	// The minimum is 1. The default is unset, and zero selects it.
 	MaxAttempts uint32
 	// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-	// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
-	// needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+	// delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+	// (queue_delay_secs_max). The default is unset, and zero selects it.
 	ExpiresAfter time.Duration
 	// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
-	// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
-	// conn.unsupported if the broker lacks the capability jobs.
+	// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
 	Key string
 	// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
-	// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
-	// lacks the capability jobs.
+	// the latest. A skipped number is rejected. The default is 0.
 	Sequence uint64
 	// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
-	// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-	// levels.
+	// sync succeeds. The default is false.
 	Buffered bool
 	// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
 	// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+	// unset, and zero selects it.
 	KeyLifetime time.Duration
 	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-	// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-	// the capability job_control.
+	// -100 to 100 (queue_priority_max). The default is 0.
 	Priority int32
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_control.
+	// (queue_group_bytes_max). The default is empty.
 	Group string
 	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-	// 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-	// lacks the capability job_control.
+	// 128 bytes (queue_unique_bytes_max). The default is empty.
 	Unique string
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-	// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_control.
+	// needs write access. The default is false.
 	Replace bool
 	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
 	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// is unset.
 	KeepFinished *time.Duration
 	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// The default is unset.
 	RunAt time.Time
 	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
 	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_endings.
+	// unset, and zero selects it.
 	DefaultKeepFinished time.Duration
 	// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
 	// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-	// Setting it fails with conn.unsupported if the broker lacks the capability flows.
 	Parent *QueueParent
 	// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-	// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+	// is false.
 	AllowFailure bool
 	// A payload of any size from Client.Upload, or a received one. Only receivers that ask for attachments get the
-	// message. Setting it fails with conn.unsupported if the broker lacks the capability transfer.
+	// message.
 	Attachment *Attachment
 }
 
 // Submit stores a message as send does, and also returns whether it was a duplicate: its idempotency key was
-// already used, an unfinished job has its unique key, or its parent's step exists. It fails with conn.unsupported
-// if the broker lacks the capability job_control.
+// already used, an unfinished job has its unique key, or its parent's step exists.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
 // queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
@@ -1792,26 +1769,23 @@ type SendManyOptions struct {
 	// the latest. A skipped number is rejected. The default is 0.
 	Sequence uint64
 	// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
-	// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-	// capability levels.
+	// until a sync succeeds. The default is false.
 	Buffered bool
 	// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
 	// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+	// unset, and zero selects it.
 	KeyLifetime time.Duration
 	// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
 	// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-	// Setting it fails with conn.unsupported if the broker lacks the capability flows.
 	Parent *QueueParent
 	// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-	// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+	// is false.
 	AllowFailure bool
 }
 
 // SendMany stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs.
 // Apart from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and
-// leaves its ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability
-// jobs.
+// leaves its ID unused; submit_many lists those.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
 // queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
@@ -1859,24 +1833,21 @@ type QueueSubmitManyOptions struct {
 	// the latest. A skipped number is rejected. The default is 0.
 	Sequence uint64
 	// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
-	// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-	// capability levels.
+	// until a sync succeeds. The default is false.
 	Buffered bool
 	// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
 	// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+	// unset, and zero selects it.
 	KeyLifetime time.Duration
 	// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
 	// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-	// Setting it fails with conn.unsupported if the broker lacks the capability flows.
 	Parent *QueueParent
 	// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-	// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+	// is false.
 	AllowFailure bool
 }
 
-// SubmitMany stores messages as send_many does, and also lists the entries whose unique key was taken. It fails
-// with conn.unsupported if the broker lacks the capability job_control.
+// SubmitMany stores messages as send_many does, and also lists the entries whose unique key was taken.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
 // queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
@@ -1922,14 +1893,13 @@ type PeekOptions struct {
 	// How many messages one request reads at most. The range is 1 to 1024 (queue_batch_max). The default is unset, and
 	// zero selects it.
 	PageSize uint32
-	// Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. Setting it
-	// fails with conn.unsupported if the broker lacks the capability job_steering.
+	// Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
 	Group string
 }
 
 // Peek yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
 // moment. It needs write access. An unknown queue is empty. It requests each page when the iteration reaches it,
-// and stops at the first error. It fails with conn.unsupported if the broker lacks the capability jobs.
+// and stops at the first error.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
 //
@@ -1963,18 +1933,16 @@ func (c *QueueClient) Peek(ctx context.Context, route string, o *PeekOptions) it
 // QueueCancelOptions are the options of Cancel. Nil and the zero value mean the defaults.
 type QueueCancelOptions struct {
 	// Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
-	// says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_control.
+	// says so. The default is false.
 	Force bool
 	// Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies
 	// to a job that is already cancelled, and without force to one whose worker's session has ended. The default is
-	// false. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+	// false.
 	FreeSlot bool
 }
 
 // Cancel removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
-// reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the
-// capability jobs.
+// reserved message, is left as it is, and the call fails.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.message_not_waiting, queue.backend_error.
@@ -1999,13 +1967,11 @@ func (c *QueueClient) Cancel(ctx context.Context, route string, messageID uint64
 
 // QueueReadBodyOptions are the options of ReadBody. Nil and the zero value mean the defaults.
 type QueueReadBodyOptions struct {
-	// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
-	// with conn.unsupported if the broker lacks the capability job_history.
+	// Also find a completed or cancelled job, if its queue has keep_history. The default is false.
 	Finished bool
 }
 
-// ReadBody returns the body of a message without reserving it. Use it for a large body that peeking left out. It
-// fails with conn.unsupported if the broker lacks the capability jobs.
+// ReadBody returns the body of a message without reserving it. Use it for a large body that peeking left out.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // storage.corrupt, attachment.unsupported, queue.no_history.
@@ -2034,8 +2000,7 @@ func (c *QueueClient) ReadBody(ctx context.Context, route string, messageID uint
 type QueueKeyLimitsOptions struct {
 }
 
-// KeyLimits returns how long the broker remembers the idempotency keys of a queue, by default and at most. It fails
-// with conn.unsupported if the broker lacks the capability workers.
+// KeyLimits returns how long the broker remembers the idempotency keys of a queue, by default and at most.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
 //
@@ -2086,37 +2051,30 @@ type QueueConfigureOptions struct {
 	// maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
 	KeepDead *time.Duration
 	// The most deliveries of each group in each group_rate_period, or 0 for no limit. The maximum is 1000000
-	// (queue_rate_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_steering.
+	// (queue_rate_max). The default is unset.
 	GroupRate *uint32
 	// The period of group_rate, or 0 for one second. It is a whole number of milliseconds and is never rounded. The
-	// maximum is 86400000 ms (queue_rate_period_ms_max). The default is unset. Setting it fails with conn.unsupported
-	// if the broker lacks the capability job_steering.
+	// maximum is 86400000 ms (queue_rate_period_ms_max). The default is unset.
 	GroupRatePeriod *time.Duration
-	// Whether a dead letter holds up its group until it is retried or dropped. The default is unset. Setting it fails
-	// with conn.unsupported if the broker lacks the capability job_steering.
+	// Whether a dead letter holds up its group until it is retried or dropped. The default is unset.
 	HoldOnDead *bool
 	// The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter, or empty for
 	// none. It needs write access to that stream. The limit is 4096 bytes (route_bytes_max). The default is unset.
-	// Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
 	Endings *string
 	// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
-	// deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset. Setting it fails with
-	// conn.unsupported if the broker lacks the capability job_states.
+	// deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset.
 	GroupBurst *uint32
 	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
-	// children of a job. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_states.
+	// children of a job. The default is unset.
 	GroupMaxWaiting *uint32
 	// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
 	// can be inspected and run again. Without any keep_finished, the record stays for a day. The default is unset.
-	// Setting it fails with conn.unsupported if the broker lacks the capability job_history.
 	KeepHistory *bool
 }
 
 // Configure changes the given settings of a queue's policy, keeps the others, and returns once that is durable.
 // Zero resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
-// the grant #*. It fails with conn.unsupported if the broker lacks the capability job_control.
+// the grant #*.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2187,8 +2145,7 @@ func (c *QueueClient) Configure(ctx context.Context, route string, o *QueueConfi
 type QueueInfoOptions struct {
 }
 
-// Info returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
-// conn.unsupported if the broker lacks the capability job_control.
+// Info returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
 //
@@ -2209,14 +2166,12 @@ type QueuePurgeOptions struct {
 	// Remove only the records of finished jobs, and return their number. The default is false.
 	FinishedOnly bool
 	// Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
-	// handlers may still run. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_endings.
+	// handlers may still run. The default is false.
 	FreeSlots bool
 }
 
 // Purge removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
-// jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the broker
-// lacks the capability job_control.
+// jobs once that is durable. The policy stays. It needs the grant #*.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2245,8 +2200,7 @@ type QueueGetOptions struct {
 }
 
 // Get returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
-// unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
-// conn.unsupported if the broker lacks the capability job_control.
+// unless it or its queue has keep_finished. It needs await access, which write access includes.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
 // attachment.unsupported.
@@ -2274,8 +2228,7 @@ func (c *QueueClient) Get(ctx context.Context, route string, messageID uint64, o
 type QueueWaitOptions struct {
 	// For how long the caller has known the ID. A broker with memory storage that has started since then reports the
 	// job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited. It is a
-	// whole number of milliseconds and is never rounded. The default is 0. Setting it fails with conn.unsupported if
-	// the broker lacks the capability job_endings.
+	// whole number of milliseconds and is never rounded. The default is 0.
 	KnownFor time.Duration
 }
 
@@ -2283,8 +2236,7 @@ type QueueWaitOptions struct {
 // it returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that
 // has finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max)
 // since the broker's start, or has keep_finished. It needs await access, which write access includes. Its time
-// limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker
-// lacks the capability job_control.
+// limit grows by wait, and cancelling it ends the wait in the broker.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
 // storage.corrupt, attachment.unsupported.
@@ -2320,14 +2272,12 @@ func (c *QueueClient) Wait(ctx context.Context, route string, messageID uint64, 
 // QueueGetUniqueOptions are the options of GetUnique. Nil and the zero value mean the defaults.
 type QueueGetUniqueOptions struct {
 	// Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
-	// keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_history.
+	// keep_history has kept. The default is false.
 	Finished bool
 }
 
 // GetUnique returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
-// superseded. Without either, the state is unknown. It needs await access, which write access includes. It fails
-// with conn.unsupported if the broker lacks the capability job_steering.
+// superseded. Without either, the state is unknown. It needs await access, which write access includes.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
 // attachment.unsupported.
@@ -2365,8 +2315,7 @@ type QueueCancelUniqueOptions struct {
 }
 
 // CancelUnique cancels the waiting jobs with a unique key, and returns their number once that is durable. Dead
-// letters stay, and so does a running job without force. It fails with conn.unsupported if the broker lacks the
-// capability job_steering.
+// letters stay, and so does a running job without force.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2403,8 +2352,7 @@ type QueueCancelGroupOptions struct {
 }
 
 // CancelGroup cancels the waiting jobs of a group, and returns their number once that is durable. Dead letters
-// stay, and so do running jobs without force. It fails with conn.unsupported if the broker lacks the capability
-// job_steering.
+// stay, and so do running jobs without force.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2440,13 +2388,12 @@ type QueueRescheduleOptions struct {
 	// The default is unset.
 	RunAt time.Time
 	// If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at. The default
-	// is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_scope.
+	// is false.
 	EndWait bool
 }
 
 // Reschedule replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without
-// options the job is due now. It keeps its attempts, and still waits for its group and the queue's limits. It fails
-// with conn.unsupported if the broker lacks the capability job_steering.
+// options the job is due now. It keeps its attempts, and still waits for its group and the queue's limits.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.message_not_waiting, queue.backend_error.
@@ -2477,7 +2424,7 @@ type QueueSetPriorityOptions struct {
 }
 
 // SetPriority changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a
-// group. It fails with conn.unsupported if the broker lacks the capability job_steering.
+// group.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.message_not_waiting, queue.backend_error.
@@ -2503,7 +2450,7 @@ type QueueDeadLetterOptions struct {
 }
 
 // DeadLetter makes a waiting job a dead letter, and returns once that is durable. Unlike a cancelled job, it can be
-// retried later. It fails with conn.unsupported if the broker lacks the capability job_steering.
+// retried later.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.message_not_waiting, queue.backend_error.
@@ -2531,7 +2478,6 @@ type QueueRetryNowOptions struct {
 
 // RetryNow makes every job that waits out a backoff or snooze due now, and returns their number once that is
 // durable. Jobs that wait for the time of their send or of a reschedule stay as they are, and so do dead letters.
-// It fails with conn.unsupported if the broker lacks the capability job_steering.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2566,7 +2512,7 @@ type QueuePauseOptions struct {
 
 // Pause stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the
 // pause lasts until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It
-// needs the grant #*. It fails with conn.unsupported if the broker lacks the capability job_steering.
+// needs the grant #*.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2595,8 +2541,7 @@ type QueueResumeOptions struct {
 }
 
 // Resume ends the pause of a queue or of one group, including a handler's, and returns once that is durable.
-// Resuming a queue leaves its paused groups paused. It needs the grant #*. It fails with conn.unsupported if the
-// broker lacks the capability job_steering.
+// Resuming a queue leaves its paused groups paused. It needs the grant #*.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2616,8 +2561,7 @@ func (c *QueueClient) Resume(ctx context.Context, route string, o *QueueResumeOp
 type QueueStoppedGroupsOptions struct {
 }
 
-// StoppedGroups returns the groups that are paused or that a dead letter holds, as many as fit one reply. It fails
-// with conn.unsupported if the broker lacks the capability job_steering.
+// StoppedGroups returns the groups that are paused or that a dead letter holds, as many as fit one reply.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
 //
@@ -2638,8 +2582,7 @@ type QueueSetStepOptions struct {
 }
 
 // SetStep gives a step of a job its value, and returns once that is durable. A job that waits for the step
-// continues, and one that waits later finds the value. The first value stays, so it is safe to call again. It fails
-// with conn.unsupported if the broker lacks the capability flows.
+// continues, and one that waits later finds the value. The first value stays, so it is safe to call again.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
@@ -2651,8 +2594,7 @@ type QueueSetStepOptions struct {
 //
 // name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
 //
-// value: The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max)
-// with a broker that lacks the capability job_history.
+// value: The value. It may be empty. The limit is queue_value_bytes_max.
 func (c *QueueClient) SetStep(ctx context.Context, route string, messageID uint64, name string, value []byte, o *QueueSetStepOptions) (v QueueStepValue, err error) {
 	e := encoder{op: &sdk.QueueSetStepOperation, route: route}
 	var request wire.QueueSetStepRequest
@@ -2671,26 +2613,77 @@ func (c *QueueClient) SetStep(ctx context.Context, route string, messageID uint6
 	return _decodeQueueStepValue(r), nil
 }
 
+// QueueAwaitStepOptions are the options of AwaitStep. Nil and the zero value mean the defaults.
+type QueueAwaitStepOptions struct {
+	// How long from now the step times out. Only the first timeout of a step counts. It is a whole number of
+	// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default is
+	// unset.
+	Timeout *time.Duration
+	// Other steps of the job. This step is done when one of them is not open, and its value is that step's name. It
+	// holds at most 256 items (queue_any_steps_max). The default is empty.
+	Any []string
+	// If the job is suspended, it gets back its used attempts, and its backoff starts again. The default is false.
+	ResetAttempts bool
+}
+
+// AwaitStep returns a step of a received job if that is done or has timed out. Otherwise the state is suspended:
+// the reservation has ended without using an attempt, and the job is redelivered when the step is done. Leave a
+// suspended job's message without an outcome. A worker's handler uses flow instead.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
+//
+// route: The job's queue.
+//
+// messageID: The ID of the job.
+//
+// token: The reservation token of the job's message.
+//
+// name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
+func (c *QueueClient) AwaitStep(ctx context.Context, route string, messageID uint64, token uint64, name string, o *QueueAwaitStepOptions) (v QueueAwaitedStep, err error) {
+	o = cmp.Or(o, &QueueAwaitStepOptions{})
+	e := encoder{op: &sdk.QueueAwaitStepOperation, route: route}
+	var request wire.QueueAwaitStepRequest
+	request.Route = route
+	request.MessageID = messageID
+	request.Token = token
+	request.Name = name
+	if o.Timeout != nil {
+		request.Timeout, request.HasTimeout = encodeDuration[uint64](&e, "timeout", *o.Timeout, 1), true
+	}
+	if len(o.Any) > 0 {
+		request.Any, request.HasAny = o.Any, true
+	}
+	if o.ResetAttempts {
+		request.ResetAttempts, request.HasResetAttempts = o.ResetAttempts, true
+	}
+	var r wire.QueueAwaitStepReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	if err := c.engine.fetchValue(ctx, e.route, valueFields{&r.Value, &r.ValueFile, &r.HasValueFile}); err != nil {
+		return v, err
+	}
+	return _decodeQueueAwaitedStep(r), nil
+}
+
 // QueueStepsOptions are the options of Steps. Nil and the zero value mean the defaults.
 type QueueStepsOptions struct {
 	// Only the step with this name, if the job has it. The limit is 128 bytes (queue_step_name_bytes_max). The default
 	// is empty.
 	Name string
-	// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
-	// with conn.unsupported if the broker lacks the capability job_history.
+	// Also find a completed or cancelled job, if its queue has keep_history. The default is false.
 	Finished bool
-	// List the steps without their values, which may be large. The default is false. Setting it fails with
-	// conn.unsupported if the broker lacks the capability job_history.
+	// List the steps without their values, which may be large. The default is false.
 	OmitValues bool
 	// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
-	// stores. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-	// flow_scope.
+	// stores. The default is unset.
 	ScopeToken *uint64
 }
 
 // Steps yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
 // where the handler got it. Each page is read at another moment. It requests each page when the iteration reaches
-// it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability flows.
+// it, and stops at the first error.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
@@ -2737,15 +2730,13 @@ func (c *QueueClient) Steps(ctx context.Context, route string, messageID uint64,
 
 // QueueStepJobsOptions are the options of StepJobs. Nil and the zero value mean the defaults.
 type QueueStepJobsOptions struct {
-	// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
-	// with conn.unsupported if the broker lacks the capability job_history.
+	// Also find a completed or cancelled job, if its queue has keep_history. The default is false.
 	Finished bool
 }
 
 // StepJobs yields the jobs of a step with their states and results, in the order of sending. It fails if the job
 // has no such step. It needs await access to their queues, which write access includes. Each page is read at
-// another moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
-// conn.unsupported if the broker lacks the capability flows.
+// another moment. It requests each page when the iteration reaches it, and stops at the first error.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
@@ -2791,8 +2782,7 @@ type QueueSignalOptions struct {
 }
 
 // Signal sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in
-// the order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
-// conn.unsupported if the broker lacks the capability flow_scope.
+// the order of sending, and may precede it. Without a key, calling again sends a second signal.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
@@ -2803,8 +2793,7 @@ type QueueSignalOptions struct {
 //
 // name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
 //
-// value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-// (queue_result_bytes_max) with a broker that lacks the capability job_history.
+// value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max.
 func (c *QueueClient) Signal(ctx context.Context, route string, messageID uint64, name string, value []byte, o *QueueSignalOptions) (v QueueSignalReceipt, err error) {
 	o = cmp.Or(o, &QueueSignalOptions{})
 	e := encoder{op: &sdk.QueueSignalOperation, route: route}
@@ -2829,8 +2818,7 @@ type QueueRetryDeadOptions struct {
 
 // RetryDead requeues a dead letter at its place in its group, with all its attempts, and returns once that is
 // durable. If it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It
-// rejects a superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability
-// job_states.
+// rejects a superseded or replaced dead letter.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.message_not_dead, queue.retry_blocked, queue.backend_error.
@@ -2850,8 +2838,7 @@ func (c *QueueClient) RetryDead(ctx context.Context, route string, messageID uin
 type QueueDropDeadOptions struct {
 }
 
-// DropDead removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
-// conn.unsupported if the broker lacks the capability job_states.
+// DropDead removes a dead letter, and returns once that is durable. A group that it holds continues.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.message_not_dead, queue.backend_error.
@@ -2874,8 +2861,7 @@ type QueueLargestGroupsOptions struct {
 	Limit uint32
 }
 
-// LargestGroups returns the groups that have the most waiting jobs, the largest first. It fails with
-// conn.unsupported if the broker lacks the capability job_states.
+// LargestGroups returns the groups that have the most waiting jobs, the largest first.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
 //
@@ -2900,8 +2886,7 @@ type QueueFailuresOptions struct {
 }
 
 // Failures returns the first failure of a job and its latest four, the oldest first, each with its worker, causes
-// and stack trace. It needs consume access, because a trace can show what a sender must not see. It fails with
-// conn.unsupported if the broker lacks the capability job_history.
+// and stack trace. It needs consume access, because a trace can show what a sender must not see.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // storage.corrupt.
@@ -2931,8 +2916,7 @@ type QueueRerunOptions struct {
 
 // Rerun sends a completed or cancelled job again, and returns once that is durable. Its queue must have had
 // keep_history. The new job has its own ID, and the same body, headers, files, group, unique key, priority and
-// limit of attempts. Every step runs again. Without a key, calling again sends a second job. It fails with
-// conn.unsupported if the broker lacks the capability job_history.
+// limit of attempts. Every step runs again. Without a key, calling again sends a second job.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
@@ -2962,8 +2946,7 @@ type StreamDeleteOptions struct {
 }
 
 // Delete deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*.
-// An unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
-// conn.unsupported if the broker lacks the capability one_request.
+// An unknown stream counts as deleted. A stream that is created again continues at its old offset.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 // stream.session_already_active, stream.backend_error, storage.corrupt.
@@ -2984,8 +2967,7 @@ type LocateOptions struct {
 }
 
 // Locate returns the position after the last record of the streams that match a selector, or the position of a
-// time. A reader of the same selector can start there. It fails with conn.unsupported if the broker lacks the
-// capability one_request.
+// time. A reader of the same selector can start there.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
 //
@@ -3032,8 +3014,7 @@ type StreamCreateConsumerOptions struct {
 // once that is durable. Creating it again succeeds and changes nothing, unless its selector, filter or order
 // differ. For a rolling deploy, types may be a superset of the consumer's, which adds the new ones and needs send
 // access, or a subset, which changes nothing. It needs read access to the streams and consume access to the queue,
-// and send access too unless the consumer exists. It fails with conn.unsupported if the broker lacks the capability
-// stream_control.
+// and send access too unless the consumer exists.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 // stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
@@ -3092,7 +3073,7 @@ type StreamUpdateConsumerOptions struct {
 
 // UpdateConsumer replaces the selector, filter, order and window of a consumer. An option that is left out returns
 // to its default. The position and the existing jobs stay, so the new selector must count offsets in the same
-// stream, area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.
+// stream, area, realm or family.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 // stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
@@ -3137,7 +3118,7 @@ type StreamSeekConsumerOptions struct {
 
 // SeekConsumer moves a consumer to the first record, the end, a time or a position, and returns its new position.
 // Existing jobs stay, and records that are read again make new jobs. It needs read access to the streams and write
-// access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+// access to the queue.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 // stream.consumer_not_found, stream.invalid_setting, stream.backend_error, storage.corrupt.
@@ -3170,8 +3151,7 @@ type StreamDeleteConsumerOptions struct {
 }
 
 // DeleteConsumer deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It
-// needs write access to the queue. It fails with conn.unsupported if the broker lacks the capability
-// stream_control.
+// needs write access to the queue.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
 // stream.backend_error.
@@ -3194,7 +3174,7 @@ type StreamConsumerInfoOptions struct {
 }
 
 // ConsumerInfo returns the definition, position and lag of a consumer, and why it has stopped reading. It needs
-// read access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+// read access to the queue.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 // stream.consumer_not_found, stream.invalid_setting, storage.corrupt.
@@ -3222,8 +3202,7 @@ type StreamSetRetentionOptions struct {
 
 // SetRetention sets how long and how much a stream keeps, and returns the limits that apply once that is durable.
 // Older records are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A
-// limit above that rule is rejected. It needs the grant #*. It fails with conn.unsupported if the broker lacks the
-// capability stream_control.
+// limit above that rule is rejected. It needs the grant #*.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
 // stream.backend_error, storage.corrupt.
@@ -3277,7 +3256,7 @@ type StreamWatchConsumerOptions struct {
 // stream.consumer_not_found once the consumer is deleted. If the broker's data was replaced since the receipt, as
 // by a restore, it creates the consumer again and returns at once. Consuming a stream does this automatically. It
 // needs the same access as creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in
-// the broker. It fails with conn.unsupported if the broker lacks the capability consumer_watch.
+// the broker.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 // stream.consumer_not_found, stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload,
@@ -3404,36 +3383,31 @@ type DefineOptions struct {
 	// default is false.
 	Single bool
 	// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
-	// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// selects it.
 	MaxAttempts uint32
 	// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
 	// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is unset,
-	// and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// and zero selects it.
 	ExpiresAfter time.Duration
 	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-	// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-	// the capability job_control.
+	// -100 to 100 (queue_priority_max). The default is 0.
 	Priority int32
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_control.
+	// (queue_group_bytes_max). The default is empty.
 	Group string
 	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-	// 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-	// lacks the capability job_control.
+	// 128 bytes (queue_unique_bytes_max). The default is empty.
 	Unique string
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-	// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-	// capability job_control.
+	// needs write access. The default is false.
 	Replace bool
 	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
 	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	// is unset.
 	KeepFinished *time.Duration
 	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
 	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_endings.
+	// unset, and zero selects it.
 	DefaultKeepFinished time.Duration
 }
 
@@ -3441,8 +3415,7 @@ type DefineOptions struct {
 // in that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
 // fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
 // subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options of
-// a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is unfinished. It
-// fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+// a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is unfinished.
 //
 // The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
 // schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
@@ -3510,7 +3483,6 @@ type DescribeOptions struct {
 
 // Describe yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs
 // read access to schedule://**. It requests each page when the iteration reaches it, and stops at the first error.
-// It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
 //
 // The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
 func (c *ScheduleClient) Describe(ctx context.Context, o *DescribeOptions) iter.Seq2[ScheduleInfo, error] {

@@ -317,7 +317,6 @@ const (
 	OpQueueKeep            = "queue.keep"             // Store or renew the reservation of a running handler.
 	OpQueueSettle          = "queue.settle"           // Complete, retry, reject, snooze or release messages.
 	OpQueueProgress        = "queue.progress"         // Report how far a reserved job has come.
-	OpQueueAwaitStep       = "queue.await_step"       // Return a step that is done, or suspend the job until it is.
 	OpQueueOutbox          = "queue.outbox"           // Put a message into an outbox, or wait for its level.
 	OpQueueSubscribe       = "queue.subscribe"        // Subscribe to queue notifications.
 	OpStreamAppend         = "stream.append"          // Store records in one commit.
@@ -352,6 +351,7 @@ const (
 	OpQueueResume          = "queue.resume"           // End the pause of a queue or of one of its groups.
 	OpQueueStoppedGroups   = "queue.stopped_groups"   // List the groups that are paused, or that a dead letter holds.
 	OpQueueSetStep         = "queue.set_step"         // Give a step of a job its value, unless it has one.
+	OpQueueAwaitStep       = "queue.await_step"       // Return a step that is done, or else end the reservation and suspend the job until it is.
 	OpQueueSteps           = "queue.steps"            // Read one page of a job's steps.
 	OpQueueStepJobs        = "queue.step_jobs"        // Read one page of the jobs of a step.
 	OpQueueSignal          = "queue.signal"           // Give a value to a job's next wait with a name.

@@ -141,7 +141,7 @@ const (
 	MessageFlowResultsTooEarly = "has no final results before its wait. Wait for it first"
 	MessageFlowOtherKind       = "has the name of another kind of call, as when a step and a wait share one. Give this call another name"
 	MessageFlowNotAbandoned    = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
-	MessageFlowOpenedTwice     = "a handler opens one flow, and makes no call of the message's step, wait, sleep or as_parent once it has. Put all steps into that flow"
+	MessageFlowOpenedTwice     = "a handler opens one flow. Put all steps into that flow"
 	MessageFlowStoredFailure   = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
 	MessageFlowFailureHeld     = "still runs, and the failure of another step waits for it. Give it a timeout"
 	MessageFlowStillRunning    = "Its function did not return when it was cancelled, so its effect may yet happen"

@@ -809,6 +809,12 @@ var QueueAwaitStepOperation = Operation{
 	Name:   "queue.await_step",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapFlows
+		if m.(*wire.QueueAwaitStepRequest).HasAny {
+			needs |= wire.CapFlowScope
+		}
+		if m.(*wire.QueueAwaitStepRequest).HasResetAttempts {
+			needs |= wire.CapFlowScope
+		}
 		return needs
 	},
 	Type: wire.TypeQueueAwaitStep,

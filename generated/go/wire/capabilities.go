@@ -89,6 +89,9 @@ const (
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
 const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch | CapKVUpdates | CapNoEcho | CapJobSteering | CapFlows | CapOrderlyClose | CapFlowScope | CapJobStates | CapJobHistory
 
+// RequiredCapabilities are the bits without which no SDK connects.
+const RequiredCapabilities Capabilities = 0x7ffffff0001
+
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
 	return c&other == other

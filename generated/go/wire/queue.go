@@ -10662,7 +10662,7 @@ type QueueAwaitStepRequest struct {
 	Route string
 	// The ID of the job.
 	MessageID uint64
-	// The reservation.
+	// The reservation token of the job's message.
 	Token uint64
 	// The name of the step. It is not empty; at most queue_step_name_bytes_max bytes.
 	Name string

@@ -4073,7 +4073,7 @@ var layoutQueueAwaitStepRequest = codec.Layout{
 			Name:  "token",
 			Field: &fieldQueueAwaitStepRequest_Token,
 			Type:  codec.TypeU64,
-			Doc:   "The reservation.",
+			Doc:   "The reservation token of the job's message.",
 		},
 		{
 			Name:     "name",

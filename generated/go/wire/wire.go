@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0xa48e3d2ef520a50b
+	SpecFingerprint uint64 = 0x277bce285d8a9302
 	HelloVersion           = 1
 )
 

@@ -40,6 +40,7 @@ fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result
         "queue.resume" => Box::pin(method_queue_resume(client, v)),
         "queue.stopped_groups" => Box::pin(method_queue_stopped_groups(client, v)),
         "queue.set_step" => Box::pin(method_queue_set_step(client, v)),
+        "queue.await_step" => Box::pin(method_queue_await_step(client, v)),
         "queue.steps" => Box::pin(method_queue_steps(client, v)),
         "queue.step_jobs" => Box::pin(method_queue_step_jobs(client, v)),
         "queue.signal" => Box::pin(method_queue_signal(client, v)),
@@ -298,6 +299,14 @@ async fn method_queue_stopped_groups(client: &crate::Client, v: &NamedValue) -> 
 async fn method_queue_set_step(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueSetStepOptions::default();
     client.queue().set_step(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, v.field("name")?.parse::<String>()?, v.field("value")?.parse::<String>()?.into_bytes(), out).await.map(show_queue_step_value)
+}
+
+async fn method_queue_await_step(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueAwaitStepOptions::default();
+    let out = match v.get("timeout") { Some(x) => out.timeout(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("any") { Some(x) => out.any(crate::core::method::encode_items(x.items()?, |one| Ok(one.parse::<String>()?))?), None => out };
+    let out = match v.get("reset_attempts") { Some(x) => out.reset_attempts(x.parse::<bool>()?), None => out };
+    client.queue().await_step(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, v.field("token")?.parse::<u64>()?, v.field("name")?.parse::<String>()?, out).await.map(show_queue_awaited_step)
 }
 
 async fn method_queue_steps(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
@@ -780,6 +789,21 @@ fn show_queue_step_value(r: crate::QueueStepValue) -> NamedValue {
         ("value", NamedValue::text(String::from_utf8_lossy(&r.value))),
         ("duplicate", NamedValue::text(r.duplicate)),
         ("timed_out", NamedValue::text(r.timed_out)),
+    ])
+}
+
+fn show_queue_await_state(r: crate::QueueAwaitState) -> NamedValue {
+    NamedValue::text(match r {
+        crate::QueueAwaitState::Done => "done",
+        crate::QueueAwaitState::TimedOut => "timed_out",
+        crate::QueueAwaitState::Suspended => "suspended",
+    })
+}
+
+fn show_queue_awaited_step(r: crate::QueueAwaitedStep) -> NamedValue {
+    NamedValue::record([
+        ("state", show_queue_await_state(r.state)),
+        ("value", NamedValue::text(String::from_utf8_lossy(&r.value))),
     ])
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.6.0";
-pub const SPEC_FINGERPRINT: u64 = 0xa48e3d2ef520a50b;
+pub const SPEC_FINGERPRINT: u64 = 0x277bce285d8a9302;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -104,7 +104,7 @@ pub const FLOW_WAITED_TWICE_MESSAGE: &str = "waits again for children that it ha
 pub const FLOW_RESULTS_TOO_EARLY_MESSAGE: &str = "has no final results before its wait. Wait for it first";
 pub const FLOW_OTHER_KIND_MESSAGE: &str = "has the name of another kind of call, as when a step and a wait share one. Give this call another name";
 pub const FLOW_NOT_ABANDONED_MESSAGE: &str = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it";
-pub const FLOW_OPENED_TWICE_MESSAGE: &str = "a handler opens one flow, and makes no call of the message's step, wait, sleep or as_parent once it has. Put all steps into that flow";
+pub const FLOW_OPENED_TWICE_MESSAGE: &str = "a handler opens one flow. Put all steps into that flow";
 pub const FLOW_STORED_FAILURE_MESSAGE: &str = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace";
 pub const FLOW_FAILURE_HELD_MESSAGE: &str = "still runs, and the failure of another step waits for it. Give it a timeout";
 pub const FLOW_STILL_RUNNING_MESSAGE: &str = "Its function did not return when it was cancelled, so its effect may yet happen";

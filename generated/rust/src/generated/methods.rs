@@ -105,8 +105,7 @@ pub struct QueueEntry {
     /// The message. The limit is the client's body_max (sdk_body_max by default).
     pub body: Vec<u8>,
     /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-    /// (queue_delay_secs_max). The default is 0.
+    /// The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
     pub delay: std::time::Duration,
     /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
     /// is empty.
@@ -115,37 +114,31 @@ pub struct QueueEntry {
     /// The minimum is 1. The default is unset, and zero selects it.
     pub max_attempts: u32,
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
-    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-    /// unset, and zero selects it.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is unset, and zero selects it.
     pub expires_after: std::time::Duration,
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     pub priority: i32,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     pub group: String,
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     pub unique: String,
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     pub replace: bool,
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     pub keep_finished: Option<std::time::Duration>,
     /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// The default is unset.
     pub run_at: Option<std::time::SystemTime>,
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     pub default_keep_finished: std::time::Duration,
 }
 
@@ -157,8 +150,7 @@ impl QueueEntry {
     }
 
     /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-    /// (queue_delay_secs_max). The default is 0.
+    /// The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
     #[must_use]
     pub fn delay(mut self, delay: std::time::Duration) -> Self {
         self.delay = delay;
@@ -182,9 +174,8 @@ impl QueueEntry {
     }
 
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
-    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-    /// unset, and zero selects it.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is unset, and zero selects it.
     #[must_use]
     pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
         self.expires_after = expires_after;
@@ -192,8 +183,7 @@ impl QueueEntry {
     }
 
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = priority;
@@ -201,8 +191,7 @@ impl QueueEntry {
     }
 
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     #[must_use]
     pub fn group(mut self, group: impl Into<String>) -> Self {
         self.group = group.into();
@@ -210,8 +199,7 @@ impl QueueEntry {
     }
 
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     #[must_use]
     pub fn unique(mut self, unique: impl Into<String>) -> Self {
         self.unique = unique.into();
@@ -219,8 +207,7 @@ impl QueueEntry {
     }
 
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     #[must_use]
     pub fn replace(mut self, replace: bool) -> Self {
         self.replace = replace;
@@ -229,7 +216,7 @@ impl QueueEntry {
 
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);
@@ -237,7 +224,7 @@ impl QueueEntry {
     }
 
     /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// The default is unset.
     #[must_use]
     pub fn run_at(mut self, run_at: std::time::SystemTime) -> Self {
         self.run_at = Some(run_at);
@@ -246,8 +233,7 @@ impl QueueEntry {
 
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     #[must_use]
     pub fn default_keep_finished(mut self, default_keep_finished: std::time::Duration) -> Self {
         self.default_keep_finished = default_keep_finished;
@@ -388,19 +374,14 @@ pub struct QueueMessageInfo {
     /// The limit is 65535 bytes (record_value_max). The default is empty.
     pub body: Vec<u8>,
     /// Whether it counts as delayed because it waits for its group, its unique key or a step. The default is false.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
     pub blocked: bool,
-    /// Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
     pub group: String,
-    /// Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty.
     pub unique: String,
-    /// Its priority, unless that is 0. The default is unset. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_steering.
+    /// Its priority, unless that is 0. The default is unset.
     pub priority: Option<i32>,
-    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false.
     pub superseded: bool,
 }
 
@@ -427,39 +408,34 @@ impl QueueMessageInfo {
     }
 
     /// Whether it counts as delayed because it waits for its group, its unique key or a step. The default is false.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
     #[must_use]
     pub fn blocked(mut self, blocked: bool) -> Self {
         self.blocked = blocked;
         self
     }
 
-    /// Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
     #[must_use]
     pub fn group(mut self, group: impl Into<String>) -> Self {
         self.group = group.into();
         self
     }
 
-    /// Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty.
     #[must_use]
     pub fn unique(mut self, unique: impl Into<String>) -> Self {
         self.unique = unique.into();
         self
     }
 
-    /// Its priority, unless that is 0. The default is unset. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_steering.
+    /// Its priority, unless that is 0. The default is unset.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = Some(priority);
         self
     }
 
-    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false.
     #[must_use]
     pub fn superseded(mut self, superseded: bool) -> Self {
         self.superseded = superseded;
@@ -980,8 +956,7 @@ pub struct QueueJobRecord {
     /// What the handler of a running job has last reported, or empty. The limit is 256 bytes
     /// (queue_progress_bytes_max).
     pub progress: String,
-    /// The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes
-    /// (queue_result_bytes_max) with a broker that lacks the capability job_history.
+    /// The result that its handler has set, or empty. The limit is queue_value_bytes_max.
     pub result: Vec<u8>,
     /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
     pub result_dropped: bool,
@@ -995,29 +970,22 @@ pub struct QueueJobRecord {
     /// When it was completed or cancelled, or became a dead letter. It is truncated to milliseconds. The default is
     /// unset.
     pub finished_at: Option<std::time::SystemTime>,
-    /// The step that it is a child of, if any. The default is unset. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability flows.
+    /// The step that it is a child of, if any. The default is unset.
     pub parent: Option<QueueParent>,
-    /// How many ancestors it has, if any. The default is unset. Setting it fails with conn.unsupported if the broker
-    /// lacks the capability flows.
+    /// How many ancestors it has, if any. The default is unset.
     pub depth: Option<u32>,
     /// The step that it waits for, or waited for when it became a dead letter. The limit is 128 bytes
-    /// (queue_step_name_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability flows.
+    /// (queue_step_name_bytes_max). The default is empty.
     pub awaited_step: String,
     /// Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most
-    /// 32 items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-    /// lacks the capability job_states.
+    /// 32 items (queue_wait_causes_max). The default is empty.
     pub waits: Vec<QueueJobWait>,
-    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false.
     pub superseded: bool,
-    /// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting
-    /// it fails with conn.unsupported if the broker lacks the capability job_history.
+    /// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false.
     pub history_kept: bool,
     /// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its
-    /// body. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_history.
+    /// body. The default is false.
     pub history_dropped: bool,
 }
 
@@ -1058,16 +1026,14 @@ impl QueueJobRecord {
         self
     }
 
-    /// The step that it is a child of, if any. The default is unset. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability flows.
+    /// The step that it is a child of, if any. The default is unset.
     #[must_use]
     pub fn parent(mut self, parent: QueueParent) -> Self {
         self.parent = Some(parent);
         self
     }
 
-    /// How many ancestors it has, if any. The default is unset. Setting it fails with conn.unsupported if the broker
-    /// lacks the capability flows.
+    /// How many ancestors it has, if any. The default is unset.
     #[must_use]
     pub fn depth(mut self, depth: u32) -> Self {
         self.depth = Some(depth);
@@ -1075,8 +1041,7 @@ impl QueueJobRecord {
     }
 
     /// The step that it waits for, or waited for when it became a dead letter. The limit is 128 bytes
-    /// (queue_step_name_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability flows.
+    /// (queue_step_name_bytes_max). The default is empty.
     #[must_use]
     pub fn awaited_step(mut self, awaited_step: impl Into<String>) -> Self {
         self.awaited_step = awaited_step.into();
@@ -1084,24 +1049,21 @@ impl QueueJobRecord {
     }
 
     /// Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most
-    /// 32 items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-    /// lacks the capability job_states.
+    /// 32 items (queue_wait_causes_max). The default is empty.
     #[must_use]
     pub fn waits(mut self, waits: impl IntoIterator<Item = QueueJobWait>) -> Self {
         self.waits = Vec::from_iter(waits);
         self
     }
 
-    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false.
     #[must_use]
     pub fn superseded(mut self, superseded: bool) -> Self {
         self.superseded = superseded;
         self
     }
 
-    /// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting
-    /// it fails with conn.unsupported if the broker lacks the capability job_history.
+    /// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false.
     #[must_use]
     pub fn history_kept(mut self, history_kept: bool) -> Self {
         self.history_kept = history_kept;
@@ -1109,8 +1071,7 @@ impl QueueJobRecord {
     }
 
     /// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its
-    /// body. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_history.
+    /// body. The default is false.
     #[must_use]
     pub fn history_dropped(mut self, history_dropped: bool) -> Self {
         self.history_dropped = history_dropped;
@@ -1229,6 +1190,53 @@ pub(crate) fn decode_queue_step_value(r: super::queue::QueueSetStepReply) -> Que
     }
 }
 
+/// The result of waiting for a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum QueueAwaitState {
+    /// The step has a value or its jobs have ended, and the handler continues.
+    Done,
+    /// The step's deadline has passed, and the handler continues.
+    TimedOut,
+    /// The reservation has ended, and the handler must stop without an outcome.
+    Suspended,
+}
+
+impl std::fmt::Display for QueueAwaitState {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(match self {
+            Self::Done => "done",
+            Self::TimedOut => "timed_out",
+            Self::Suspended => "suspended",
+        })
+    }
+}
+
+fn decode_queue_await_state(v: super::queue::QueueAwaitState) -> QueueAwaitState {
+    match v {
+        super::queue::QueueAwaitState::Done => QueueAwaitState::Done,
+        super::queue::QueueAwaitState::TimedOut => QueueAwaitState::TimedOut,
+        super::queue::QueueAwaitState::Suspended => QueueAwaitState::Suspended,
+    }
+}
+
+/// The result of queue.await_step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueAwaitedStep {
+    /// Whether the handler continues.
+    pub state: QueueAwaitState,
+    /// The step's value, or empty.
+    pub value: Vec<u8>,
+}
+
+pub(crate) fn decode_queue_awaited_step(r: super::queue::QueueAwaitStepReply) -> QueueAwaitedStep {
+    QueueAwaitedStep {
+        state: self::decode_queue_await_state(r.state),
+        value: r.value,
+    }
+}
+
 /// Whether a job that waits for a step can continue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -1319,25 +1327,20 @@ pub struct QueueStep {
     pub failed: u32,
     /// When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset.
     pub deadline: Option<std::time::SystemTime>,
-    /// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-    /// (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
+    /// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max. The default is empty.
     pub value: Vec<u8>,
-    /// Whether it is done, and no signal or retry can change it. The default is false. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability flow_scope.
+    /// Whether it is done, and no signal or retry can change it. The default is false.
     pub closed: bool,
-    /// Why its function failed, if the handler has acted on that. The default is unset. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability flow_scope.
+    /// Why its function failed, if the handler has acted on that. The default is unset.
     pub failure: Option<QueueStepFailure>,
     /// The steps of which it waits for one, until it has the winner's name as its value. It holds at most 256 items
-    /// (queue_any_steps_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability flow_scope.
+    /// (queue_any_steps_max). The default is empty.
     pub any: Vec<String>,
     /// When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
-    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    /// The default is unset.
     pub created_at: Option<std::time::SystemTime>,
     /// When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
-    /// milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_history.
+    /// milliseconds. The default is unset.
     pub done_at: Option<std::time::SystemTime>,
 }
 
@@ -1355,24 +1358,21 @@ impl QueueStep {
         self
     }
 
-    /// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-    /// (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
+    /// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max. The default is empty.
     #[must_use]
     pub fn value(mut self, value: impl Into<Vec<u8>>) -> Self {
         self.value = value.into();
         self
     }
 
-    /// Whether it is done, and no signal or retry can change it. The default is false. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability flow_scope.
+    /// Whether it is done, and no signal or retry can change it. The default is false.
     #[must_use]
     pub fn closed(mut self, closed: bool) -> Self {
         self.closed = closed;
         self
     }
 
-    /// Why its function failed, if the handler has acted on that. The default is unset. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability flow_scope.
+    /// Why its function failed, if the handler has acted on that. The default is unset.
     #[must_use]
     pub fn failure(mut self, failure: QueueStepFailure) -> Self {
         self.failure = Some(failure);
@@ -1380,8 +1380,7 @@ impl QueueStep {
     }
 
     /// The steps of which it waits for one, until it has the winner's name as its value. It holds at most 256 items
-    /// (queue_any_steps_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability flow_scope.
+    /// (queue_any_steps_max). The default is empty.
     #[must_use]
     pub fn any(mut self, any: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.any = any.into_iter().map(Into::into).collect::<Vec<String>>();
@@ -1389,7 +1388,7 @@ impl QueueStep {
     }
 
     /// When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
-    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    /// The default is unset.
     #[must_use]
     pub fn created_at(mut self, created_at: std::time::SystemTime) -> Self {
         self.created_at = Some(created_at);
@@ -1397,8 +1396,7 @@ impl QueueStep {
     }
 
     /// When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
-    /// milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_history.
+    /// milliseconds. The default is unset.
     #[must_use]
     pub fn done_at(mut self, done_at: std::time::SystemTime) -> Self {
         self.done_at = Some(done_at);
@@ -1437,8 +1435,7 @@ pub struct QueueStepJob {
     /// What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the
     /// step's finished job and left no record.
     pub state: QueueJobState,
-    /// The result that it was completed with, or empty. The limit is queue_value_bytes_max, or 16384 bytes
-    /// (queue_result_bytes_max) with a broker that lacks the capability job_history.
+    /// The result that it was completed with, or empty. The limit is queue_value_bytes_max.
     pub result: Vec<u8>,
     /// Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes
     /// (queue_reason_bytes_max).
@@ -1878,37 +1875,31 @@ pub struct ScheduleInfo {
     /// The policy after downtime, if there is a queue. The default is unset.
     pub missed: Option<ScheduleMissedPolicy>,
     /// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
-    /// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// selects it.
     pub max_attempts: u32,
     /// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
     /// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// unset, and zero selects it.
     pub expires_after: std::time::Duration,
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     pub priority: i32,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     pub group: String,
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     pub unique: String,
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     pub replace: bool,
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     pub keep_finished: Option<std::time::Duration>,
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     pub default_keep_finished: std::time::Duration,
 }
 
@@ -1934,7 +1925,7 @@ impl ScheduleInfo {
     }
 
     /// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
-    /// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// selects it.
     #[must_use]
     pub fn max_attempts(mut self, max_attempts: u32) -> Self {
         self.max_attempts = max_attempts;
@@ -1943,8 +1934,7 @@ impl ScheduleInfo {
 
     /// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
     /// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// unset, and zero selects it.
     #[must_use]
     pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
         self.expires_after = expires_after;
@@ -1952,8 +1942,7 @@ impl ScheduleInfo {
     }
 
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = priority;
@@ -1961,8 +1950,7 @@ impl ScheduleInfo {
     }
 
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     #[must_use]
     pub fn group(mut self, group: impl Into<String>) -> Self {
         self.group = group.into();
@@ -1970,8 +1958,7 @@ impl ScheduleInfo {
     }
 
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     #[must_use]
     pub fn unique(mut self, unique: impl Into<String>) -> Self {
         self.unique = unique.into();
@@ -1979,8 +1966,7 @@ impl ScheduleInfo {
     }
 
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     #[must_use]
     pub fn replace(mut self, replace: bool) -> Self {
         self.replace = replace;
@@ -1989,7 +1975,7 @@ impl ScheduleInfo {
 
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);
@@ -1998,8 +1984,7 @@ impl ScheduleInfo {
 
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     #[must_use]
     pub fn default_keep_finished(mut self, default_keep_finished: std::time::Duration) -> Self {
         self.default_keep_finished = default_keep_finished;
@@ -2086,8 +2071,7 @@ impl KvIncrementOptions {
 impl crate::KvClient {
     /// Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in
     /// decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing. Its
-    /// time limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
-    /// broker lacks the capability kv_control.
+    /// time limit grows by wait, and cancelling it ends the wait in the broker.
     ///
     /// route: The keyspace.
     ///
@@ -2142,8 +2126,7 @@ pub struct SendOptions {
 
 impl SendOptions {
     /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-    /// (queue_delay_secs_max). The default is 0.
+    /// The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
     #[must_use]
     pub fn delay(mut self, delay: std::time::Duration) -> Self {
         self.delay = delay;
@@ -2151,7 +2134,7 @@ impl SendOptions {
     }
 
     /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
-    /// is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// is empty.
     #[must_use]
     pub fn headers(mut self, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>) -> Self {
         self.headers = crate::core::method::map_of(headers);
@@ -2159,8 +2142,7 @@ impl SendOptions {
     }
 
     /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
-    /// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability jobs.
+    /// The minimum is 1. The default is unset, and zero selects it.
     #[must_use]
     pub fn max_attempts(mut self, max_attempts: u32) -> Self {
         self.max_attempts = max_attempts;
@@ -2168,9 +2150,8 @@ impl SendOptions {
     }
 
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
-    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is unset, and zero selects it.
     #[must_use]
     pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
         self.expires_after = expires_after;
@@ -2178,8 +2159,7 @@ impl SendOptions {
     }
 
     /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
-    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability jobs.
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
     #[must_use]
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.key = key.into();
@@ -2187,8 +2167,7 @@ impl SendOptions {
     }
 
     /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
-    /// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
-    /// lacks the capability jobs.
+    /// the latest. A skipped number is rejected. The default is 0.
     #[must_use]
     pub fn sequence(mut self, sequence: u64) -> Self {
         self.sequence = sequence;
@@ -2196,8 +2175,7 @@ impl SendOptions {
     }
 
     /// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
-    /// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// levels.
+    /// sync succeeds. The default is false.
     #[must_use]
     pub fn buffered(mut self, buffered: bool) -> Self {
         self.buffered = buffered;
@@ -2206,7 +2184,7 @@ impl SendOptions {
 
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
     /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    /// unset, and zero selects it.
     #[must_use]
     pub fn key_lifetime(mut self, key_lifetime: std::time::Duration) -> Self {
         self.key_lifetime = key_lifetime;
@@ -2214,8 +2192,7 @@ impl SendOptions {
     }
 
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = priority;
@@ -2223,8 +2200,7 @@ impl SendOptions {
     }
 
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     #[must_use]
     pub fn group(mut self, group: impl Into<String>) -> Self {
         self.group = group.into();
@@ -2232,8 +2208,7 @@ impl SendOptions {
     }
 
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     #[must_use]
     pub fn unique(mut self, unique: impl Into<String>) -> Self {
         self.unique = unique.into();
@@ -2241,8 +2216,7 @@ impl SendOptions {
     }
 
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     #[must_use]
     pub fn replace(mut self, replace: bool) -> Self {
         self.replace = replace;
@@ -2251,7 +2225,7 @@ impl SendOptions {
 
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);
@@ -2259,7 +2233,7 @@ impl SendOptions {
     }
 
     /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// The default is unset.
     #[must_use]
     pub fn run_at(mut self, run_at: std::time::SystemTime) -> Self {
         self.run_at = Some(run_at);
@@ -2268,8 +2242,7 @@ impl SendOptions {
 
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     #[must_use]
     pub fn default_keep_finished(mut self, default_keep_finished: std::time::Duration) -> Self {
         self.default_keep_finished = default_keep_finished;
@@ -2278,7 +2251,6 @@ impl SendOptions {
 
     /// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
     /// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability flows.
     #[must_use]
     pub fn parent(mut self, parent: QueueParent) -> Self {
         self.parent = Some(parent);
@@ -2286,7 +2258,7 @@ impl SendOptions {
     }
 
     /// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-    /// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+    /// is false.
     #[must_use]
     pub fn allow_failure(mut self, allow_failure: bool) -> Self {
         self.allow_failure = allow_failure;
@@ -2373,8 +2345,7 @@ pub struct QueueSubmitOptions {
 
 impl QueueSubmitOptions {
     /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-    /// (queue_delay_secs_max). The default is 0.
+    /// The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
     #[must_use]
     pub fn delay(mut self, delay: std::time::Duration) -> Self {
         self.delay = delay;
@@ -2382,7 +2353,7 @@ impl QueueSubmitOptions {
     }
 
     /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
-    /// is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// is empty.
     #[must_use]
     pub fn headers(mut self, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>) -> Self {
         self.headers = crate::core::method::map_of(headers);
@@ -2390,8 +2361,7 @@ impl QueueSubmitOptions {
     }
 
     /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
-    /// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability jobs.
+    /// The minimum is 1. The default is unset, and zero selects it.
     #[must_use]
     pub fn max_attempts(mut self, max_attempts: u32) -> Self {
         self.max_attempts = max_attempts;
@@ -2399,9 +2369,8 @@ impl QueueSubmitOptions {
     }
 
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
-    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is unset, and zero selects it.
     #[must_use]
     pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
         self.expires_after = expires_after;
@@ -2409,8 +2378,7 @@ impl QueueSubmitOptions {
     }
 
     /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
-    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability jobs.
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
     #[must_use]
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.key = key.into();
@@ -2418,8 +2386,7 @@ impl QueueSubmitOptions {
     }
 
     /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
-    /// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
-    /// lacks the capability jobs.
+    /// the latest. A skipped number is rejected. The default is 0.
     #[must_use]
     pub fn sequence(mut self, sequence: u64) -> Self {
         self.sequence = sequence;
@@ -2427,8 +2394,7 @@ impl QueueSubmitOptions {
     }
 
     /// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
-    /// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// levels.
+    /// sync succeeds. The default is false.
     #[must_use]
     pub fn buffered(mut self, buffered: bool) -> Self {
         self.buffered = buffered;
@@ -2437,7 +2403,7 @@ impl QueueSubmitOptions {
 
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
     /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    /// unset, and zero selects it.
     #[must_use]
     pub fn key_lifetime(mut self, key_lifetime: std::time::Duration) -> Self {
         self.key_lifetime = key_lifetime;
@@ -2445,8 +2411,7 @@ impl QueueSubmitOptions {
     }
 
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = priority;
@@ -2454,8 +2419,7 @@ impl QueueSubmitOptions {
     }
 
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     #[must_use]
     pub fn group(mut self, group: impl Into<String>) -> Self {
         self.group = group.into();
@@ -2463,8 +2427,7 @@ impl QueueSubmitOptions {
     }
 
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     #[must_use]
     pub fn unique(mut self, unique: impl Into<String>) -> Self {
         self.unique = unique.into();
@@ -2472,8 +2435,7 @@ impl QueueSubmitOptions {
     }
 
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     #[must_use]
     pub fn replace(mut self, replace: bool) -> Self {
         self.replace = replace;
@@ -2482,7 +2444,7 @@ impl QueueSubmitOptions {
 
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);
@@ -2490,7 +2452,7 @@ impl QueueSubmitOptions {
     }
 
     /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// The default is unset.
     #[must_use]
     pub fn run_at(mut self, run_at: std::time::SystemTime) -> Self {
         self.run_at = Some(run_at);
@@ -2499,8 +2461,7 @@ impl QueueSubmitOptions {
 
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     #[must_use]
     pub fn default_keep_finished(mut self, default_keep_finished: std::time::Duration) -> Self {
         self.default_keep_finished = default_keep_finished;
@@ -2509,7 +2470,6 @@ impl QueueSubmitOptions {
 
     /// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
     /// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability flows.
     #[must_use]
     pub fn parent(mut self, parent: QueueParent) -> Self {
         self.parent = Some(parent);
@@ -2517,7 +2477,7 @@ impl QueueSubmitOptions {
     }
 
     /// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-    /// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+    /// is false.
     #[must_use]
     pub fn allow_failure(mut self, allow_failure: bool) -> Self {
         self.allow_failure = allow_failure;
@@ -2534,8 +2494,7 @@ impl QueueSubmitOptions {
 
 impl crate::QueueClient {
     /// Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
-    /// used, an unfinished job has its unique key, or its parent's step exists. It fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// used, an unfinished job has its unique key, or its parent's step exists.
     ///
     /// route: The queue.
     ///
@@ -2607,8 +2566,7 @@ impl SendManyOptions {
     }
 
     /// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
-    /// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability levels.
+    /// until a sync succeeds. The default is false.
     #[must_use]
     pub fn buffered(mut self, buffered: bool) -> Self {
         self.buffered = buffered;
@@ -2617,7 +2575,7 @@ impl SendManyOptions {
 
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
     /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    /// unset, and zero selects it.
     #[must_use]
     pub fn key_lifetime(mut self, key_lifetime: std::time::Duration) -> Self {
         self.key_lifetime = key_lifetime;
@@ -2626,7 +2584,6 @@ impl SendManyOptions {
 
     /// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
     /// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability flows.
     #[must_use]
     pub fn parent(mut self, parent: QueueParent) -> Self {
         self.parent = Some(parent);
@@ -2634,7 +2591,7 @@ impl SendManyOptions {
     }
 
     /// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-    /// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+    /// is false.
     #[must_use]
     pub fn allow_failure(mut self, allow_failure: bool) -> Self {
         self.allow_failure = allow_failure;
@@ -2645,7 +2602,7 @@ impl SendManyOptions {
 impl crate::QueueClient {
     /// Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
     /// from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves its
-    /// ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability jobs.
+    /// ID unused; submit_many lists those.
     ///
     /// route: The queue.
     ///
@@ -2703,8 +2660,7 @@ impl QueueSubmitManyOptions {
     }
 
     /// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
-    /// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability levels.
+    /// until a sync succeeds. The default is false.
     #[must_use]
     pub fn buffered(mut self, buffered: bool) -> Self {
         self.buffered = buffered;
@@ -2713,7 +2669,7 @@ impl QueueSubmitManyOptions {
 
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
     /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    /// unset, and zero selects it.
     #[must_use]
     pub fn key_lifetime(mut self, key_lifetime: std::time::Duration) -> Self {
         self.key_lifetime = key_lifetime;
@@ -2722,7 +2678,6 @@ impl QueueSubmitManyOptions {
 
     /// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
     /// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability flows.
     #[must_use]
     pub fn parent(mut self, parent: QueueParent) -> Self {
         self.parent = Some(parent);
@@ -2730,7 +2685,7 @@ impl QueueSubmitManyOptions {
     }
 
     /// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-    /// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+    /// is false.
     #[must_use]
     pub fn allow_failure(mut self, allow_failure: bool) -> Self {
         self.allow_failure = allow_failure;
@@ -2739,8 +2694,7 @@ impl QueueSubmitManyOptions {
 }
 
 impl crate::QueueClient {
-    /// Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
-    /// conn.unsupported if the broker lacks the capability job_control.
+    /// Stores messages as send_many does, and also lists the entries whose unique key was taken.
     ///
     /// route: The queue.
     ///
@@ -2793,8 +2747,7 @@ impl PeekOptions {
         self
     }
 
-    /// Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
     #[must_use]
     pub fn group(mut self, group: impl Into<String>) -> Self {
         self.group = group.into();
@@ -2805,7 +2758,7 @@ impl PeekOptions {
 impl crate::QueueClient {
     /// Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
     /// moment. It needs write access. An unknown queue is empty. It requests each page when the iteration reaches it,
-    /// and stops at the first error. It fails with conn.unsupported if the broker lacks the capability jobs.
+    /// and stops at the first error.
     ///
     /// route: The queue.
     ///
@@ -2841,8 +2794,7 @@ pub struct QueueCancelOptions {
 
 impl QueueCancelOptions {
     /// Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
-    /// says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// says so. The default is false.
     #[must_use]
     pub fn force(mut self, force: bool) -> Self {
         self.force = force;
@@ -2851,7 +2803,7 @@ impl QueueCancelOptions {
 
     /// Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also
     /// applies to a job that is already cancelled, and without force to one whose worker's session has ended. The
-    /// default is false. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+    /// default is false.
     #[must_use]
     pub fn free_slot(mut self, free_slot: bool) -> Self {
         self.free_slot = free_slot;
@@ -2861,8 +2813,7 @@ impl QueueCancelOptions {
 
 impl crate::QueueClient {
     /// Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a reserved
-    /// message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
-    /// jobs.
+    /// message, is left as it is, and the call fails.
     ///
     /// route: The queue.
     ///
@@ -2894,8 +2845,7 @@ pub struct QueueReadBodyOptions {
 }
 
 impl QueueReadBodyOptions {
-    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
-    /// with conn.unsupported if the broker lacks the capability job_history.
+    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false.
     #[must_use]
     pub fn finished(mut self, finished: bool) -> Self {
         self.finished = finished;
@@ -2904,8 +2854,7 @@ impl QueueReadBodyOptions {
 }
 
 impl crate::QueueClient {
-    /// Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails with
-    /// conn.unsupported if the broker lacks the capability jobs.
+    /// Returns the body of a message without reserving it. Use it for a large body that peeking left out.
     ///
     /// route: The queue.
     ///
@@ -2938,8 +2887,7 @@ pub struct QueueKeyLimitsOptions {
 }
 
 impl crate::QueueClient {
-    /// Returns how long the broker remembers the idempotency keys of a queue, by default and at most. It fails with
-    /// conn.unsupported if the broker lacks the capability workers.
+    /// Returns how long the broker remembers the idempotency keys of a queue, by default and at most.
     ///
     /// route: The queue. It need not exist.
     ///
@@ -3070,8 +3018,7 @@ impl QueueConfigureOptions {
     }
 
     /// The most deliveries of each group in each group_rate_period, or 0 for no limit. The maximum is 1000000
-    /// (queue_rate_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_steering.
+    /// (queue_rate_max). The default is unset.
     #[must_use]
     pub fn group_rate(mut self, group_rate: u32) -> Self {
         self.group_rate = Some(group_rate);
@@ -3079,16 +3026,14 @@ impl QueueConfigureOptions {
     }
 
     /// The period of group_rate, or 0 for one second. It is a whole number of milliseconds and is never rounded. The
-    /// maximum is 86400000 ms (queue_rate_period_ms_max). The default is unset. Setting it fails with conn.unsupported
-    /// if the broker lacks the capability job_steering.
+    /// maximum is 86400000 ms (queue_rate_period_ms_max). The default is unset.
     #[must_use]
     pub fn group_rate_period(mut self, group_rate_period: std::time::Duration) -> Self {
         self.group_rate_period = Some(group_rate_period);
         self
     }
 
-    /// Whether a dead letter holds up its group until it is retried or dropped. The default is unset. Setting it fails
-    /// with conn.unsupported if the broker lacks the capability job_steering.
+    /// Whether a dead letter holds up its group until it is retried or dropped. The default is unset.
     #[must_use]
     pub fn hold_on_dead(mut self, hold_on_dead: bool) -> Self {
         self.hold_on_dead = Some(hold_on_dead);
@@ -3097,7 +3042,6 @@ impl QueueConfigureOptions {
 
     /// The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter, or empty
     /// for none. It needs write access to that stream. The limit is 4096 bytes (route_bytes_max). The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
     #[must_use]
     pub fn endings(mut self, endings: impl Into<String>) -> Self {
         self.endings = Some(endings.into());
@@ -3105,8 +3049,7 @@ impl QueueConfigureOptions {
     }
 
     /// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
-    /// deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability job_states.
+    /// deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset.
     #[must_use]
     pub fn group_burst(mut self, group_burst: u32) -> Self {
         self.group_burst = Some(group_burst);
@@ -3114,8 +3057,7 @@ impl QueueConfigureOptions {
     }
 
     /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
-    /// children of a job. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_states.
+    /// children of a job. The default is unset.
     #[must_use]
     pub fn group_max_waiting(mut self, group_max_waiting: u32) -> Self {
         self.group_max_waiting = Some(group_max_waiting);
@@ -3124,7 +3066,6 @@ impl QueueConfigureOptions {
 
     /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
     /// it can be inspected and run again. Without any keep_finished, the record stays for a day. The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability job_history.
     #[must_use]
     pub fn keep_history(mut self, keep_history: bool) -> Self {
         self.keep_history = Some(keep_history);
@@ -3135,7 +3076,7 @@ impl QueueConfigureOptions {
 impl crate::QueueClient {
     /// Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero resets
     /// a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant
-    /// #\*. It fails with conn.unsupported if the broker lacks the capability job_control.
+    /// #\*.
     ///
     /// route: The queue. It need not exist.
     ///
@@ -3179,8 +3120,7 @@ pub struct QueueInfoOptions {
 }
 
 impl crate::QueueClient {
-    /// Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
-    /// conn.unsupported if the broker lacks the capability job_control.
+    /// Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty.
     ///
     /// route: The queue.
     ///
@@ -3215,8 +3155,7 @@ impl QueuePurgeOptions {
     }
 
     /// Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
-    /// handlers may still run. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_endings.
+    /// handlers may still run. The default is false.
     #[must_use]
     pub fn free_slots(mut self, free_slots: bool) -> Self {
         self.free_slots = free_slots;
@@ -3226,8 +3165,7 @@ impl QueuePurgeOptions {
 
 impl crate::QueueClient {
     /// Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of jobs
-    /// once that is durable. The policy stays. It needs the grant #\*. It fails with conn.unsupported if the broker
-    /// lacks the capability job_control.
+    /// once that is durable. The policy stays. It needs the grant #\*.
     ///
     /// route: The queue.
     ///
@@ -3257,8 +3195,7 @@ pub struct QueueGetOptions {
 
 impl crate::QueueClient {
     /// Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
-    /// unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
-    /// conn.unsupported if the broker lacks the capability job_control.
+    /// unless it or its queue has keep_finished. It needs await access, which write access includes.
     ///
     /// route: The queue.
     ///
@@ -3291,8 +3228,7 @@ pub struct QueueWaitOptions {
 impl QueueWaitOptions {
     /// For how long the caller has known the ID. A broker with memory storage that has started since then reports the
     /// job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited. It is a
-    /// whole number of milliseconds and is never rounded. The default is 0. Setting it fails with conn.unsupported if
-    /// the broker lacks the capability job_endings.
+    /// whole number of milliseconds and is never rounded. The default is 0.
     #[must_use]
     pub fn known_for(mut self, known_for: std::time::Duration) -> Self {
         self.known_for = known_for;
@@ -3305,8 +3241,7 @@ impl crate::QueueClient {
     /// returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that has
     /// finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max) since
     /// the broker's start, or has keep_finished. It needs await access, which write access includes. Its time limit
-    /// grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// grows by wait, and cancelling it ends the wait in the broker.
     ///
     /// route: The queue.
     ///
@@ -3343,8 +3278,7 @@ pub struct QueueGetUniqueOptions {
 
 impl QueueGetUniqueOptions {
     /// Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
-    /// keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_history.
+    /// keep_history has kept. The default is false.
     #[must_use]
     pub fn finished(mut self, finished: bool) -> Self {
         self.finished = finished;
@@ -3354,8 +3288,7 @@ impl QueueGetUniqueOptions {
 
 impl crate::QueueClient {
     /// Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
-    /// superseded. Without either, the state is unknown. It needs await access, which write access includes. It fails
-    /// with conn.unsupported if the broker lacks the capability job_steering.
+    /// superseded. Without either, the state is unknown. It needs await access, which write access includes.
     ///
     /// route: The queue.
     ///
@@ -3406,8 +3339,7 @@ impl QueueCancelUniqueOptions {
 
 impl crate::QueueClient {
     /// Cancels the waiting jobs with a unique key, and returns their number once that is durable. Dead letters stay,
-    /// and so does a running job without force. It fails with conn.unsupported if the broker lacks the capability
-    /// job_steering.
+    /// and so does a running job without force.
     ///
     /// route: The queue.
     ///
@@ -3458,7 +3390,7 @@ impl QueueCancelGroupOptions {
 
 impl crate::QueueClient {
     /// Cancels the waiting jobs of a group, and returns their number once that is durable. Dead letters stay, and so do
-    /// running jobs without force. It fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// running jobs without force.
     ///
     /// route: The queue.
     ///
@@ -3509,7 +3441,7 @@ impl QueueRescheduleOptions {
     }
 
     /// If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at. The default
-    /// is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_scope.
+    /// is false.
     #[must_use]
     pub fn end_wait(mut self, end_wait: bool) -> Self {
         self.end_wait = end_wait;
@@ -3519,8 +3451,7 @@ impl QueueRescheduleOptions {
 
 impl crate::QueueClient {
     /// Replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without options the
-    /// job is due now. It keeps its attempts, and still waits for its group and the queue's limits. It fails with
-    /// conn.unsupported if the broker lacks the capability job_steering.
+    /// job is due now. It keeps its attempts, and still waits for its group and the queue's limits.
     ///
     /// route: The queue.
     ///
@@ -3553,8 +3484,7 @@ pub struct QueueSetPriorityOptions {
 }
 
 impl crate::QueueClient {
-    /// Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group. It
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group.
     ///
     /// route: The queue.
     ///
@@ -3597,7 +3527,7 @@ impl QueueDeadLetterOptions {
 
 impl crate::QueueClient {
     /// Makes a waiting job a dead letter, and returns once that is durable. Unlike a cancelled job, it can be retried
-    /// later. It fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// later.
     ///
     /// route: The queue.
     ///
@@ -3638,8 +3568,7 @@ impl QueueRetryNowOptions {
 
 impl crate::QueueClient {
     /// Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable. Jobs
-    /// that wait for the time of their send or of a reschedule stay as they are, and so do dead letters. It fails with
-    /// conn.unsupported if the broker lacks the capability job_steering.
+    /// that wait for the time of their send or of a reschedule stay as they are, and so do dead letters.
     ///
     /// route: The queue.
     ///
@@ -3696,7 +3625,7 @@ impl QueuePauseOptions {
 impl crate::QueueClient {
     /// Stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the pause
     /// lasts until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It needs
-    /// the grant #\*. It fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// the grant #\*.
     ///
     /// route: The queue.
     ///
@@ -3735,8 +3664,7 @@ impl QueueResumeOptions {
 
 impl crate::QueueClient {
     /// Ends the pause of a queue or of one group, including a handler's, and returns once that is durable. Resuming a
-    /// queue leaves its paused groups paused. It needs the grant #\*. It fails with conn.unsupported if the broker
-    /// lacks the capability job_steering.
+    /// queue leaves its paused groups paused. It needs the grant #\*.
     ///
     /// route: The queue.
     ///
@@ -3763,8 +3691,7 @@ pub struct QueueStoppedGroupsOptions {
 }
 
 impl crate::QueueClient {
-    /// Returns the groups that are paused or that a dead letter holds, as many as fit one reply. It fails with
-    /// conn.unsupported if the broker lacks the capability job_steering.
+    /// Returns the groups that are paused or that a dead letter holds, as many as fit one reply.
     ///
     /// route: The queue.
     ///
@@ -3791,8 +3718,7 @@ pub struct QueueSetStepOptions {
 
 impl crate::QueueClient {
     /// Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues, and
-    /// one that waits later finds the value. The first value stays, so it is safe to call again. It fails with
-    /// conn.unsupported if the broker lacks the capability flows.
+    /// one that waits later finds the value. The first value stays, so it is safe to call again.
     ///
     /// route: The job's queue.
     ///
@@ -3800,8 +3726,7 @@ impl crate::QueueClient {
     ///
     /// name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
     ///
-    /// value: The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max)
-    /// with a broker that lacks the capability job_history.
+    /// value: The value. It may be empty. The limit is queue_value_bytes_max.
     ///
     /// # Errors
     ///
@@ -3828,6 +3753,77 @@ impl crate::QueueClient {
     }
 }
 
+/// The options of queue.await_step.
+#[derive(Clone, Debug, Default)]
+pub struct QueueAwaitStepOptions {
+    pub(crate) timeout: Option<std::time::Duration>,
+    pub(crate) any: Vec<String>,
+    pub(crate) reset_attempts: bool,
+}
+
+impl QueueAwaitStepOptions {
+    /// How long from now the step times out. Only the first timeout of a step counts. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default is
+    /// unset.
+    #[must_use]
+    pub fn timeout(mut self, timeout: std::time::Duration) -> Self {
+        self.timeout = Some(timeout);
+        self
+    }
+
+    /// Other steps of the job. This step is done when one of them is not open, and its value is that step's name. It
+    /// holds at most 256 items (queue_any_steps_max). The default is empty.
+    #[must_use]
+    pub fn any(mut self, any: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.any = any.into_iter().map(Into::into).collect::<Vec<String>>();
+        self
+    }
+
+    /// If the job is suspended, it gets back its used attempts, and its backoff starts again. The default is false.
+    #[must_use]
+    pub fn reset_attempts(mut self, reset_attempts: bool) -> Self {
+        self.reset_attempts = reset_attempts;
+        self
+    }
+}
+
+impl crate::QueueClient {
+    /// Returns a step of a received job if that is done or has timed out. Otherwise the state is suspended: the
+    /// reservation has ended without using an attempt, and the job is redelivered when the step is done. Leave a
+    /// suspended job's message without an outcome. A worker's handler uses flow instead.
+    ///
+    /// route: The job's queue.
+    ///
+    /// message_id: The ID of the job.
+    ///
+    /// token: The reservation token of the job's message.
+    ///
+    /// name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.inflight_expired,
+    /// queue.backend_error, storage.corrupt, attachment.unsupported.
+    pub async fn await_step(&self, route: impl AsRef<str>, message_id: u64, token: u64, name: impl AsRef<str>, options: QueueAwaitStepOptions) -> Result<QueueAwaitedStep, Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_AWAIT_STEP, route.as_ref(), || {
+            Ok(super::queue::QueueAwaitStepRequest {
+                route: route.as_ref().to_owned(),
+                message_id: message_id,
+                token: token,
+                name: name.as_ref().to_owned(),
+                timeout: match options.timeout { Some(one) => Some(crate::core::options::units::<u64>("timeout", one, 1)?), None => None },
+                any: crate::core::method::unless_zero(options.any),
+                reset_attempts: crate::core::method::unless_zero(options.reset_attempts),
+                ..Default::default()
+            })
+        });
+        let mut r = crate::queue::send::ask_resending(self.0.engine(), names::operation::QUEUE_AWAIT_STEP, request?, 0).await?;
+        crate::transfer::values::fetch_into(self.0.engine(), route.as_ref(), &mut r).await?;
+        Ok(self::decode_queue_awaited_step(r))
+    }
+}
+
 /// The options of queue.steps.
 #[derive(Clone, Debug, Default)]
 pub struct QueueStepsOptions {
@@ -3846,16 +3842,14 @@ impl QueueStepsOptions {
         self
     }
 
-    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
-    /// with conn.unsupported if the broker lacks the capability job_history.
+    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false.
     #[must_use]
     pub fn finished(mut self, finished: bool) -> Self {
         self.finished = finished;
         self
     }
 
-    /// List the steps without their values, which may be large. The default is false. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability job_history.
+    /// List the steps without their values, which may be large. The default is false.
     #[must_use]
     pub fn omit_values(mut self, omit_values: bool) -> Self {
         self.omit_values = omit_values;
@@ -3863,8 +3857,7 @@ impl QueueStepsOptions {
     }
 
     /// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
-    /// stores. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// flow_scope.
+    /// stores. The default is unset.
     #[must_use]
     pub fn scope_token(mut self, scope_token: u64) -> Self {
         self.scope_token = Some(scope_token);
@@ -3875,7 +3868,7 @@ impl QueueStepsOptions {
 impl crate::QueueClient {
     /// Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands where
     /// the handler got it. Each page is read at another moment. It requests each page when the iteration reaches it,
-    /// and stops at the first error. It fails with conn.unsupported if the broker lacks the capability flows.
+    /// and stops at the first error.
     ///
     /// route: The job's queue.
     ///
@@ -3915,8 +3908,7 @@ pub struct QueueStepJobsOptions {
 }
 
 impl QueueStepJobsOptions {
-    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
-    /// with conn.unsupported if the broker lacks the capability job_history.
+    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false.
     #[must_use]
     pub fn finished(mut self, finished: bool) -> Self {
         self.finished = finished;
@@ -3927,8 +3919,7 @@ impl QueueStepJobsOptions {
 impl crate::QueueClient {
     /// Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no
     /// such step. It needs await access to their queues, which write access includes. Each page is read at another
-    /// moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
-    /// conn.unsupported if the broker lacks the capability flows.
+    /// moment. It requests each page when the iteration reaches it, and stops at the first error.
     ///
     /// route: The job's queue.
     ///
@@ -3979,8 +3970,7 @@ impl QueueSignalOptions {
 
 impl crate::QueueClient {
     /// Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in the
-    /// order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
-    /// conn.unsupported if the broker lacks the capability flow_scope.
+    /// order of sending, and may precede it. Without a key, calling again sends a second signal.
     ///
     /// route: The job's queue.
     ///
@@ -3988,8 +3978,7 @@ impl crate::QueueClient {
     ///
     /// name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
     ///
-    /// value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-    /// (queue_result_bytes_max) with a broker that lacks the capability job_history.
+    /// value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max.
     ///
     /// # Errors
     ///
@@ -4024,8 +4013,7 @@ pub struct QueueRetryDeadOptions {
 impl crate::QueueClient {
     /// Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
     /// became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
-    /// superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability
-    /// job_states.
+    /// superseded or replaced dead letter.
     ///
     /// route: The queue.
     ///
@@ -4055,8 +4043,7 @@ pub struct QueueDropDeadOptions {
 }
 
 impl crate::QueueClient {
-    /// Removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
-    /// conn.unsupported if the broker lacks the capability job_states.
+    /// Removes a dead letter, and returns once that is durable. A group that it holds continues.
     ///
     /// route: The queue.
     ///
@@ -4096,8 +4083,7 @@ impl QueueLargestGroupsOptions {
 }
 
 impl crate::QueueClient {
-    /// Returns the groups that have the most waiting jobs, the largest first. It fails with conn.unsupported if the
-    /// broker lacks the capability job_states.
+    /// Returns the groups that have the most waiting jobs, the largest first.
     ///
     /// route: The queue.
     ///
@@ -4125,8 +4111,7 @@ pub struct QueueFailuresOptions {
 
 impl crate::QueueClient {
     /// Returns the first failure of a job and its latest four, the oldest first, each with its worker, causes and stack
-    /// trace. It needs consume access, because a trace can show what a sender must not see. It fails with
-    /// conn.unsupported if the broker lacks the capability job_history.
+    /// trace. It needs consume access, because a trace can show what a sender must not see.
     ///
     /// route: The queue.
     ///
@@ -4168,8 +4153,7 @@ impl QueueRerunOptions {
 impl crate::QueueClient {
     /// Sends a completed or cancelled job again, and returns once that is durable. Its queue must have had
     /// keep_history. The new job has its own ID, and the same body, headers, files, group, unique key, priority and
-    /// limit of attempts. Every step runs again. Without a key, calling again sends a second job. It fails with
-    /// conn.unsupported if the broker lacks the capability job_history.
+    /// limit of attempts. Every step runs again. Without a key, calling again sends a second job.
     ///
     /// route: The queue.
     ///
@@ -4201,8 +4185,7 @@ pub struct StreamDeleteOptions {
 
 impl crate::StreamClient {
     /// Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #\*. An
-    /// unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
-    /// conn.unsupported if the broker lacks the capability one_request.
+    /// unknown stream counts as deleted. A stream that is created again continues at its old offset.
     ///
     /// route: The stream.
     ///
@@ -4240,8 +4223,7 @@ impl LocateOptions {
 
 impl crate::StreamClient {
     /// Returns the position after the last record of the streams that match a selector, or the position of a time. A
-    /// reader of the same selector can start there. It fails with conn.unsupported if the broker lacks the capability
-    /// one_request.
+    /// reader of the same selector can start there.
     ///
     /// selector: The streams.
     ///
@@ -4334,8 +4316,7 @@ impl crate::StreamClient {
     /// durable. Creating it again succeeds and changes nothing, unless its selector, filter or order differ. For a
     /// rolling deploy, types may be a superset of the consumer's, which adds the new ones and needs send access, or a
     /// subset, which changes nothing. It needs read access to the streams and consume access to the queue, and send
-    /// access too unless the consumer exists. It fails with conn.unsupported if the broker lacks the capability
-    /// stream_control.
+    /// access too unless the consumer exists.
     ///
     /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
     ///
@@ -4419,7 +4400,7 @@ impl StreamUpdateConsumerOptions {
 impl crate::StreamClient {
     /// Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
     /// default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
-    /// area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// area, realm or family.
     ///
     /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
     ///
@@ -4482,7 +4463,7 @@ impl StreamSeekConsumerOptions {
 impl crate::StreamClient {
     /// Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing jobs
     /// stay, and records that are read again make new jobs. It needs read access to the streams and write access to the
-    /// queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// queue.
     ///
     /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
     ///
@@ -4514,7 +4495,7 @@ pub struct StreamDeleteConsumerOptions {
 
 impl crate::StreamClient {
     /// Deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It needs write
-    /// access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// access to the queue.
     ///
     /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
     ///
@@ -4542,7 +4523,7 @@ pub struct StreamConsumerInfoOptions {
 
 impl crate::StreamClient {
     /// Returns the definition, position and lag of a consumer, and why it has stopped reading. It needs read access to
-    /// the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// the queue.
     ///
     /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
     ///
@@ -4589,8 +4570,7 @@ impl StreamSetRetentionOptions {
 impl crate::StreamClient {
     /// Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older records
     /// are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A limit above
-    /// that rule is rejected. It needs the grant #\*. It fails with conn.unsupported if the broker lacks the capability
-    /// stream_control.
+    /// that rule is rejected. It needs the grant #\*.
     ///
     /// route: The stream. It need not exist.
     ///
@@ -4693,8 +4673,7 @@ impl crate::StreamClient {
     /// Waits while a consumer exists, and returns a receipt for the next call. It fails with stream.consumer_not_found
     /// once the consumer is deleted. If the broker's data was replaced since the receipt, as by a restore, it creates
     /// the consumer again and returns at once. Consuming a stream does this automatically. It needs the same access as
-    /// creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails
-    /// with conn.unsupported if the broker lacks the capability consumer_watch.
+    /// creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in the broker.
     ///
     /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
     ///
@@ -4872,7 +4851,7 @@ impl DefineOptions {
     }
 
     /// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
-    /// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// selects it.
     #[must_use]
     pub fn max_attempts(mut self, max_attempts: u32) -> Self {
         self.max_attempts = max_attempts;
@@ -4881,8 +4860,7 @@ impl DefineOptions {
 
     /// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
     /// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// unset, and zero selects it.
     #[must_use]
     pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
         self.expires_after = expires_after;
@@ -4890,8 +4868,7 @@ impl DefineOptions {
     }
 
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = priority;
@@ -4899,8 +4876,7 @@ impl DefineOptions {
     }
 
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     #[must_use]
     pub fn group(mut self, group: impl Into<String>) -> Self {
         self.group = group.into();
@@ -4908,8 +4884,7 @@ impl DefineOptions {
     }
 
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     #[must_use]
     pub fn unique(mut self, unique: impl Into<String>) -> Self {
         self.unique = unique.into();
@@ -4917,8 +4892,7 @@ impl DefineOptions {
     }
 
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     #[must_use]
     pub fn replace(mut self, replace: bool) -> Self {
         self.replace = replace;
@@ -4927,7 +4901,7 @@ impl DefineOptions {
 
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);
@@ -4936,8 +4910,7 @@ impl DefineOptions {
 
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     #[must_use]
     pub fn default_keep_finished(mut self, default_keep_finished: std::time::Duration) -> Self {
         self.default_keep_finished = default_keep_finished;
@@ -4951,7 +4924,7 @@ impl crate::ScheduleClient {
     /// fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
     /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options
     /// of a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is
-    /// unfinished. It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// unfinished.
     ///
     /// route: The identity of the definition, such as schedule://acme/ops/report/run.
     ///
@@ -4999,8 +4972,7 @@ pub struct DescribeOptions {
 
 impl crate::ScheduleClient {
     /// Yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs read
-    /// access to schedule://\*\*. It requests each page when the iteration reaches it, and stops at the first error. It
-    /// fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// access to schedule://\*\*. It requests each page when the iteration reaches it, and stops at the first error.
     ///
     /// # Errors
     ///

@@ -153,8 +153,6 @@ pub mod operation {
     pub const QUEUE_SETTLE: &str = "queue.settle";
     /// Report how far a reserved job has come.
     pub const QUEUE_PROGRESS: &str = "queue.progress";
-    /// Return a step that is done, or suspend the job until it is.
-    pub const QUEUE_AWAIT_STEP: &str = "queue.await_step";
     /// Put a message into an outbox, or wait for its level.
     pub const QUEUE_OUTBOX: &str = "queue.outbox";
     /// Subscribe to queue notifications.
@@ -223,6 +221,8 @@ pub mod operation {
     pub const QUEUE_STOPPED_GROUPS: &str = "queue.stopped_groups";
     /// Give a step of a job its value, unless it has one.
     pub const QUEUE_SET_STEP: &str = "queue.set_step";
+    /// Return a step that is done, or else end the reservation and suspend the job until it is.
+    pub const QUEUE_AWAIT_STEP: &str = "queue.await_step";
     /// Read one page of a job's steps.
     pub const QUEUE_STEPS: &str = "queue.steps";
     /// Read one page of the jobs of a step.

@@ -4477,7 +4477,7 @@ pub struct QueueAwaitStepRequest {
     pub route: String,
     /// The ID of the job.
     pub message_id: u64,
-    /// The reservation.
+    /// The reservation token of the job's message.
     pub token: u64,
     /// The name of the step. It is not empty; at most queue_step_name_bytes_max bytes.
     pub name: String,
@@ -6653,6 +6653,8 @@ impl Request for QueueAwaitStepRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::FLOWS
+            | (if self.any.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
+            | (if self.reset_attempts.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
     }
 }
 

@@ -110,6 +110,9 @@ pub mod capability {
     pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS), ("token_refresh", TOKEN_REFRESH), ("job_control", JOB_CONTROL), ("stream_control", STREAM_CONTROL), ("kv_control", KV_CONTROL), ("call_headers", CALL_HEADERS), ("job_starts", JOB_STARTS), ("job_endings", JOB_ENDINGS), ("consumer_watch", CONSUMER_WATCH), ("kv_updates", KV_UPDATES), ("no_echo", NO_ECHO), ("job_steering", JOB_STEERING), ("flows", FLOWS), ("orderly_close", ORDERLY_CLOSE), ("flow_scope", FLOW_SCOPE), ("job_states", JOB_STATES), ("job_history", JOB_HISTORY)];
 }
 
+/// The capabilities without which the SDK does not connect.
+pub const REQUIRED_CAPABILITIES: u64 = 0x7ffffff0001;
+
 /// First byte of a coded envelope.
 pub const CODED_STATUS: u8 = 1;
 

@@ -9,6 +9,7 @@ import { schedule as $schedule } from '../schedule.js';
 import { stream as $stream } from '../stream.js';
 import type { LeaseInfo } from './lease_methods.js';
 import type {
+  QueueAwaitedStep,
   QueueBatchSubmission,
   QueueDuplicate,
   QueueEntry,
@@ -148,6 +149,9 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   }
   if (name === 'queue.set_step') {
     return showQueueStepValue(await $queue(client).setStep(v['route'] as string, BigInt(String(v['message_id'])), v['name'] as string, new TextEncoder().encode(String(v['value'])), { signal }));
+  }
+  if (name === 'queue.await_step') {
+    return showQueueAwaitedStep(await $queue(client).awaitStep(v['route'] as string, BigInt(String(v['message_id'])), BigInt(String(v['token'])), v['name'] as string, { ...(Object.hasOwn(v, 'timeout') ? { timeoutMs: Number(v['timeout']) } : {}), ...(Object.hasOwn(v, 'any') ? { any: (v['any'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'reset_attempts') ? { resetAttempts: v['reset_attempts'] === 'true' } : {}), signal }));
   }
   if (name === 'queue.steps') {
     const all: unknown[] = [];
@@ -463,6 +467,13 @@ function showQueueStepValue(r: QueueStepValue): unknown {
     value: new TextDecoder().decode(r.value),
     duplicate: String(r.duplicate),
     timed_out: String(r.timedOut),
+  };
+}
+
+function showQueueAwaitedStep(r: QueueAwaitedStep): unknown {
+  return {
+    state: String(r.state),
+    value: new TextDecoder().decode(r.value),
   };
 }
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0xa48e3d2ef520a50bn;
+export const specFingerprint = 0x277bce285d8a9302n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -101,7 +101,7 @@ export const flowWaitedTwiceMessage = 'waits again for children that it has alre
 export const flowResultsTooEarlyMessage = 'has no final results before its wait. Wait for it first';
 export const flowOtherKindMessage = 'has the name of another kind of call, as when a step and a wait share one. Give this call another name';
 export const flowNotAbandonedMessage = 'was cancelled in an earlier run, and not in this one. Use the step\'s timeout instead of cancelling it';
-export const flowOpenedTwiceMessage = 'a handler opens one flow, and makes no call of the message\'s step, wait, sleep or as_parent once it has. Put all steps into that flow';
+export const flowOpenedTwiceMessage = 'a handler opens one flow. Put all steps into that flow';
 export const flowStoredFailureMessage = 'The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace';
 export const flowFailureHeldMessage = 'still runs, and the failure of another step waits for it. Give it a timeout';
 export const flowStillRunningMessage = 'Its function did not return when it was cancelled, so its effect may yet happen';

@@ -4127,7 +4127,7 @@ export interface QueueAwaitStepRequest {
   readonly route: string;
   /** The ID of the job. */
   readonly messageId: bigint;
-  /** The reservation. */
+  /** The reservation token of the job's message. */
   readonly token: bigint;
   /** The name of the step. It is not empty; at most queue_step_name_bytes_max bytes. */
   readonly name: string;
@@ -5464,7 +5464,7 @@ export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepRepl
   priority: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: () => Capability.flows,
+  needs: (request) => Capability.flows | (request.any !== undefined || request.resetAttempts !== undefined ? Capability.flowScope : 0n),
   request: /* @__PURE__ */ codec(writeQueueAwaitStepRequest, readQueueAwaitStepRequest),
   reply: /* @__PURE__ */ codec(writeQueueAwaitStepReply, readQueueAwaitStepReply),
 };

@@ -20,13 +20,15 @@ import { type CallOptions, units } from '../core/options.js';
 import { paged } from '../core/pages.js';
 import { checkOptions } from '../core/unknown.js';
 import { stored } from '../durable/levels.js';
-import { exchangeKeyed } from '../durable/resend.js';
+import { askResending, exchangeKeyed } from '../durable/resend.js';
 import { askSending } from '../durable/sending.js';
 import type { Attachment } from '../transfer/attachment.js';
 import { askBody } from '../transfer/bodies.js';
 import { askWithValue, withValue, withValues } from '../transfer/values.js';
 import { queueDelaySecsMax, queueKeyLifetimeSecsMax } from './bounds.js';
 import {
+  type QueueAwaitStepReply as Wire_QueueAwaitStepReply,
+  type QueueAwaitStepRequest,
   type QueueCancelGroupRequest,
   type QueueCancelUniqueRequest,
   type QueueConfigureRequest,
@@ -81,6 +83,7 @@ import {
   type QueueStoppedGroupsRequest,
   type QueueUnpauseRequest,
   type QueueWaitRequest,
+  queueAwaitStep,
   queueCancelGroup,
   queueCancelUnique,
   queueConfigure,
@@ -181,9 +184,8 @@ export interface QueueEntry<Payload = Uint8Array | string> {
   /** The message. The limit is the client's body_max (sdk_body_max by default). */
   readonly body: Payload;
   /**
-   * How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-   * Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-   * (queue_delay_secs_max). The default is 0.
+   * How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds. The
+   * maximum is 31536000 s (queue_delay_secs_max). The default is 0.
    */
   readonly delayMs?: number;
   /**
@@ -198,50 +200,45 @@ export interface QueueEntry<Payload = Uint8Array | string> {
   readonly maxAttempts?: number;
   /**
    * How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-   * delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
-   * needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is unset,
-   * and zero selects it.
+   * delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+   * (queue_delay_secs_max). The default is unset, and zero selects it.
    */
   readonly expiresAfterMs?: number;
   /**
    * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-   * -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * -100 to 100 (queue_priority_max). The default is 0.
    */
   readonly priority?: number;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-   * (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * (queue_group_bytes_max). The default is empty.
    */
   readonly group?: string;
   /**
    * While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-   * 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-   * lacks the capability job_control.
+   * 128 bytes (queue_unique_bytes_max). The default is empty.
    */
   readonly unique?: string;
   /**
    * Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
-   * write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-   * job_control.
+   * write access. The default is false.
    */
   readonly replace?: boolean;
   /**
    * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
    * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
-   * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**
    * When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds. The
-   * default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * default is unset.
    */
   readonly runAt?: Date | undefined;
   /**
    * How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
    * of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-   * unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   * unset, and zero selects it.
    */
   readonly defaultKeepFinishedMs?: number;
 }
@@ -340,30 +337,15 @@ export interface QueueMessageInfo<Payload = Uint8Array | string> {
    * limit is 65535 bytes (record_value_max). The default is empty.
    */
   readonly body?: Payload;
-  /**
-   * Whether it counts as delayed because it waits for its group, its unique key or a step. The default is false.
-   * Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
-   */
+  /** Whether it counts as delayed because it waits for its group, its unique key or a step. The default is false. */
   readonly blocked?: boolean;
-  /**
-   * Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails
-   * with conn.unsupported if the broker lacks the capability job_steering.
-   */
+  /** Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. */
   readonly group?: string;
-  /**
-   * Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it
-   * fails with conn.unsupported if the broker lacks the capability job_steering.
-   */
+  /** Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty. */
   readonly unique?: string;
-  /**
-   * Its priority, unless that is 0. The default is unset. Setting it fails with conn.unsupported if the broker lacks
-   * the capability job_steering.
-   */
+  /** Its priority, unless that is 0. The default is unset. */
   readonly priority?: number | undefined;
-  /**
-   * Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-   * fails with conn.unsupported if the broker lacks the capability job_states.
-   */
+  /** Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. */
   readonly superseded?: boolean;
 }
 
@@ -737,10 +719,7 @@ export interface QueueJobRecord<Payload = Uint8Array | string> {
    * What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).
    */
   readonly progress: string;
-  /**
-   * The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes
-   * (queue_result_bytes_max) with a broker that lacks the capability job_history.
-   */
+  /** The result that its handler has set, or empty. The limit is queue_value_bytes_max. */
   readonly result: Payload;
   /** Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait. */
   readonly resultDropped: boolean;
@@ -757,41 +736,27 @@ export interface QueueJobRecord<Payload = Uint8Array | string> {
    * When it was completed or cancelled, or became a dead letter. It is truncated to milliseconds. The default is unset.
    */
   readonly finishedAt?: Date | undefined;
-  /**
-   * The step that it is a child of, if any. The default is unset. Setting it fails with conn.unsupported if the broker
-   * lacks the capability flows.
-   */
+  /** The step that it is a child of, if any. The default is unset. */
   readonly parent?: QueueParent | undefined;
-  /**
-   * How many ancestors it has, if any. The default is unset. Setting it fails with conn.unsupported if the broker lacks
-   * the capability flows.
-   */
+  /** How many ancestors it has, if any. The default is unset. */
   readonly depth?: number | undefined;
   /**
    * The step that it waits for, or waited for when it became a dead letter. The limit is 128 bytes
-   * (queue_step_name_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-   * capability flows.
+   * (queue_step_name_bytes_max). The default is empty.
    */
   readonly awaitedStep?: string;
   /**
    * Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most 32
-   * items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_states.
+   * items (queue_wait_causes_max). The default is empty.
    */
   readonly waits?: readonly QueueJobWait[];
-  /**
-   * Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-   * fails with conn.unsupported if the broker lacks the capability job_states.
-   */
+  /** Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. */
   readonly superseded?: boolean;
-  /**
-   * Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting it
-   * fails with conn.unsupported if the broker lacks the capability job_history.
-   */
+  /** Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. */
   readonly historyKept?: boolean;
   /**
    * Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
-   * The default is false. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+   * The default is false.
    */
   readonly historyDropped?: boolean;
 }
@@ -885,6 +850,33 @@ export function decodeQueueStepValue($engine: Engine, $r: Wire_QueueSetStepReply
 }
 
 /**
+ * The result of waiting for a step.
+ * done: The step has a value or its jobs have ended, and the handler continues.
+ * timed_out: The step's deadline has passed, and the handler continues.
+ * suspended: The reservation has ended, and the handler must stop without an outcome.
+ */
+export type QueueAwaitState = 'done' | 'timed_out' | 'suspended';
+
+/** @internal */
+export const numbersOfQueueAwaitState = { done: 0, timed_out: 1, suspended: 2 } as const;
+
+/** The result of queue.await_step. */
+export interface QueueAwaitedStep {
+  /** Whether the handler continues. */
+  readonly state: QueueAwaitState;
+  /** The step's value, or empty. */
+  readonly value: Uint8Array;
+}
+
+/** @internal */
+export function decodeQueueAwaitedStep($engine: Engine, $r: Wire_QueueAwaitStepReply): QueueAwaitedStep {
+  return stringifiable($engine, {
+    state: decodeWord($r.state, numbersOfQueueAwaitState),
+    value: $r.value,
+  });
+}
+
+/**
  * Whether a job that waits for a step can continue.
  * open: The step waits for its jobs, a value or its deadline.
  * done: It has a value, its jobs have ended, or it has timed out.
@@ -946,35 +938,25 @@ export interface QueueStep<Payload = Uint8Array | string> {
   readonly failed: number;
   /** When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset. */
   readonly deadline?: Date | undefined;
-  /**
-   * Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-   * (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
-   */
+  /** Its value, if one was set. It may be empty. The limit is queue_value_bytes_max. The default is empty. */
   readonly value?: Payload;
-  /**
-   * Whether it is done, and no signal or retry can change it. The default is false. Setting it fails with
-   * conn.unsupported if the broker lacks the capability flow_scope.
-   */
+  /** Whether it is done, and no signal or retry can change it. The default is false. */
   readonly closed?: boolean;
-  /**
-   * Why its function failed, if the handler has acted on that. The default is unset. Setting it fails with
-   * conn.unsupported if the broker lacks the capability flow_scope.
-   */
+  /** Why its function failed, if the handler has acted on that. The default is unset. */
   readonly failure?: QueueStepFailure | undefined;
   /**
    * The steps of which it waits for one, until it has the winner's name as its value. It holds at most 256 items
-   * (queue_any_steps_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-   * capability flow_scope.
+   * (queue_any_steps_max). The default is empty.
    */
   readonly any?: readonly string[];
   /**
    * When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
-   * The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+   * The default is unset.
    */
   readonly createdAt?: Date | undefined;
   /**
    * When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to milliseconds.
-   * The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+   * The default is unset.
    */
   readonly doneAt?: Date | undefined;
 }
@@ -1011,10 +993,7 @@ export interface QueueStepJob<Payload = Uint8Array | string> {
    * step's finished job and left no record.
    */
   readonly state: QueueJobState;
-  /**
-   * The result that it was completed with, or empty. The limit is queue_value_bytes_max, or 16384 bytes
-   * (queue_result_bytes_max) with a broker that lacks the capability job_history.
-   */
+  /** The result that it was completed with, or empty. The limit is queue_value_bytes_max. */
   readonly result: Payload;
   /**
    * Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes
@@ -1135,103 +1114,92 @@ export function decodeQueueRerunReceipt($engine: Engine, $r: Wire_QueueRerunRepl
 /** The options of queue.send. */
 export interface SendOptions extends CallOptions {
   /**
-   * How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-   * Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-   * (queue_delay_secs_max). The default is 0.
+   * How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds. The
+   * maximum is 31536000 s (queue_delay_secs_max). The default is 0.
    */
   readonly delayMs?: number | undefined;
   /**
    * Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
-   * empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+   * empty.
    */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /**
    * After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max. The
-   * minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks
-   * the capability jobs.
+   * minimum is 1. The default is unset, and zero selects it.
    */
   readonly maxAttempts?: number | undefined;
   /**
    * How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-   * delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
-   * needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is unset,
-   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+   * delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+   * (queue_delay_secs_max). The default is unset, and zero selects it.
    */
   readonly expiresAfterMs?: number | undefined;
   /**
    * An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the
-   * original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
-   * conn.unsupported if the broker lacks the capability jobs.
+   * original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
    */
   readonly key?: string | undefined;
   /**
    * Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the
-   * latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker lacks
-   * the capability jobs.
+   * latest. A skipped number is rejected. The default is 0.
    */
   readonly sequence?: bigint | undefined;
   /**
    * Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
-   * sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-   * levels.
+   * sync succeeds. The default is false.
    */
   readonly buffered?: boolean | undefined;
   /**
    * How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number of
    * seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is unset,
-   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+   * and zero selects it.
    */
   readonly keyLifetimeMs?: number | undefined;
   /**
    * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-   * -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * -100 to 100 (queue_priority_max). The default is 0.
    */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-   * (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * (queue_group_bytes_max). The default is empty.
    */
   readonly group?: string | undefined;
   /**
    * While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-   * 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-   * lacks the capability job_control.
+   * 128 bytes (queue_unique_bytes_max). The default is empty.
    */
   readonly unique?: string | undefined;
   /**
    * Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
-   * write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-   * job_control.
+   * write access. The default is false.
    */
   readonly replace?: boolean | undefined;
   /**
    * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
    * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
-   * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**
    * When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds. The
-   * default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * default is unset.
    */
   readonly runAt?: Date | undefined;
   /**
    * How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
    * of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-   * unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   * unset, and zero selects it.
    */
   readonly defaultKeepFinishedMs?: number | undefined;
   /**
    * The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs are
-   * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset. Setting
-   * it fails with conn.unsupported if the broker lacks the capability flows.
+   * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
    */
   readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
   /**
    * Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default is
-   * false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+   * false.
    */
   readonly allowFailure?: boolean | undefined;
   /** A payload from `client.upload` that the message carries. Only a consumer that asks for attachments gets it. */
@@ -1241,103 +1209,92 @@ export interface SendOptions extends CallOptions {
 /** The options of queue.submit. */
 export interface QueueSubmitOptions extends CallOptions {
   /**
-   * How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-   * Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-   * (queue_delay_secs_max). The default is 0.
+   * How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds. The
+   * maximum is 31536000 s (queue_delay_secs_max). The default is 0.
    */
   readonly delayMs?: number | undefined;
   /**
    * Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
-   * empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+   * empty.
    */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /**
    * After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max. The
-   * minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks
-   * the capability jobs.
+   * minimum is 1. The default is unset, and zero selects it.
    */
   readonly maxAttempts?: number | undefined;
   /**
    * How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-   * delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
-   * needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is unset,
-   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+   * delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+   * (queue_delay_secs_max). The default is unset, and zero selects it.
    */
   readonly expiresAfterMs?: number | undefined;
   /**
    * An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the
-   * original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
-   * conn.unsupported if the broker lacks the capability jobs.
+   * original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
    */
   readonly key?: string | undefined;
   /**
    * Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the
-   * latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker lacks
-   * the capability jobs.
+   * latest. A skipped number is rejected. The default is 0.
    */
   readonly sequence?: bigint | undefined;
   /**
    * Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
-   * sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-   * levels.
+   * sync succeeds. The default is false.
    */
   readonly buffered?: boolean | undefined;
   /**
    * How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number of
    * seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is unset,
-   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+   * and zero selects it.
    */
   readonly keyLifetimeMs?: number | undefined;
   /**
    * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-   * -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * -100 to 100 (queue_priority_max). The default is 0.
    */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-   * (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * (queue_group_bytes_max). The default is empty.
    */
   readonly group?: string | undefined;
   /**
    * While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-   * 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-   * lacks the capability job_control.
+   * 128 bytes (queue_unique_bytes_max). The default is empty.
    */
   readonly unique?: string | undefined;
   /**
    * Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
-   * write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-   * job_control.
+   * write access. The default is false.
    */
   readonly replace?: boolean | undefined;
   /**
    * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
    * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
-   * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**
    * When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds. The
-   * default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * default is unset.
    */
   readonly runAt?: Date | undefined;
   /**
    * How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
    * of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-   * unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   * unset, and zero selects it.
    */
   readonly defaultKeepFinishedMs?: number | undefined;
   /**
    * The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs are
-   * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset. Setting
-   * it fails with conn.unsupported if the broker lacks the capability flows.
+   * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
    */
   readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
   /**
    * Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default is
-   * false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+   * false.
    */
   readonly allowFailure?: boolean | undefined;
   /** A payload from `client.upload` that the message carries. Only a consumer that asks for attachments gets it. */
@@ -1358,25 +1315,23 @@ export interface SendManyOptions extends CallOptions {
   readonly sequence?: bigint | undefined;
   /**
    * Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them until
-   * a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-   * levels.
+   * a sync succeeds. The default is false.
    */
   readonly buffered?: boolean | undefined;
   /**
    * How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number of
    * seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is unset,
-   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+   * and zero selects it.
    */
   readonly keyLifetimeMs?: number | undefined;
   /**
    * The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs are
-   * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset. Setting
-   * it fails with conn.unsupported if the broker lacks the capability flows.
+   * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
    */
   readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
   /**
    * Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default is
-   * false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+   * false.
    */
   readonly allowFailure?: boolean | undefined;
 }
@@ -1395,25 +1350,23 @@ export interface QueueSubmitManyOptions extends CallOptions {
   readonly sequence?: bigint | undefined;
   /**
    * Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them until
-   * a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-   * levels.
+   * a sync succeeds. The default is false.
    */
   readonly buffered?: boolean | undefined;
   /**
    * How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number of
    * seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is unset,
-   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+   * and zero selects it.
    */
   readonly keyLifetimeMs?: number | undefined;
   /**
    * The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs are
-   * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset. Setting
-   * it fails with conn.unsupported if the broker lacks the capability flows.
+   * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
    */
   readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
   /**
    * Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default is
-   * false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+   * false.
    */
   readonly allowFailure?: boolean | undefined;
 }
@@ -1427,10 +1380,7 @@ export interface PeekOptions extends CallOptions {
    * zero selects it.
    */
   readonly pageSize?: number | undefined;
-  /**
-   * Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. Setting it
-   * fails with conn.unsupported if the broker lacks the capability job_steering.
-   */
+  /** Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. */
   readonly group?: string | undefined;
 }
 
@@ -1438,24 +1388,20 @@ export interface PeekOptions extends CallOptions {
 export interface QueueCancelOptions extends CallOptions {
   /**
    * Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
-   * says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-   * job_control.
+   * says so. The default is false.
    */
   readonly force?: boolean | undefined;
   /**
    * Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies
    * to a job that is already cancelled, and without force to one whose worker's session has ended. The default is
-   * false. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   * false.
    */
   readonly freeSlot?: boolean | undefined;
 }
 
 /** The options of queue.read_body. */
 export interface QueueReadBodyOptions extends CallOptions {
-  /**
-   * Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails with
-   * conn.unsupported if the broker lacks the capability job_history.
-   */
+  /** Also find a completed or cancelled job, if its queue has keep_history. The default is false. */
   readonly finished?: boolean | undefined;
 }
 
@@ -1515,43 +1461,34 @@ export interface QueueConfigureOptions extends CallOptions {
   readonly keepDeadMs?: number | undefined;
   /**
    * The most deliveries of each group in each group_rate_period, or 0 for no limit. The maximum is 1000000
-   * (queue_rate_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-   * job_steering.
+   * (queue_rate_max). The default is unset.
    */
   readonly groupRate?: number | undefined;
   /**
    * The period of group_rate, or 0 for one second. It is a whole number of milliseconds and is never rounded. The
-   * maximum is 86400000 ms (queue_rate_period_ms_max). The default is unset. Setting it fails with conn.unsupported if
-   * the broker lacks the capability job_steering.
+   * maximum is 86400000 ms (queue_rate_period_ms_max). The default is unset.
    */
   readonly groupRatePeriodMs?: number | undefined;
-  /**
-   * Whether a dead letter holds up its group until it is retried or dropped. The default is unset. Setting it fails
-   * with conn.unsupported if the broker lacks the capability job_steering.
-   */
+  /** Whether a dead letter holds up its group until it is retried or dropped. The default is unset. */
   readonly holdOnDead?: boolean | undefined;
   /**
    * The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter, or empty for
    * none. It needs write access to that stream. The limit is 4096 bytes (route_bytes_max). The default is unset.
-   * Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
    */
   readonly endings?: string | undefined;
   /**
    * The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
-   * deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset. Setting it fails with
-   * conn.unsupported if the broker lacks the capability job_states.
+   * deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset.
    */
   readonly groupBurst?: number | undefined;
   /**
    * The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children
-   * of a job. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-   * job_states.
+   * of a job. The default is unset.
    */
   readonly groupMaxWaiting?: number | undefined;
   /**
    * Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
    * can be inspected and run again. Without any keep_finished, the record stays for a day. The default is unset.
-   * Setting it fails with conn.unsupported if the broker lacks the capability job_history.
    */
   readonly keepHistory?: boolean | undefined;
 }
@@ -1566,8 +1503,7 @@ export interface QueuePurgeOptions extends CallOptions {
   readonly finishedOnly?: boolean | undefined;
   /**
    * Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
-   * handlers may still run. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_endings.
+   * handlers may still run. The default is false.
    */
   readonly freeSlots?: boolean | undefined;
 }
@@ -1581,8 +1517,7 @@ export interface QueueWaitOptions extends CallOptions {
   /**
    * For how long the caller has known the ID. A broker with memory storage that has started since then reports the job
    * as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited. It is a whole
-   * number of milliseconds and is never rounded. The default is 0. Setting it fails with conn.unsupported if the broker
-   * lacks the capability job_endings.
+   * number of milliseconds and is never rounded. The default is 0.
    */
   readonly knownForMs?: number | undefined;
 }
@@ -1591,8 +1526,7 @@ export interface QueueWaitOptions extends CallOptions {
 export interface QueueGetUniqueOptions extends CallOptions {
   /**
    * Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
-   * keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_history.
+   * keep_history has kept. The default is false.
    */
   readonly finished?: boolean | undefined;
 }
@@ -1633,7 +1567,7 @@ export interface QueueRescheduleOptions extends CallOptions {
   readonly runAt?: Date | undefined;
   /**
    * If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at. The default is
-   * false. Setting it fails with conn.unsupported if the broker lacks the capability flow_scope.
+   * false.
    */
   readonly endWait?: boolean | undefined;
 }
@@ -1684,6 +1618,22 @@ export interface QueueStoppedGroupsOptions extends CallOptions {
 export interface QueueSetStepOptions extends CallOptions {
 }
 
+/** The options of queue.await_step. */
+export interface QueueAwaitStepOptions extends CallOptions {
+  /**
+   * How long from now the step times out. Only the first timeout of a step counts. It is a whole number of milliseconds
+   * and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default is unset.
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * Other steps of the job. This step is done when one of them is not open, and its value is that step's name. It holds
+   * at most 256 items (queue_any_steps_max). The default is empty.
+   */
+  readonly any?: readonly string[] | undefined;
+  /** If the job is suspended, it gets back its used attempts, and its backoff starts again. The default is false. */
+  readonly resetAttempts?: boolean | undefined;
+}
+
 /** The options of queue.steps. */
 export interface QueueStepsOptions extends CallOptions {
   /**
@@ -1691,29 +1641,20 @@ export interface QueueStepsOptions extends CallOptions {
    * empty.
    */
   readonly name?: string | undefined;
-  /**
-   * Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails with
-   * conn.unsupported if the broker lacks the capability job_history.
-   */
+  /** Also find a completed or cancelled job, if its queue has keep_history. The default is false. */
   readonly finished?: boolean | undefined;
-  /**
-   * List the steps without their values, which may be large. The default is false. Setting it fails with
-   * conn.unsupported if the broker lacks the capability job_history.
-   */
+  /** List the steps without their values, which may be large. The default is false. */
   readonly omitValues?: boolean | undefined;
   /**
    * The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it stores.
-   * The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_scope.
+   * The default is unset.
    */
   readonly scopeToken?: bigint | string | undefined;
 }
 
 /** The options of queue.step_jobs. */
 export interface QueueStepJobsOptions extends CallOptions {
-  /**
-   * Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails with
-   * conn.unsupported if the broker lacks the capability job_history.
-   */
+  /** Also find a completed or cancelled job, if its queue has keep_history. The default is false. */
   readonly finished?: boolean | undefined;
 }
 
@@ -1805,8 +1746,7 @@ export class QueueMethods {
 
   /**
    * Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already used,
-   * an unfinished job has its unique key, or its parent's step exists. It fails with conn.unsupported if the broker
-   * lacks the capability job_control.
+   * an unfinished job has its unique key, or its parent's step exists.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
    * queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
    * route: The queue.
@@ -1843,7 +1783,7 @@ export class QueueMethods {
   /**
    * Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart from
    * bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves its ID
-   * unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability jobs.
+   * unused; submit_many lists those.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
    * queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
    * route: The queue.
@@ -1865,8 +1805,7 @@ export class QueueMethods {
   }
 
   /**
-   * Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
-   * conn.unsupported if the broker lacks the capability job_control.
+   * Stores messages as send_many does, and also lists the entries whose unique key was taken.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
    * queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
    * route: The queue.
@@ -1890,7 +1829,7 @@ export class QueueMethods {
   /**
    * Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
    * moment. It needs write access. An unknown queue is empty. It requests each page when the iteration reaches it, and
-   * stops at the first error. It fails with conn.unsupported if the broker lacks the capability jobs.
+   * stops at the first error.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
    * route: The queue.
    */
@@ -1912,8 +1851,7 @@ export class QueueMethods {
 
   /**
    * Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a reserved
-   * message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
-   * jobs.
+   * message, is left as it is, and the call fails.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.message_not_waiting, queue.backend_error.
    * route: The queue.
@@ -1931,8 +1869,7 @@ export class QueueMethods {
   }
 
   /**
-   * Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails with
-   * conn.unsupported if the broker lacks the capability jobs.
+   * Returns the body of a message without reserving it. Use it for a large body that peeking left out.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * storage.corrupt, attachment.unsupported, queue.no_history.
    * route: The queue.
@@ -1950,8 +1887,7 @@ export class QueueMethods {
   }
 
   /**
-   * Returns how long the broker remembers the idempotency keys of a queue, by default and at most. It fails with
-   * conn.unsupported if the broker lacks the capability workers.
+   * Returns how long the broker remembers the idempotency keys of a queue, by default and at most.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
    * route: The queue. It need not exist.
    */
@@ -1965,8 +1901,7 @@ export class QueueMethods {
 
   /**
    * Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero resets a
-   * setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant #*. It
-   * fails with conn.unsupported if the broker lacks the capability job_control.
+   * setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant #*.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue. It need not exist.
    */
@@ -1997,8 +1932,7 @@ export class QueueMethods {
   }
 
   /**
-   * Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
-   * conn.unsupported if the broker lacks the capability job_control.
+   * Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
    * route: The queue.
    */
@@ -2012,8 +1946,7 @@ export class QueueMethods {
 
   /**
    * Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of jobs
-   * once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the broker lacks
-   * the capability job_control.
+   * once that is durable. The policy stays. It needs the grant #*.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
    */
@@ -2030,8 +1963,7 @@ export class QueueMethods {
 
   /**
    * Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown unless
-   * it or its queue has keep_finished. It needs await access, which write access includes. It fails with
-   * conn.unsupported if the broker lacks the capability job_control.
+   * it or its queue has keep_finished. It needs await access, which write access includes.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
    * attachment.unsupported.
    * route: The queue.
@@ -2052,8 +1984,7 @@ export class QueueMethods {
    * returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that has
    * finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max) since the
    * broker's start, or has keep_finished. It needs await access, which write access includes. Its time limit grows by
-   * wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * wait, and cancelling it ends the wait in the broker.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
    * storage.corrupt, attachment.unsupported.
    * route: The queue.
@@ -2075,8 +2006,7 @@ export class QueueMethods {
 
   /**
    * Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not superseded.
-   * Without either, the state is unknown. It needs await access, which write access includes. It fails with
-   * conn.unsupported if the broker lacks the capability job_steering.
+   * Without either, the state is unknown. It needs await access, which write access includes.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
    * attachment.unsupported.
    * route: The queue.
@@ -2095,8 +2025,7 @@ export class QueueMethods {
 
   /**
    * Cancels the waiting jobs with a unique key, and returns their number once that is durable. Dead letters stay, and
-   * so does a running job without force. It fails with conn.unsupported if the broker lacks the capability
-   * job_steering.
+   * so does a running job without force.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
    * unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
@@ -2115,7 +2044,7 @@ export class QueueMethods {
 
   /**
    * Cancels the waiting jobs of a group, and returns their number once that is durable. Dead letters stay, and so do
-   * running jobs without force. It fails with conn.unsupported if the broker lacks the capability job_steering.
+   * running jobs without force.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
    * group: The group. The limit is 4096 bytes (queue_group_bytes_max).
@@ -2134,8 +2063,7 @@ export class QueueMethods {
 
   /**
    * Replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without options the job
-   * is due now. It keeps its attempts, and still waits for its group and the queue's limits. It fails with
-   * conn.unsupported if the broker lacks the capability job_steering.
+   * is due now. It keeps its attempts, and still waits for its group and the queue's limits.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.message_not_waiting, queue.backend_error.
    * route: The queue.
@@ -2154,8 +2082,7 @@ export class QueueMethods {
   }
 
   /**
-   * Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group. It fails
-   * with conn.unsupported if the broker lacks the capability job_steering.
+   * Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.message_not_waiting, queue.backend_error.
    * route: The queue.
@@ -2174,7 +2101,7 @@ export class QueueMethods {
 
   /**
    * Makes a waiting job a dead letter, and returns once that is durable. Unlike a cancelled job, it can be retried
-   * later. It fails with conn.unsupported if the broker lacks the capability job_steering.
+   * later.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.message_not_waiting, queue.backend_error.
    * route: The queue.
@@ -2192,8 +2119,7 @@ export class QueueMethods {
 
   /**
    * Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable. Jobs
-   * that wait for the time of their send or of a reschedule stay as they are, and so do dead letters. It fails with
-   * conn.unsupported if the broker lacks the capability job_steering.
+   * that wait for the time of their send or of a reschedule stay as they are, and so do dead letters.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
    */
@@ -2210,7 +2136,7 @@ export class QueueMethods {
   /**
    * Stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the pause lasts
    * until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It needs the grant
-   * #*. It fails with conn.unsupported if the broker lacks the capability job_steering.
+   * #*.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
    */
@@ -2227,8 +2153,7 @@ export class QueueMethods {
 
   /**
    * Ends the pause of a queue or of one group, including a handler's, and returns once that is durable. Resuming a
-   * queue leaves its paused groups paused. It needs the grant #*. It fails with conn.unsupported if the broker lacks
-   * the capability job_steering.
+   * queue leaves its paused groups paused. It needs the grant #*.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
    */
@@ -2242,8 +2167,7 @@ export class QueueMethods {
   }
 
   /**
-   * Returns the groups that are paused or that a dead letter holds, as many as fit one reply. It fails with
-   * conn.unsupported if the broker lacks the capability job_steering.
+   * Returns the groups that are paused or that a dead letter holds, as many as fit one reply.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
    * route: The queue.
    */
@@ -2257,16 +2181,14 @@ export class QueueMethods {
 
   /**
    * Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues, and one
-   * that waits later finds the value. The first value stays, so it is safe to call again. It fails with
-   * conn.unsupported if the broker lacks the capability flows.
+   * that waits later finds the value. The first value stays, so it is safe to call again.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
    * attachment.unsupported.
    * route: The job's queue.
    * messageId: The ID of the job.
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
-   * value: The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with
-   * a broker that lacks the capability job_history.
+   * value: The value. It may be empty. The limit is queue_value_bytes_max.
    */
   async setStep(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSetStepOptions = {}): Promise<QueueStepValue> {
     checkOptions(options, ['signal'], this.#engine);
@@ -2280,9 +2202,34 @@ export class QueueMethods {
   }
 
   /**
+   * Returns a step of a received job if that is done or has timed out. Otherwise the state is suspended: the
+   * reservation has ended without using an attempt, and the job is redelivered when the step is done. Leave a suspended
+   * job's message without an outcome. A worker's handler uses flow instead.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+   * queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
+   * route: The job's queue.
+   * messageId: The ID of the job.
+   * token: The reservation token of the job's message.
+   * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
+   */
+  async awaitStep(route: string, messageId: bigint | string, token: bigint, name: string, options: QueueAwaitStepOptions = {}): Promise<QueueAwaitedStep> {
+    checkOptions(options, ['timeoutMs', 'any', 'resetAttempts', 'signal'], this.#engine);
+    const $request = (): QueueAwaitStepRequest => ({
+      route: route,
+      messageId: encodeId('messageId', messageId),
+      token: token,
+      name: name,
+      timeout: options.timeoutMs === undefined ? undefined : BigInt(units('timeoutMs', options.timeoutMs, 1)),
+      any: options.any === undefined ? undefined : unlessZero(options.any.map((one) => one)),
+      resetAttempts: options.resetAttempts === undefined ? undefined : unlessZero(options.resetAttempts),
+    });
+    return decodeQueueAwaitedStep(this.#engine, await withValue(this.#engine, route, await askResending(this.#engine, queueAwaitStep, route, $request, options.signal), 'value', options.signal));
+  }
+
+  /**
    * Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands where the
    * handler got it. Each page is read at another moment. It requests each page when the iteration reaches it, and stops
-   * at the first error. It fails with conn.unsupported if the broker lacks the capability flows.
+   * at the first error.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
    * route: The job's queue.
@@ -2309,8 +2256,7 @@ export class QueueMethods {
   /**
    * Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no such
    * step. It needs await access to their queues, which write access includes. Each page is read at another moment. It
-   * requests each page when the iteration reaches it, and stops at the first error. It fails with conn.unsupported if
-   * the broker lacks the capability flows.
+   * requests each page when the iteration reaches it, and stops at the first error.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
    * route: The job's queue.
@@ -2335,15 +2281,13 @@ export class QueueMethods {
 
   /**
    * Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in the
-   * order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
-   * conn.unsupported if the broker lacks the capability flow_scope.
+   * order of sending, and may precede it. Without a key, calling again sends a second signal.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
    * route: The job's queue.
    * messageId: The ID of the job.
    * name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
-   * value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-   * (queue_result_bytes_max) with a broker that lacks the capability job_history.
+   * value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max.
    */
   async signal(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSignalOptions = {}): Promise<QueueSignalReceipt> {
     checkOptions(options, ['key', 'signal'], this.#engine);
@@ -2360,7 +2304,7 @@ export class QueueMethods {
   /**
    * Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
    * became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
-   * superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability job_states.
+   * superseded or replaced dead letter.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.message_not_dead, queue.retry_blocked, queue.backend_error.
    * route: The queue.
@@ -2376,8 +2320,7 @@ export class QueueMethods {
   }
 
   /**
-   * Removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
-   * conn.unsupported if the broker lacks the capability job_states.
+   * Removes a dead letter, and returns once that is durable. A group that it holds continues.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.message_not_dead, queue.backend_error.
    * route: The queue.
@@ -2393,8 +2336,7 @@ export class QueueMethods {
   }
 
   /**
-   * Returns the groups that have the most waiting jobs, the largest first. It fails with conn.unsupported if the broker
-   * lacks the capability job_states.
+   * Returns the groups that have the most waiting jobs, the largest first.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
    * route: The queue.
    */
@@ -2409,8 +2351,7 @@ export class QueueMethods {
 
   /**
    * Returns the first failure of a job and its latest four, the oldest first, each with its worker, causes and stack
-   * trace. It needs consume access, because a trace can show what a sender must not see. It fails with conn.unsupported
-   * if the broker lacks the capability job_history.
+   * trace. It needs consume access, because a trace can show what a sender must not see.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * storage.corrupt.
    * route: The queue.
@@ -2429,8 +2370,7 @@ export class QueueMethods {
   /**
    * Sends a completed or cancelled job again, and returns once that is durable. Its queue must have had keep_history.
    * The new job has its own ID, and the same body, headers, files, group, unique key, priority and limit of attempts.
-   * Every step runs again. Without a key, calling again sends a second job. It fails with conn.unsupported if the
-   * broker lacks the capability job_history.
+   * Every step runs again. Without a key, calling again sends a second job.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
    * attachment.full.

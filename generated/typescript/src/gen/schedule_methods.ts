@@ -126,49 +126,45 @@ export interface ScheduleInfo<Payload = Uint8Array | string> {
   readonly missed?: ScheduleMissedPolicy | undefined;
   /**
    * After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
-   * selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * selects it.
    */
   readonly maxAttempts?: number;
   /**
    * How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
    * milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is unset,
-   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * and zero selects it.
    */
   readonly expiresAfterMs?: number;
   /**
    * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-   * -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * -100 to 100 (queue_priority_max). The default is 0.
    */
   readonly priority?: number;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-   * (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * (queue_group_bytes_max). The default is empty.
    */
   readonly group?: string;
   /**
    * While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-   * 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-   * lacks the capability job_control.
+   * 128 bytes (queue_unique_bytes_max). The default is empty.
    */
   readonly unique?: string;
   /**
    * Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
-   * write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-   * job_control.
+   * write access. The default is false.
    */
   readonly replace?: boolean;
   /**
    * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
    * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
-   * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**
    * How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
    * of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-   * unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   * unset, and zero selects it.
    */
   readonly defaultKeepFinishedMs?: number;
 }
@@ -220,49 +216,45 @@ export interface DefineOptions extends CallOptions {
   readonly single?: boolean | undefined;
   /**
    * After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
-   * selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * selects it.
    */
   readonly maxAttempts?: number | undefined;
   /**
    * How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
    * milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is unset,
-   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * and zero selects it.
    */
   readonly expiresAfterMs?: number | undefined;
   /**
    * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-   * -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * -100 to 100 (queue_priority_max). The default is 0.
    */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-   * (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-   * capability job_control.
+   * (queue_group_bytes_max). The default is empty.
    */
   readonly group?: string | undefined;
   /**
    * While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-   * 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-   * lacks the capability job_control.
+   * 128 bytes (queue_unique_bytes_max). The default is empty.
    */
   readonly unique?: string | undefined;
   /**
    * Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
-   * write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-   * job_control.
+   * write access. The default is false.
    */
   readonly replace?: boolean | undefined;
   /**
    * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
    * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
-   * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   * unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**
    * How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
    * of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-   * unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   * unset, and zero selects it.
    */
   readonly defaultKeepFinishedMs?: number | undefined;
 }
@@ -344,8 +336,7 @@ export class ScheduleMethods {
    * queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
    * fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
    * subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options of a
-   * job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is unfinished. It
-   * fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+   * job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is unfinished.
    * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
    * schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
    * route: The identity of the definition, such as schedule://acme/ops/report/run.
@@ -378,8 +369,7 @@ export class ScheduleMethods {
 
   /**
    * Yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs read access
-   * to schedule://**. It requests each page when the iteration reaches it, and stops at the first error. It fails with
-   * conn.unsupported if the broker lacks the capability schedule_jobs.
+   * to schedule://**. It requests each page when the iteration reaches it, and stops at the first error.
    * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
    */
   describe(options: DescribeOptions = {}): AsyncIterableIterator<Required<ScheduleInfo<Uint8Array>>> {

@@ -112,6 +112,9 @@ export const Capability = {
   jobHistory: 4398046511104n,
 };
 
+/** The capabilities without which the SDK does not connect. */
+export const requiredCapabilities = 0x7ffffff0001n;
+
 export type { Refusal } from '../base/codec.js';
 
 /** The first byte of a coded envelope. */

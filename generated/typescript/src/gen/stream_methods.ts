@@ -306,8 +306,7 @@ export class StreamMethods {
 
   /**
    * Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
-   * unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
-   * conn.unsupported if the broker lacks the capability one_request.
+   * unknown stream counts as deleted. A stream that is created again continues at its old offset.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
    * stream.session_already_active, stream.backend_error, storage.corrupt.
    * route: The stream.
@@ -322,8 +321,7 @@ export class StreamMethods {
 
   /**
    * Returns the position after the last record of the streams that match a selector, or the position of a time. A
-   * reader of the same selector can start there. It fails with conn.unsupported if the broker lacks the capability
-   * one_request.
+   * reader of the same selector can start there.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
    * selector: The streams.
    */
@@ -341,7 +339,7 @@ export class StreamMethods {
    * durable. Creating it again succeeds and changes nothing, unless its selector, filter or order differ. For a rolling
    * deploy, types may be a superset of the consumer's, which adds the new ones and needs send access, or a subset,
    * which changes nothing. It needs read access to the streams and consume access to the queue, and send access too
-   * unless the consumer exists. It fails with conn.unsupported if the broker lacks the capability stream_control.
+   * unless the consumer exists.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_conflict,
    * stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error, storage.corrupt.
    * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
@@ -366,7 +364,7 @@ export class StreamMethods {
   /**
    * Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its default.
    * The position and the existing jobs stay, so the new selector must count offsets in the same stream, area, realm or
-   * family. It fails with conn.unsupported if the broker lacks the capability stream_control.
+   * family.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
    * stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
    * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
@@ -389,7 +387,7 @@ export class StreamMethods {
   /**
    * Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing jobs
    * stay, and records that are read again make new jobs. It needs read access to the streams and write access to the
-   * queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+   * queue.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
    * stream.invalid_setting, stream.backend_error, storage.corrupt.
    * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
@@ -408,7 +406,7 @@ export class StreamMethods {
 
   /**
    * Deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It needs write
-   * access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+   * access to the queue.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
    * stream.backend_error.
    * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
@@ -424,7 +422,7 @@ export class StreamMethods {
 
   /**
    * Returns the definition, position and lag of a consumer, and why it has stopped reading. It needs read access to the
-   * queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+   * queue.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
    * stream.invalid_setting, storage.corrupt.
    * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
@@ -440,8 +438,7 @@ export class StreamMethods {
   /**
    * Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older records
    * are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A limit above
-   * that rule is rejected. It needs the grant #*. It fails with conn.unsupported if the broker lacks the capability
-   * stream_control.
+   * that rule is rejected. It needs the grant #*.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
    * stream.backend_error, storage.corrupt.
    * route: The stream. It need not exist.
@@ -460,8 +457,7 @@ export class StreamMethods {
    * Waits while a consumer exists, and returns a receipt for the next call. It fails with stream.consumer_not_found
    * once the consumer is deleted. If the broker's data was replaced since the receipt, as by a restore, it creates the
    * consumer again and returns at once. Consuming a stream does this automatically. It needs the same access as
-   * creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails with
-   * conn.unsupported if the broker lacks the capability consumer_watch.
+   * creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in the broker.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
    * stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
    * request.cancelled, storage.corrupt.

@@ -21,7 +21,7 @@ answer_forms:
   coded: {unlabelled: coded, labelled: coded, ingress_labelled: coded, negotiated: coded, doc: Always with a code.}
   carried: {unlabelled: coded, labelled: coded, negotiated: coded, carried: true, doc: Inside of the answer.}
 capabilities:
-  - {bit: 0, name: marks, announced: true, doc: Labels.}
+  - {bit: 0, name: marks, announced: true, required: true, doc: Labels.}
   - {bit: 1, name: more, announced: false, needs: marks, waits_for: more work, format: 2, doc: More.}
 close_text_max: close_max
 close_reasons:

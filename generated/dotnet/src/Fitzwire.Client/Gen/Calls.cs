@@ -138,6 +138,10 @@ public static partial class Methods
         {
             return Show(await client.Queue.SetStepAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<string>(v["name"]!), ParseBytes(v["value"]!), new QueueSetStepOptions {  }, cancellationToken).ConfigureAwait(false));
         }
+        if (name == "queue.await_step")
+        {
+            return Show(await client.Queue.AwaitStepAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<ulong>(v["token"]!), Parse<string>(v["name"]!), new QueueAwaitStepOptions { Timeout = v["timeout"] is { } _someTimeout ? Units.Time(Parse<ulong>(_someTimeout), 1) : default(TimeSpan?), Any = v["any"] is { } _someAny ? _someAny.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], ResetAttempts = v["reset_attempts"] is { } _someResetAttempts ? Parse<bool>(_someResetAttempts) : default(bool) }, cancellationToken).ConfigureAwait(false));
+        }
         if (name == "queue.steps")
         {
             List<JsonNode?> all = [];
@@ -526,6 +530,19 @@ public static partial class Methods
         ["value"] = ShowValue(r.Value),
         ["duplicate"] = ShowValue(r.Duplicate),
         ["timed_out"] = ShowValue(r.TimedOut),
+    };
+
+    private static readonly Dictionary<QueueAwaitState, string> WordsOfQueueAwaitState = new()
+    {
+        [QueueAwaitState.Done] = "done",
+        [QueueAwaitState.TimedOut] = "timed_out",
+        [QueueAwaitState.Suspended] = "suspended",
+    };
+
+    private static JsonNode Show(QueueAwaitedStep r) => new JsonObject
+    {
+        ["state"] = ShowValue(WordsOfQueueAwaitState[r.State]),
+        ["value"] = ShowValue(r.Value),
     };
 
     private static readonly Dictionary<QueueStepState, string> WordsOfQueueStepState = new()

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0xa48e3d2ef520a50b;
+    public const ulong SpecFingerprint = 0x277bce285d8a9302;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -115,7 +115,7 @@ internal static class Defaults
     public const string FlowResultsTooEarlyMessage = "has no final results before its wait. Wait for it first";
     public const string FlowOtherKindMessage = "has the name of another kind of call, as when a step and a wait share one. Give this call another name";
     public const string FlowNotAbandonedMessage = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it";
-    public const string FlowOpenedTwiceMessage = "a handler opens one flow, and makes no call of the message's step, wait, sleep or as_parent once it has. Put all steps into that flow";
+    public const string FlowOpenedTwiceMessage = "a handler opens one flow. Put all steps into that flow";
     public const string FlowStoredFailureMessage = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace";
     public const string FlowFailureHeldMessage = "still runs, and the failure of another step waits for it. Give it a timeout";
     public const string FlowStillRunningMessage = "Its function did not return when it was cancelled, so its effect may yet happen";

@@ -55,8 +55,7 @@ public sealed record QueueEntry(ReadOnlyMemory<byte> Body)
 {
     /// <summary>
     /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-    /// (queue_delay_secs_max). The default is 0.
+    /// The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
     /// </summary>
     public TimeSpan Delay { get; init; }
 
@@ -74,58 +73,52 @@ public sealed record QueueEntry(ReadOnlyMemory<byte> Body)
 
     /// <summary>
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
-    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-    /// unset, and zero selects it.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is unset, and zero selects it.
     /// </summary>
     public TimeSpan ExpiresAfter { get; init; }
 
     /// <summary>
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     /// </summary>
     public int Priority { get; init; }
 
     /// <summary>
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     /// </summary>
     public string Group { get; init; } = "";
 
     /// <summary>
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     /// </summary>
     public string Unique { get; init; } = "";
 
     /// <summary>
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     /// </summary>
     public bool Replace { get; init; }
 
     /// <summary>
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 
     /// <summary>
     /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// The default is unset.
     /// </summary>
     public DateTimeOffset? RunAt { get; init; }
 
     /// <summary>
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     /// </summary>
     public TimeSpan DefaultKeepFinished { get; init; }
 }
@@ -189,31 +182,24 @@ public sealed record QueueMessageInfo(ulong Id, QueueMessageState State, uint At
 
     /// <summary>
     /// Whether it counts as delayed because it waits for its group, its unique key or a step. The default is false.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
     /// </summary>
     public bool Blocked { get; init; }
 
     /// <summary>
-    /// Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
     /// </summary>
     public string Group { get; init; } = "";
 
     /// <summary>
-    /// Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty.
     /// </summary>
     public string Unique { get; init; } = "";
 
-    /// <summary>
-    /// Its priority, unless that is 0. The default is unset. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_steering.
-    /// </summary>
+    /// <summary>Its priority, unless that is 0. The default is unset.</summary>
     public int? Priority { get; init; }
 
     /// <summary>
-    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false.
     /// </summary>
     public bool Superseded { get; init; }
 }
@@ -525,7 +511,7 @@ public sealed record QueueJobWait(string Cause)
 /// <param name="Unique">Its unique key, or empty. The limit is 128 bytes (queue_unique_bytes_max).</param>
 /// <param name="LastError">Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is 1024 bytes (queue_reason_bytes_max).</param>
 /// <param name="Progress">What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).</param>
-/// <param name="Result">The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
+/// <param name="Result">The result that its handler has set, or empty. The limit is queue_value_bytes_max.</param>
 /// <param name="ResultDropped">Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.</param>
 public sealed record QueueJobRecord(ulong Id, QueueJobState State, uint Attempts, uint MaxAttempts, int Priority, string Group, string Unique, string LastError, string Progress, ReadOnlyMemory<byte> Result, bool ResultDropped)
 {
@@ -547,48 +533,37 @@ public sealed record QueueJobRecord(ulong Id, QueueJobState State, uint Attempts
     /// </summary>
     public DateTimeOffset? FinishedAt { get; init; }
 
-    /// <summary>
-    /// The step that it is a child of, if any. The default is unset. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability flows.
-    /// </summary>
+    /// <summary>The step that it is a child of, if any. The default is unset.</summary>
     public QueueParent? Parent { get; init; }
 
-    /// <summary>
-    /// How many ancestors it has, if any. The default is unset. Setting it fails with conn.unsupported if the broker
-    /// lacks the capability flows.
-    /// </summary>
+    /// <summary>How many ancestors it has, if any. The default is unset.</summary>
     public uint? Depth { get; init; }
 
     /// <summary>
     /// The step that it waits for, or waited for when it became a dead letter. The limit is 128 bytes
-    /// (queue_step_name_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability flows.
+    /// (queue_step_name_bytes_max). The default is empty.
     /// </summary>
     public string AwaitedStep { get; init; } = "";
 
     /// <summary>
     /// Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most
-    /// 32 items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-    /// lacks the capability job_states.
+    /// 32 items (queue_wait_causes_max). The default is empty.
     /// </summary>
     public IReadOnlyList<QueueJobWait> Waits { get; init; } = [];
 
     /// <summary>
-    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false.
     /// </summary>
     public bool Superseded { get; init; }
 
     /// <summary>
-    /// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting
-    /// it fails with conn.unsupported if the broker lacks the capability job_history.
+    /// Whether it has finished, and keep_history has kept its body, failures and steps. The default is false.
     /// </summary>
     public bool HistoryKept { get; init; }
 
     /// <summary>
     /// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its
-    /// body. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_history.
+    /// body. The default is false.
     /// </summary>
     public bool HistoryDropped { get; init; }
 }
@@ -633,6 +608,29 @@ public sealed record QueueStepValue
     public required bool TimedOut { get; init; }
 }
 
+/// <summary>The result of waiting for a step.</summary>
+public enum QueueAwaitState : byte
+{
+    /// <summary>The step has a value or its jobs have ended, and the handler continues.</summary>
+    Done = 0,
+
+    /// <summary>The step's deadline has passed, and the handler continues.</summary>
+    TimedOut = 1,
+
+    /// <summary>The reservation has ended, and the handler must stop without an outcome.</summary>
+    Suspended = 2,
+}
+
+/// <summary>The result of queue.await_step.</summary>
+public sealed record QueueAwaitedStep
+{
+    /// <summary>Whether the handler continues.</summary>
+    public required QueueAwaitState State { get; init; }
+
+    /// <summary>The step's value, or empty.</summary>
+    public required ReadOnlyMemory<byte> Value { get; init; }
+}
+
 /// <summary>Whether a job that waits for a step can continue.</summary>
 public enum QueueStepState : byte
 {
@@ -674,40 +672,31 @@ public sealed record QueueStep(string Name, QueueStepState State, bool TimedOut,
     public DateTimeOffset? Deadline { get; init; }
 
     /// <summary>
-    /// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-    /// (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
+    /// Its value, if one was set. It may be empty. The limit is queue_value_bytes_max. The default is empty.
     /// </summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
-    /// <summary>
-    /// Whether it is done, and no signal or retry can change it. The default is false. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability flow_scope.
-    /// </summary>
+    /// <summary>Whether it is done, and no signal or retry can change it. The default is false.</summary>
     public bool Closed { get; init; }
 
-    /// <summary>
-    /// Why its function failed, if the handler has acted on that. The default is unset. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability flow_scope.
-    /// </summary>
+    /// <summary>Why its function failed, if the handler has acted on that. The default is unset.</summary>
     public QueueStepFailure? Failure { get; init; }
 
     /// <summary>
     /// The steps of which it waits for one, until it has the winner's name as its value. It holds at most 256 items
-    /// (queue_any_steps_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability flow_scope.
+    /// (queue_any_steps_max). The default is empty.
     /// </summary>
     public IReadOnlyList<string> Any { get; init; } = [];
 
     /// <summary>
     /// When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
-    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    /// The default is unset.
     /// </summary>
     public DateTimeOffset? CreatedAt { get; init; }
 
     /// <summary>
     /// When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
-    /// milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_history.
+    /// milliseconds. The default is unset.
     /// </summary>
     public DateTimeOffset? DoneAt { get; init; }
 }
@@ -716,7 +705,7 @@ public sealed record QueueStep(string Name, QueueStepState State, bool TimedOut,
 /// <param name="Route">Its queue. The limit is 4096 bytes (route_bytes_max).</param>
 /// <param name="Id">The ID of the job.</param>
 /// <param name="State">What has become of it. A job that was removed counts as cancelled. It is unknown only if it has outlasted the step's finished job and left no record.</param>
-/// <param name="Result">The result that it was completed with, or empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
+/// <param name="Result">The result that it was completed with, or empty. The limit is queue_value_bytes_max.</param>
 /// <param name="LastError">Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes (queue_reason_bytes_max).</param>
 public sealed record QueueStepJob(string Route, ulong Id, QueueJobState State, ReadOnlyMemory<byte> Result, string LastError)
 {
@@ -946,58 +935,52 @@ public sealed record ScheduleInfo(string Route, string Cron, ReadOnlyMemory<byte
 
     /// <summary>
     /// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
-    /// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// selects it.
     /// </summary>
     public uint MaxAttempts { get; init; }
 
     /// <summary>
     /// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
     /// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// unset, and zero selects it.
     /// </summary>
     public TimeSpan ExpiresAfter { get; init; }
 
     /// <summary>
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     /// </summary>
     public int Priority { get; init; }
 
     /// <summary>
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     /// </summary>
     public string Group { get; init; } = "";
 
     /// <summary>
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     /// </summary>
     public string Unique { get; init; } = "";
 
     /// <summary>
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     /// </summary>
     public bool Replace { get; init; }
 
     /// <summary>
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 
     /// <summary>
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     /// </summary>
     public TimeSpan DefaultKeepFinished { get; init; }
 }
@@ -1048,8 +1031,7 @@ public partial class KvClient
     /// <summary>
     /// Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in
     /// decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing. Its
-    /// time limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
-    /// broker lacks the capability kv_control.
+    /// time limit grows by wait, and cancelling it ends the wait in the broker.
     /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict,
     /// kv.not_an_integer, kv.backend_error, request.cancelled, storage.corrupt.
     /// </summary>
@@ -1083,119 +1065,107 @@ public sealed record SendOptions
 {
     /// <summary>
     /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-    /// (queue_delay_secs_max). The default is 0.
+    /// The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
     /// </summary>
     public TimeSpan Delay { get; init; }
 
     /// <summary>
     /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
-    /// is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// is empty.
     /// </summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = global::Fitzwire.Conversions.NoEntries;
 
     /// <summary>
     /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
-    /// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability jobs.
+    /// The minimum is 1. The default is unset, and zero selects it.
     /// </summary>
     public uint MaxAttempts { get; init; }
 
     /// <summary>
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
-    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is unset, and zero selects it.
     /// </summary>
     public TimeSpan ExpiresAfter { get; init; }
 
     /// <summary>
     /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
-    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability jobs.
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
     /// </summary>
     public string Key { get; init; } = "";
 
     /// <summary>
     /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
-    /// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
-    /// lacks the capability jobs.
+    /// the latest. A skipped number is rejected. The default is 0.
     /// </summary>
     public ulong Sequence { get; init; }
 
     /// <summary>
     /// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
-    /// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// levels.
+    /// sync succeeds. The default is false.
     /// </summary>
     public bool Buffered { get; init; }
 
     /// <summary>
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
     /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    /// unset, and zero selects it.
     /// </summary>
     public TimeSpan KeyLifetime { get; init; }
 
     /// <summary>
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     /// </summary>
     public int Priority { get; init; }
 
     /// <summary>
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     /// </summary>
     public string Group { get; init; } = "";
 
     /// <summary>
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     /// </summary>
     public string Unique { get; init; } = "";
 
     /// <summary>
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     /// </summary>
     public bool Replace { get; init; }
 
     /// <summary>
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 
     /// <summary>
     /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// The default is unset.
     /// </summary>
     public DateTimeOffset? RunAt { get; init; }
 
     /// <summary>
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     /// </summary>
     public TimeSpan DefaultKeepFinished { get; init; }
 
     /// <summary>
     /// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
     /// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability flows.
     /// </summary>
     public QueueParent? Parent { get; init; }
 
     /// <summary>
     /// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-    /// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+    /// is false.
     /// </summary>
     public bool AllowFailure { get; init; }
 
@@ -1269,119 +1239,107 @@ public sealed record QueueSubmitOptions
 {
     /// <summary>
     /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-    /// (queue_delay_secs_max). The default is 0.
+    /// The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
     /// </summary>
     public TimeSpan Delay { get; init; }
 
     /// <summary>
     /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
-    /// is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// is empty.
     /// </summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = global::Fitzwire.Conversions.NoEntries;
 
     /// <summary>
     /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
-    /// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability jobs.
+    /// The minimum is 1. The default is unset, and zero selects it.
     /// </summary>
     public uint MaxAttempts { get; init; }
 
     /// <summary>
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
-    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is unset, and zero selects it.
     /// </summary>
     public TimeSpan ExpiresAfter { get; init; }
 
     /// <summary>
     /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
-    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability jobs.
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
     /// </summary>
     public string Key { get; init; } = "";
 
     /// <summary>
     /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
-    /// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
-    /// lacks the capability jobs.
+    /// the latest. A skipped number is rejected. The default is 0.
     /// </summary>
     public ulong Sequence { get; init; }
 
     /// <summary>
     /// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
-    /// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// levels.
+    /// sync succeeds. The default is false.
     /// </summary>
     public bool Buffered { get; init; }
 
     /// <summary>
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
     /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    /// unset, and zero selects it.
     /// </summary>
     public TimeSpan KeyLifetime { get; init; }
 
     /// <summary>
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     /// </summary>
     public int Priority { get; init; }
 
     /// <summary>
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     /// </summary>
     public string Group { get; init; } = "";
 
     /// <summary>
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     /// </summary>
     public string Unique { get; init; } = "";
 
     /// <summary>
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     /// </summary>
     public bool Replace { get; init; }
 
     /// <summary>
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 
     /// <summary>
     /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// The default is unset.
     /// </summary>
     public DateTimeOffset? RunAt { get; init; }
 
     /// <summary>
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     /// </summary>
     public TimeSpan DefaultKeepFinished { get; init; }
 
     /// <summary>
     /// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
     /// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability flows.
     /// </summary>
     public QueueParent? Parent { get; init; }
 
     /// <summary>
     /// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-    /// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+    /// is false.
     /// </summary>
     public bool AllowFailure { get; init; }
 
@@ -1393,8 +1351,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
-    /// used, an unfinished job has its unique key, or its parent's step exists. It fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// used, an unfinished job has its unique key, or its parent's step exists.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
     /// queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
     /// </summary>
@@ -1437,8 +1394,7 @@ public partial class QueueClient
 
     /// <summary>
     /// Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
-    /// used, an unfinished job has its unique key, or its parent's step exists. It fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// used, an unfinished job has its unique key, or its parent's step exists.
     /// This overload sends strings as UTF-8.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -1466,28 +1422,26 @@ public sealed record SendManyOptions
 
     /// <summary>
     /// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
-    /// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability levels.
+    /// until a sync succeeds. The default is false.
     /// </summary>
     public bool Buffered { get; init; }
 
     /// <summary>
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
     /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    /// unset, and zero selects it.
     /// </summary>
     public TimeSpan KeyLifetime { get; init; }
 
     /// <summary>
     /// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
     /// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability flows.
     /// </summary>
     public QueueParent? Parent { get; init; }
 
     /// <summary>
     /// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-    /// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+    /// is false.
     /// </summary>
     public bool AllowFailure { get; init; }
 }
@@ -1497,7 +1451,7 @@ public partial class QueueClient
     /// <summary>
     /// Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
     /// from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves its
-    /// ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability jobs.
+    /// ID unused; submit_many lists those.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
     /// queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
     /// </summary>
@@ -1543,28 +1497,26 @@ public sealed record QueueSubmitManyOptions
 
     /// <summary>
     /// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
-    /// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability levels.
+    /// until a sync succeeds. The default is false.
     /// </summary>
     public bool Buffered { get; init; }
 
     /// <summary>
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
     /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    /// unset, and zero selects it.
     /// </summary>
     public TimeSpan KeyLifetime { get; init; }
 
     /// <summary>
     /// The step of another job that the sent jobs become. If that step exists, nothing is stored, and the original IDs
     /// are returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability flows.
     /// </summary>
     public QueueParent? Parent { get; init; }
 
     /// <summary>
     /// Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default
-    /// is false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+    /// is false.
     /// </summary>
     public bool AllowFailure { get; init; }
 }
@@ -1572,8 +1524,7 @@ public sealed record QueueSubmitManyOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
-    /// conn.unsupported if the broker lacks the capability job_control.
+    /// Stores messages as send_many does, and also lists the entries whose unique key was taken.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
     /// queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
     /// </summary>
@@ -1615,8 +1566,7 @@ public sealed record PeekOptions
     public uint PageSize { get; init; }
 
     /// <summary>
-    /// Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
     /// </summary>
     public string Group { get; init; } = "";
 }
@@ -1626,7 +1576,7 @@ public partial class QueueClient
     /// <summary>
     /// Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
     /// moment. It needs write access. An unknown queue is empty. It requests each page when the iteration reaches it,
-    /// and stops at the first error. It fails with conn.unsupported if the broker lacks the capability jobs.
+    /// and stops at the first error.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -1662,15 +1612,14 @@ public sealed record QueueCancelOptions
 {
     /// <summary>
     /// Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
-    /// says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// says so. The default is false.
     /// </summary>
     public bool Force { get; init; }
 
     /// <summary>
     /// Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also
     /// applies to a job that is already cancelled, and without force to one whose worker's session has ended. The
-    /// default is false. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+    /// default is false.
     /// </summary>
     public bool FreeSlot { get; init; }
 }
@@ -1679,8 +1628,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a reserved
-    /// message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
-    /// jobs.
+    /// message, is left as it is, and the call fails.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_waiting, queue.backend_error.
     /// </summary>
@@ -1708,18 +1656,14 @@ public partial class QueueClient
 /// <summary>The options of queue.read_body.</summary>
 public sealed record QueueReadBodyOptions
 {
-    /// <summary>
-    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
-    /// with conn.unsupported if the broker lacks the capability job_history.
-    /// </summary>
+    /// <summary>Also find a completed or cancelled job, if its queue has keep_history. The default is false.</summary>
     public bool Finished { get; init; }
 }
 
 public partial class QueueClient
 {
     /// <summary>
-    /// Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails with
-    /// conn.unsupported if the broker lacks the capability jobs.
+    /// Returns the body of a message without reserving it. Use it for a large body that peeking left out.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// storage.corrupt, attachment.unsupported, queue.no_history.
     /// </summary>
@@ -1753,8 +1697,7 @@ public sealed record QueueKeyLimitsOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Returns how long the broker remembers the idempotency keys of a queue, by default and at most. It fails with
-    /// conn.unsupported if the broker lacks the capability workers.
+    /// Returns how long the broker remembers the idempotency keys of a queue, by default and at most.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
     /// </summary>
     /// <param name="route">The queue. It need not exist.</param>
@@ -1839,49 +1782,42 @@ public sealed record QueueConfigureOptions
 
     /// <summary>
     /// The most deliveries of each group in each group_rate_period, or 0 for no limit. The maximum is 1000000
-    /// (queue_rate_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_steering.
+    /// (queue_rate_max). The default is unset.
     /// </summary>
     public uint? GroupRate { get; init; }
 
     /// <summary>
     /// The period of group_rate, or 0 for one second. It is a whole number of milliseconds and is never rounded. The
-    /// maximum is 86400000 ms (queue_rate_period_ms_max). The default is unset. Setting it fails with conn.unsupported
-    /// if the broker lacks the capability job_steering.
+    /// maximum is 86400000 ms (queue_rate_period_ms_max). The default is unset.
     /// </summary>
     public TimeSpan? GroupRatePeriod { get; init; }
 
     /// <summary>
-    /// Whether a dead letter holds up its group until it is retried or dropped. The default is unset. Setting it fails
-    /// with conn.unsupported if the broker lacks the capability job_steering.
+    /// Whether a dead letter holds up its group until it is retried or dropped. The default is unset.
     /// </summary>
     public bool? HoldOnDead { get; init; }
 
     /// <summary>
     /// The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter, or empty
     /// for none. It needs write access to that stream. The limit is 4096 bytes (route_bytes_max). The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
     /// </summary>
     public string? Endings { get; init; }
 
     /// <summary>
     /// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
-    /// deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability job_states.
+    /// deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset.
     /// </summary>
     public uint? GroupBurst { get; init; }
 
     /// <summary>
     /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
-    /// children of a job. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_states.
+    /// children of a job. The default is unset.
     /// </summary>
     public uint? GroupMaxWaiting { get; init; }
 
     /// <summary>
     /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
     /// it can be inspected and run again. Without any keep_finished, the record stays for a day. The default is unset.
-    /// Setting it fails with conn.unsupported if the broker lacks the capability job_history.
     /// </summary>
     public bool? KeepHistory { get; init; }
 }
@@ -1891,7 +1827,7 @@ public partial class QueueClient
     /// <summary>
     /// Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero resets
     /// a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant
-    /// #*. It fails with conn.unsupported if the broker lacks the capability job_control.
+    /// #*.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue. It need not exist.</param>
@@ -1937,8 +1873,7 @@ public sealed record QueueInfoOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
-    /// conn.unsupported if the broker lacks the capability job_control.
+    /// Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -1965,8 +1900,7 @@ public sealed record QueuePurgeOptions
 
     /// <summary>
     /// Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
-    /// handlers may still run. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_endings.
+    /// handlers may still run. The default is false.
     /// </summary>
     public bool FreeSlots { get; init; }
 }
@@ -1975,8 +1909,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of jobs
-    /// once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the broker
-    /// lacks the capability job_control.
+    /// once that is durable. The policy stays. It needs the grant #*.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2008,8 +1941,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
-    /// unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
-    /// conn.unsupported if the broker lacks the capability job_control.
+    /// unless it or its queue has keep_finished. It needs await access, which write access includes.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
     /// attachment.unsupported.
     /// </summary>
@@ -2039,8 +1971,7 @@ public sealed record QueueWaitOptions
     /// <summary>
     /// For how long the caller has known the ID. A broker with memory storage that has started since then reports the
     /// job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited. It is a
-    /// whole number of milliseconds and is never rounded. The default is 0. Setting it fails with conn.unsupported if
-    /// the broker lacks the capability job_endings.
+    /// whole number of milliseconds and is never rounded. The default is 0.
     /// </summary>
     public TimeSpan KnownFor { get; init; }
 }
@@ -2052,8 +1983,7 @@ public partial class QueueClient
     /// returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that has
     /// finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max) since
     /// the broker's start, or has keep_finished. It needs await access, which write access includes. Its time limit
-    /// grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// grows by wait, and cancelling it ends the wait in the broker.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
     /// storage.corrupt, attachment.unsupported.
     /// </summary>
@@ -2086,8 +2016,7 @@ public sealed record QueueGetUniqueOptions
 {
     /// <summary>
     /// Without an unfinished job or a dead letter, return the newest completed or cancelled job with the key that
-    /// keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_history.
+    /// keep_history has kept. The default is false.
     /// </summary>
     public bool Finished { get; init; }
 }
@@ -2096,8 +2025,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
-    /// superseded. Without either, the state is unknown. It needs await access, which write access includes. It fails
-    /// with conn.unsupported if the broker lacks the capability job_steering.
+    /// superseded. Without either, the state is unknown. It needs await access, which write access includes.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
     /// attachment.unsupported.
     /// </summary>
@@ -2140,8 +2068,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Cancels the waiting jobs with a unique key, and returns their number once that is durable. Dead letters stay,
-    /// and so does a running job without force. It fails with conn.unsupported if the broker lacks the capability
-    /// job_steering.
+    /// and so does a running job without force.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2183,7 +2110,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Cancels the waiting jobs of a group, and returns their number once that is durable. Dead letters stay, and so do
-    /// running jobs without force. It fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// running jobs without force.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2225,7 +2152,7 @@ public sealed record QueueRescheduleOptions
 
     /// <summary>
     /// If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at. The default
-    /// is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_scope.
+    /// is false.
     /// </summary>
     public bool EndWait { get; init; }
 }
@@ -2234,8 +2161,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without options the
-    /// job is due now. It keeps its attempts, and still waits for its group and the queue's limits. It fails with
-    /// conn.unsupported if the broker lacks the capability job_steering.
+    /// job is due now. It keeps its attempts, and still waits for its group and the queue's limits.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_waiting, queue.backend_error.
     /// </summary>
@@ -2269,8 +2195,7 @@ public sealed record QueueSetPriorityOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group. It
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_waiting, queue.backend_error.
     /// </summary>
@@ -2307,7 +2232,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Makes a waiting job a dead letter, and returns once that is durable. Unlike a cancelled job, it can be retried
-    /// later. It fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// later.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_waiting, queue.backend_error.
     /// </summary>
@@ -2344,8 +2269,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable. Jobs
-    /// that wait for the time of their send or of a reschedule stay as they are, and so do dead letters. It fails with
-    /// conn.unsupported if the broker lacks the capability job_steering.
+    /// that wait for the time of their send or of a reschedule stay as they are, and so do dead letters.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2393,7 +2317,7 @@ public partial class QueueClient
     /// <summary>
     /// Stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the pause
     /// lasts until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It needs
-    /// the grant #*. It fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// the grant #*.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2429,8 +2353,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Ends the pause of a queue or of one group, including a handler's, and returns once that is durable. Resuming a
-    /// queue leaves its paused groups paused. It needs the grant #*. It fails with conn.unsupported if the broker lacks
-    /// the capability job_steering.
+    /// queue leaves its paused groups paused. It needs the grant #*.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2459,8 +2382,7 @@ public sealed record QueueStoppedGroupsOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Returns the groups that are paused or that a dead letter holds, as many as fit one reply. It fails with
-    /// conn.unsupported if the broker lacks the capability job_steering.
+    /// Returns the groups that are paused or that a dead letter holds, as many as fit one reply.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2488,8 +2410,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues, and
-    /// one that waits later finds the value. The first value stays, so it is safe to call again. It fails with
-    /// conn.unsupported if the broker lacks the capability flows.
+    /// one that waits later finds the value. The first value stays, so it is safe to call again.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
     /// attachment.unsupported.
@@ -2497,7 +2418,7 @@ public partial class QueueClient
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
     /// <param name="name">The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).</param>
-    /// <param name="value">The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
+    /// <param name="value">The value. It may be empty. The limit is queue_value_bytes_max.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task<QueueStepValue> SetStepAsync(string route, ulong messageId, string name, ReadOnlyMemory<byte> value, QueueSetStepOptions? options = null, CancellationToken cancellationToken = default)
@@ -2526,18 +2447,75 @@ public partial class QueueClient
 
     /// <summary>
     /// Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues, and
-    /// one that waits later finds the value. The first value stays, so it is safe to call again. It fails with
-    /// conn.unsupported if the broker lacks the capability flows.
+    /// one that waits later finds the value. The first value stays, so it is safe to call again.
     /// This overload sends strings as UTF-8.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
     /// <param name="name">The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).</param>
-    /// <param name="value">The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
+    /// <param name="value">The value. It may be empty. The limit is queue_value_bytes_max.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual Task<QueueStepValue> SetStepAsync(string route, ulong messageId, string name, string value, QueueSetStepOptions? options = null, CancellationToken cancellationToken = default) =>
         SetStepAsync(route, messageId, name, System.Text.Encoding.UTF8.GetBytes(value), options, cancellationToken);
+}
+
+/// <summary>The options of queue.await_step.</summary>
+public sealed record QueueAwaitStepOptions
+{
+    /// <summary>
+    /// How long from now the step times out. Only the first timeout of a step counts. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default is
+    /// unset.
+    /// </summary>
+    public TimeSpan? Timeout { get; init; }
+
+    /// <summary>
+    /// Other steps of the job. This step is done when one of them is not open, and its value is that step's name. It
+    /// holds at most 256 items (queue_any_steps_max). The default is empty.
+    /// </summary>
+    public IReadOnlyList<string> Any { get; init; } = [];
+
+    /// <summary>
+    /// If the job is suspended, it gets back its used attempts, and its backoff starts again. The default is false.
+    /// </summary>
+    public bool ResetAttempts { get; init; }
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Returns a step of a received job if that is done or has timed out. Otherwise the state is suspended: the
+    /// reservation has ended without using an attempt, and the job is redelivered when the step is done. Leave a
+    /// suspended job's message without an outcome. A worker's handler uses flow instead.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
+    /// </summary>
+    /// <param name="route">The job's queue.</param>
+    /// <param name="messageId">The ID of the job.</param>
+    /// <param name="token">The reservation token of the job's message.</param>
+    /// <param name="name">The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<QueueAwaitedStep> AwaitStepAsync(string route, ulong messageId, ulong token, string name, QueueAwaitStepOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.QueueAwaitStepRequest Request() => Failures.Before("queue.await_step", route, () =>
+        {
+            return new Wire.QueueAwaitStepRequest
+            {
+                Route = route,
+                MessageId = messageId,
+                Token = token,
+                Name = name,
+                Timeout = options.Timeout is { } _someTimeout ? Units.Of<ulong>("Timeout", _someTimeout, 1) : null,
+                Any = Conversions.UnlessEmpty(options.Any.Select(item => item).ToArray()),
+                ResetAttempts = Conversions.UnlessZero(options.ResetAttempts),
+            };
+        });
+        Wire.QueueAwaitStepReply _named = await Engine.AskResendingAsync(Wire.Operations.QueueAwaitStep, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return Conversions.DecodeQueueAwaitedStep(await LargeValues.WholeAsync(Engine, route, _named, null, cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
 }
 
 /// <summary>The options of queue.steps.</summary>
@@ -2549,22 +2527,15 @@ public sealed record QueueStepsOptions
     /// </summary>
     public string Name { get; init; } = "";
 
-    /// <summary>
-    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
-    /// with conn.unsupported if the broker lacks the capability job_history.
-    /// </summary>
+    /// <summary>Also find a completed or cancelled job, if its queue has keep_history. The default is false.</summary>
     public bool Finished { get; init; }
 
-    /// <summary>
-    /// List the steps without their values, which may be large. The default is false. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability job_history.
-    /// </summary>
+    /// <summary>List the steps without their values, which may be large. The default is false.</summary>
     public bool OmitValues { get; init; }
 
     /// <summary>
     /// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
-    /// stores. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// flow_scope.
+    /// stores. The default is unset.
     /// </summary>
     public ulong? ScopeToken { get; init; }
 }
@@ -2574,7 +2545,7 @@ public partial class QueueClient
     /// <summary>
     /// Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands where
     /// the handler got it. Each page is read at another moment. It requests each page when the iteration reaches it,
-    /// and stops at the first error. It fails with conn.unsupported if the broker lacks the capability flows.
+    /// and stops at the first error.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
     /// </summary>
@@ -2616,10 +2587,7 @@ public partial class QueueClient
 /// <summary>The options of queue.step_jobs.</summary>
 public sealed record QueueStepJobsOptions
 {
-    /// <summary>
-    /// Also find a completed or cancelled job, if its queue has keep_history. The default is false. Setting it fails
-    /// with conn.unsupported if the broker lacks the capability job_history.
-    /// </summary>
+    /// <summary>Also find a completed or cancelled job, if its queue has keep_history. The default is false.</summary>
     public bool Finished { get; init; }
 }
 
@@ -2628,8 +2596,7 @@ public partial class QueueClient
     /// <summary>
     /// Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no
     /// such step. It needs await access to their queues, which write access includes. Each page is read at another
-    /// moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
-    /// conn.unsupported if the broker lacks the capability flows.
+    /// moment. It requests each page when the iteration reaches it, and stops at the first error.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
     /// </summary>
@@ -2681,15 +2648,14 @@ public partial class QueueClient
 {
     /// <summary>
     /// Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in the
-    /// order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
-    /// conn.unsupported if the broker lacks the capability flow_scope.
+    /// order of sending, and may precede it. Without a key, calling again sends a second signal.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
     /// <param name="name">The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).</param>
-    /// <param name="value">The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
+    /// <param name="value">The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task<QueueSignalReceipt> SignalAsync(string route, ulong messageId, string name, ReadOnlyMemory<byte> value, QueueSignalOptions? options = null, CancellationToken cancellationToken = default)
@@ -2719,14 +2685,13 @@ public partial class QueueClient
 
     /// <summary>
     /// Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in the
-    /// order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
-    /// conn.unsupported if the broker lacks the capability flow_scope.
+    /// order of sending, and may precede it. Without a key, calling again sends a second signal.
     /// This overload sends strings as UTF-8.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
     /// <param name="name">The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).</param>
-    /// <param name="value">The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes (queue_result_bytes_max) with a broker that lacks the capability job_history.</param>
+    /// <param name="value">The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual Task<QueueSignalReceipt> SignalAsync(string route, ulong messageId, string name, string value, QueueSignalOptions? options = null, CancellationToken cancellationToken = default) =>
@@ -2743,8 +2708,7 @@ public partial class QueueClient
     /// <summary>
     /// Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
     /// became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
-    /// superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability
-    /// job_states.
+    /// superseded or replaced dead letter.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_dead, queue.retry_blocked, queue.backend_error.
     /// </summary>
@@ -2774,8 +2738,7 @@ public sealed record QueueDropDeadOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
-    /// conn.unsupported if the broker lacks the capability job_states.
+    /// Removes a dead letter, and returns once that is durable. A group that it holds continues.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_dead, queue.backend_error.
     /// </summary>
@@ -2810,8 +2773,7 @@ public sealed record QueueLargestGroupsOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Returns the groups that have the most waiting jobs, the largest first. It fails with conn.unsupported if the
-    /// broker lacks the capability job_states.
+    /// Returns the groups that have the most waiting jobs, the largest first.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2841,8 +2803,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Returns the first failure of a job and its latest four, the oldest first, each with its worker, causes and stack
-    /// trace. It needs consume access, because a trace can show what a sender must not see. It fails with
-    /// conn.unsupported if the broker lacks the capability job_history.
+    /// trace. It needs consume access, because a trace can show what a sender must not see.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// storage.corrupt.
     /// </summary>
@@ -2880,8 +2841,7 @@ public partial class QueueClient
     /// <summary>
     /// Sends a completed or cancelled job again, and returns once that is durable. Its queue must have had
     /// keep_history. The new job has its own ID, and the same body, headers, files, group, unique key, priority and
-    /// limit of attempts. Every step runs again. Without a key, calling again sends a second job. It fails with
-    /// conn.unsupported if the broker lacks the capability job_history.
+    /// limit of attempts. Every step runs again. Without a key, calling again sends a second job.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
     /// attachment.full.
@@ -2915,8 +2875,7 @@ public partial class StreamClient
 {
     /// <summary>
     /// Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
-    /// unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
-    /// conn.unsupported if the broker lacks the capability one_request.
+    /// unknown stream counts as deleted. A stream that is created again continues at its old offset.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.session_already_active, stream.backend_error, storage.corrupt.
     /// </summary>
@@ -2950,8 +2909,7 @@ public partial class StreamClient
 {
     /// <summary>
     /// Returns the position after the last record of the streams that match a selector, or the position of a time. A
-    /// reader of the same selector can start there. It fails with conn.unsupported if the broker lacks the capability
-    /// one_request.
+    /// reader of the same selector can start there.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
     /// </summary>
     /// <param name="selector">The streams.</param>
@@ -3021,8 +2979,7 @@ public partial class StreamClient
     /// durable. Creating it again succeeds and changes nothing, unless its selector, filter or order differ. For a
     /// rolling deploy, types may be a superset of the consumer's, which adds the new ones and needs send access, or a
     /// subset, which changes nothing. It needs read access to the streams and consume access to the queue, and send
-    /// access too unless the consumer exists. It fails with conn.unsupported if the broker lacks the capability
-    /// stream_control.
+    /// access too unless the consumer exists.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
     /// storage.corrupt.
@@ -3089,7 +3046,7 @@ public partial class StreamClient
     /// <summary>
     /// Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
     /// default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
-    /// area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// area, realm or family.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
     /// </summary>
@@ -3142,7 +3099,7 @@ public partial class StreamClient
     /// <summary>
     /// Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing jobs
     /// stay, and records that are read again make new jobs. It needs read access to the streams and write access to the
-    /// queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// queue.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.consumer_not_found, stream.invalid_setting, stream.backend_error, storage.corrupt.
     /// </summary>
@@ -3176,7 +3133,7 @@ public partial class StreamClient
 {
     /// <summary>
     /// Deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It needs write
-    /// access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// access to the queue.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
     /// stream.backend_error.
     /// </summary>
@@ -3206,7 +3163,7 @@ public partial class StreamClient
 {
     /// <summary>
     /// Returns the definition, position and lag of a consumer, and why it has stopped reading. It needs read access to
-    /// the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// the queue.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.consumer_not_found, stream.invalid_setting, storage.corrupt.
     /// </summary>
@@ -3244,8 +3201,7 @@ public partial class StreamClient
     /// <summary>
     /// Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older records
     /// are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A limit above
-    /// that rule is rejected. It needs the grant #*. It fails with conn.unsupported if the broker lacks the capability
-    /// stream_control.
+    /// that rule is rejected. It needs the grant #*.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
     /// stream.backend_error, storage.corrupt.
     /// </summary>
@@ -3322,8 +3278,7 @@ public partial class StreamClient
     /// Waits while a consumer exists, and returns a receipt for the next call. It fails with stream.consumer_not_found
     /// once the consumer is deleted. If the broker's data was replaced since the receipt, as by a restore, it creates
     /// the consumer again and returns at once. Consuming a stream does this automatically. It needs the same access as
-    /// creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails
-    /// with conn.unsupported if the broker lacks the capability consumer_watch.
+    /// creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in the broker.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.consumer_not_found, stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload,
     /// stream.backend_error, request.cancelled, storage.corrupt.
@@ -3489,58 +3444,52 @@ public sealed record DefineOptions
 
     /// <summary>
     /// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
-    /// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// selects it.
     /// </summary>
     public uint MaxAttempts { get; init; }
 
     /// <summary>
     /// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
     /// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// unset, and zero selects it.
     /// </summary>
     public TimeSpan ExpiresAfter { get; init; }
 
     /// <summary>
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    /// the capability job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0.
     /// </summary>
     public int Priority { get; init; }
 
     /// <summary>
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// (queue_group_bytes_max). The default is empty.
     /// </summary>
     public string Group { get; init; } = "";
 
     /// <summary>
     /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
-    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty.
     /// </summary>
     public string Unique { get; init; } = "";
 
     /// <summary>
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    /// capability job_control.
+    /// needs write access. The default is false.
     /// </summary>
     public bool Replace { get; init; }
 
     /// <summary>
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 
     /// <summary>
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_endings.
+    /// default is unset, and zero selects it.
     /// </summary>
     public TimeSpan DefaultKeepFinished { get; init; }
 }
@@ -3553,7 +3502,7 @@ public partial class ScheduleClient
     /// fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
     /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options
     /// of a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is
-    /// unfinished. It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// unfinished.
     /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
     /// schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
     /// </summary>
@@ -3595,7 +3544,7 @@ public partial class ScheduleClient
     /// fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
     /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options
     /// of a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is
-    /// unfinished. It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// unfinished.
     /// This overload sends strings as UTF-8.
     /// </summary>
     /// <param name="route">The identity of the definition, such as schedule://acme/ops/report/run.</param>
@@ -3616,8 +3565,7 @@ public partial class ScheduleClient
 {
     /// <summary>
     /// Yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs read
-    /// access to schedule://**. It requests each page when the iteration reaches it, and stops at the first error. It
-    /// fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// access to schedule://**. It requests each page when the iteration reaches it, and stops at the first error.
     /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
     /// </summary>
     /// <param name="options">The options, or null for the defaults.</param>
@@ -3719,6 +3667,9 @@ internal static partial class Conversions
 
     public static QueueStepValue DecodeQueueStepValue(Wire.QueueSetStepReply r) =>
         new QueueStepValue() { Value = new ReadOnlyMemory<byte>(r.Value), Duplicate = r.Duplicate, TimedOut = r.TimedOut };
+
+    public static QueueAwaitedStep DecodeQueueAwaitedStep(Wire.QueueAwaitStepReply r) =>
+        new QueueAwaitedStep() { State = (QueueAwaitState)r.State, Value = new ReadOnlyMemory<byte>(r.Value) };
 
     public static QueueStepFailure Decode(Wire.QueueStepFailure r) =>
         new QueueStepFailure(r.ErrorType, r.Reason, r.TimedOut, r.StillRunning, r.Abandoned, Units.Time(r.RanFor, 1)) {  };
@@ -3833,6 +3784,20 @@ internal static partial class LargeValues
     /// <summary>Returns a record with the bytes of each value whose file it names.</summary>
     public static async ValueTask<Wire.QueueSetStepReply> WholeAsync(
         Engine engine, string route, Wire.QueueSetStepReply r, OfferedValue? offered, CancellationToken cancellationToken)
+    {
+        if (r.ValueFile is { } _valueFile)
+        {
+            r = r with { Value = await FetchAsync(engine, route, _valueFile, offered, cancellationToken).ConfigureAwait(Loop.IsCurrent) };
+        }
+        return r;
+    }
+}
+
+internal static partial class LargeValues
+{
+    /// <summary>Returns a record with the bytes of each value whose file it names.</summary>
+    public static async ValueTask<Wire.QueueAwaitStepReply> WholeAsync(
+        Engine engine, string route, Wire.QueueAwaitStepReply r, OfferedValue? offered, CancellationToken cancellationToken)
     {
         if (r.ValueFile is { } _valueFile)
         {

@@ -5403,7 +5403,7 @@ internal sealed record QueueAwaitStepRequest
     /// <summary>The ID of the job.</summary>
     public required ulong MessageId { get; init; }
 
-    /// <summary>The reservation.</summary>
+    /// <summary>The reservation token of the job's message.</summary>
     public required ulong Token { get; init; }
 
     /// <summary>The name of the step. It is not empty; at most queue_step_name_bytes_max bytes.</summary>
@@ -7027,7 +7027,7 @@ internal static partial class Operations
         Priority = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows,
+        Needs = request => Capability.Flows | (request.Any is null ? 0 : Capability.FlowScope) | (request.ResetAttempts is null ? 0 : Capability.FlowScope),
         Request = new(Codecs.WriteQueueAwaitStepRequest, Codecs.ReadQueueAwaitStepRequest),
         Reply = new(Codecs.WriteQueueAwaitStepReply, Codecs.ReadQueueAwaitStepReply),
     };

@@ -150,6 +150,9 @@ internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
     public const Capability Announced = (Capability)0x7ffffff000f;
+
+    /// <summary>The capabilities without which the SDK does not connect.</summary>
+    public const Capability Required = (Capability)0x7ffffff0001;
 }
 
 internal static class Refusals

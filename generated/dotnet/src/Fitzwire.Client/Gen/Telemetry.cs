@@ -129,9 +129,6 @@ public static class FitzTelemetry
     /// <summary>Report how far a reserved job has come.</summary>
     public const string QueueProgressOperation = "queue.progress";
 
-    /// <summary>Return a step that is done, or suspend the job until it is.</summary>
-    public const string QueueAwaitStepOperation = "queue.await_step";
-
     /// <summary>Put a message into an outbox, or wait for its level.</summary>
     public const string QueueOutboxOperation = "queue.outbox";
 
@@ -233,6 +230,9 @@ public static class FitzTelemetry
 
     /// <summary>Give a step of a job its value, unless it has one.</summary>
     public const string QueueSetStepOperation = "queue.set_step";
+
+    /// <summary>Return a step that is done, or else end the reservation and suspend the job until it is.</summary>
+    public const string QueueAwaitStepOperation = "queue.await_step";
 
     /// <summary>Read one page of a job's steps.</summary>
     public const string QueueStepsOperation = "queue.steps";

@@ -10,6 +10,7 @@ from .._core.method import decode_instant as _decode_instant, encode_instant as 
 from .._client import Client
 from .lease_methods import LeaseInfo
 from .queue_methods import (
+    QueueAwaitedStep,
     QueueBatchSubmission,
     QueueDuplicate,
     QueueEntry,
@@ -282,6 +283,13 @@ def show_queue_step_value(r: QueueStepValue) -> Any:
         "value": r.value.decode(),
         "duplicate": str(r.duplicate).lower(),
         "timed_out": str(r.timed_out).lower(),
+    }
+
+
+def show_queue_awaited_step(r: QueueAwaitedStep) -> Any:
+    return {
+        "state": r.state,
+        "value": r.value.decode(),
     }
 
 
@@ -865,6 +873,25 @@ async def call_Queue_set_step(client: Client, v: dict[str, Any]) -> Any:
     return show_queue_step_value(await client.queue.set_step(**given))
 
 
+async def call_Queue_await_step(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "message_id" in v:
+        given["message_id"] = int(v["message_id"])
+    if "token" in v:
+        given["token"] = int(v["token"])
+    if "name" in v:
+        given["name"] = v["name"]
+    if "timeout" in v:
+        given["timeout"] = int(v["timeout"]) / 1000
+    if "any" in v:
+        given["any"] = [one for one in v["any"]]
+    if "reset_attempts" in v:
+        given["reset_attempts"] = v["reset_attempts"] == "true"
+    return show_queue_awaited_step(await client.queue.await_step(**given))
+
+
 async def call_Queue_steps(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
@@ -1177,6 +1204,7 @@ METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], Awaitable[Any]]]]
     "queue.resume": call_Queue_resume,
     "queue.stopped_groups": call_Queue_stopped_groups,
     "queue.set_step": call_Queue_set_step,
+    "queue.await_step": call_Queue_await_step,
     "queue.steps": call_Queue_steps,
     "queue.step_jobs": call_Queue_step_jobs,
     "queue.signal": call_Queue_signal,

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.6.0"
-SPEC_FINGERPRINT: Final = 0xA48E3D2EF520A50B
+SPEC_FINGERPRINT: Final = 0x277BCE285D8A9302
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -105,7 +105,7 @@ FLOW_WAITED_TWICE_MESSAGE: Final = "waits again for children that it has already
 FLOW_RESULTS_TOO_EARLY_MESSAGE: Final = "has no final results before its wait. Wait for it first"
 FLOW_OTHER_KIND_MESSAGE: Final = "has the name of another kind of call, as when a step and a wait share one. Give this call another name"
 FLOW_NOT_ABANDONED_MESSAGE: Final = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
-FLOW_OPENED_TWICE_MESSAGE: Final = "a handler opens one flow, and makes no call of the message's step, wait, sleep or as_parent once it has. Put all steps into that flow"
+FLOW_OPENED_TWICE_MESSAGE: Final = "a handler opens one flow. Put all steps into that flow"
 FLOW_STORED_FAILURE_MESSAGE: Final = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
 FLOW_FAILURE_HELD_MESSAGE: Final = "still runs, and the failure of another step waits for it. Give it a timeout"
 FLOW_STILL_RUNNING_MESSAGE: Final = "Its function did not return when it was cancelled, so its effect may yet happen"

@@ -24,8 +24,7 @@ class BlockingKvMethods(Domain):
     def increment(self, route: str, key: Data, amount: int, *, ttl: Seconds | timedelta | None = 0, buffered: bool | None = False, wait: Seconds | timedelta | None = None) -> int:
         """Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in
         decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing. Its
-        time limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if
-        the broker lacks the capability kv_control.
+        time limit grows by wait, and cancelling it ends the wait in the broker.
         The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict,
         kv.not_an_integer, kv.backend_error, request.cancelled, storage.corrupt.
         route: The keyspace.

@@ -5,6 +5,8 @@ from __future__ import annotations
 
 from .lease_methods import LeaseInfo
 from .queue_methods import (
+    QueueAwaitState,
+    QueueAwaitedStep,
     QueueBatchSubmission,
     QueueDuplicate,
     QueueEntry,
@@ -69,6 +71,8 @@ __all__: list[str] = [
     "QueueStoppedGroup",
     "QueueStoppedGroups",
     "QueueStepValue",
+    "QueueAwaitState",
+    "QueueAwaitedStep",
     "QueueStepState",
     "QueueStepFailure",
     "QueueStep",

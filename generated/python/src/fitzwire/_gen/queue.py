@@ -4355,7 +4355,7 @@ class QueueAwaitStepRequest:
     message_id: int
     """The ID of the job."""
     token: int
-    """The reservation."""
+    """The reservation token of the job's message."""
     name: str
     """The name of the step. It is not empty; at most queue_step_name_bytes_max bytes."""
     timeout: int | None = None
@@ -5694,7 +5694,7 @@ QUEUE_AWAIT_STEP: Final[Operation[QueueAwaitStepRequest, QueueAwaitStepReply]] =
     priority=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS,
+    needs=lambda request: Capability.FLOWS | (0 if request.any is None else Capability.FLOW_SCOPE) | (0 if request.reset_attempts is None else Capability.FLOW_SCOPE),
     request=Codec(write=write_queue_await_step_request, read=read_queue_await_step_request),
     reply=Codec(write=write_queue_await_step_reply, read=read_queue_await_step_reply),
 )

@@ -34,6 +34,7 @@ from .._transfer.bodies import ask_body as _ask_body
 from .._transfer.values import ask_uploading as _ask_uploading, fetched as _fetched
 from .bounds import QUEUE_DELAY_SECS_MAX
 from .queue import (
+    QUEUE_AWAIT_STEP,
     QUEUE_CANCEL_GROUP,
     QUEUE_CANCEL_UNIQUE,
     QUEUE_CONFIGURE,
@@ -66,6 +67,8 @@ from .queue import (
     QUEUE_STOPPED_GROUPS,
     QUEUE_UNPAUSE,
     QUEUE_WAIT,
+    QueueAwaitStepReply as WireQueueAwaitStepReply,
+    QueueAwaitStepRequest as WireQueueAwaitStepRequest,
     QueueCancelGroupRequest as WireQueueCancelGroupRequest,
     QueueCancelUniqueRequest as WireQueueCancelUniqueRequest,
     QueueConfigureRequest as WireQueueConfigureRequest,
@@ -224,8 +227,7 @@ class QueueEntry:
     """The message. The limit is the client's body_max (sdk_body_max by default)."""
     delay: Seconds | timedelta = 0
     """How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
-    Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-    (queue_delay_secs_max). The default is 0.
+    The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
     """
     headers: Mapping[str, str] = _field(default_factory=_dict[str, str])
     """Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
@@ -237,44 +239,38 @@ class QueueEntry:
     """
     expires_after: Seconds | timedelta = 0
     """How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
-    needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
-    unset, and zero selects it.
+    delay, and does not interrupt a running handler. It is rounded up to milliseconds. The maximum is 31536000 s
+    (queue_delay_secs_max). The default is unset, and zero selects it.
     """
     priority: int = 0
     """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    the capability job_control.
+    -100 to 100 (queue_priority_max). The default is 0.
     """
     group: str = ""
     """Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    capability job_control.
+    (queue_group_bytes_max). The default is empty.
     """
     unique: str = ""
     """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-    128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-    lacks the capability job_control.
+    128 bytes (queue_unique_bytes_max). The default is empty.
     """
     replace: bool = False
     """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    capability job_control.
+    needs write access. The default is false.
     """
     keep_finished: Seconds | timedelta | None = None
     """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-    is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    is unset.
     """
     run_at: Instant | None = None
     """When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
-    The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    The default is unset.
     """
     default_keep_finished: Seconds | timedelta = 0
     """How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
     of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-    unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    job_endings.
+    unset, and zero selects it.
     """
 
     if TYPE_CHECKING:
@@ -420,25 +416,15 @@ class QueueMessageInfo:
     limit is 65535 bytes (record_value_max). The default is empty.
     """
     blocked: bool = False
-    """Whether it counts as delayed because it waits for its group, its unique key or a step. The default is false.
-    Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
-    """
+    """Whether it counts as delayed because it waits for its group, its unique key or a step. The default is false."""
     group: str = ""
-    """Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails
-    with conn.unsupported if the broker lacks the capability job_steering.
-    """
+    """Its group, if it has one. The limit is 4096 bytes (queue_group_bytes_max). The default is empty."""
     unique: str = ""
-    """Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it
-    fails with conn.unsupported if the broker lacks the capability job_steering.
-    """
+    """Its unique key, if it has one. The limit is 128 bytes (queue_unique_bytes_max). The default is empty."""
     priority: int | None = None
-    """Its priority, unless that is 0. The default is unset. Setting it fails with conn.unsupported if the broker lacks
-    the capability job_steering.
-    """
+    """Its priority, unless that is 0. The default is unset."""
     superseded: bool = False
-    """Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-    fails with conn.unsupported if the broker lacks the capability job_states.
-    """
+    """Whether it is a dead letter, and a newer job with its unique key has completed. The default is false."""
 
 
 def decode_queue_message_info(r: WireQueueMessageInfo) -> QueueMessageInfo:
@@ -813,9 +799,7 @@ class QueueJobRecord:
     progress: str
     """What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max)."""
     result: bytes
-    """The result that its handler has set, or empty. The limit is queue_value_bytes_max, or 16384 bytes
-    (queue_result_bytes_max) with a broker that lacks the capability job_history.
-    """
+    """The result that its handler has set, or empty. The limit is queue_value_bytes_max."""
     result_dropped: bool
     """Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."""
     sent_at: Instant | None = None
@@ -831,34 +815,24 @@ class QueueJobRecord:
     unset.
     """
     parent: QueueParent | None = None
-    """The step that it is a child of, if any. The default is unset. Setting it fails with conn.unsupported if the
-    broker lacks the capability flows.
-    """
+    """The step that it is a child of, if any. The default is unset."""
     depth: int | None = None
-    """How many ancestors it has, if any. The default is unset. Setting it fails with conn.unsupported if the broker
-    lacks the capability flows.
-    """
+    """How many ancestors it has, if any. The default is unset."""
     awaited_step: str = ""
     """The step that it waits for, or waited for when it became a dead letter. The limit is 128 bytes
-    (queue_step_name_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    capability flows.
+    (queue_step_name_bytes_max). The default is empty.
     """
     waits: Sequence[QueueJobWait] = ()
     """Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most
-    32 items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-    lacks the capability job_states.
+    32 items (queue_wait_causes_max). The default is empty.
     """
     superseded: bool = False
-    """Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
-    fails with conn.unsupported if the broker lacks the capability job_states.
-    """
+    """Whether it is a dead letter, and a newer job with its unique key has completed. The default is false."""
     history_kept: bool = False
-    """Whether it has finished, and keep_history has kept its body, failures and steps. The default is false. Setting it
-    fails with conn.unsupported if the broker lacks the capability job_history.
-    """
+    """Whether it has finished, and keep_history has kept its body, failures and steps. The default is false."""
     history_dropped: bool = False
     """Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
-    The default is false. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    The default is false.
     """
 
 
@@ -963,6 +937,34 @@ def decode_queue_step_value(r: WireQueueSetStepReply) -> QueueStepValue:
 _queue_step_value_decode = decode_queue_step_value
 
 
+QueueAwaitState: TypeAlias = Literal["done", "timed_out", "suspended"]
+"""The result of waiting for a step.
+done: The step has a value or its jobs have ended, and the handler continues.
+timed_out: The step's deadline has passed, and the handler continues.
+suspended: The reservation has ended, and the handler must stop without an outcome.
+"""
+
+
+@_dataclass(frozen=True, slots=True, kw_only=True)
+class QueueAwaitedStep:
+    """The result of queue.await_step."""
+
+    state: QueueAwaitState
+    """Whether the handler continues."""
+    value: bytes
+    """The step's value, or empty."""
+
+
+def decode_queue_awaited_step(r: WireQueueAwaitStepReply) -> QueueAwaitedStep:
+    return QueueAwaitedStep(
+        state=_decode_word(r.state),
+        value=r.value,
+    )
+
+
+_queue_awaited_step_decode = decode_queue_awaited_step
+
+
 QueueStepState: TypeAlias = Literal["open", "done", "broken"]
 """Whether a job that waits for a step can continue.
 open: The step waits for its jobs, a value or its deadline.
@@ -1028,30 +1030,22 @@ class QueueStep:
     deadline: Instant | None = None
     """When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset."""
     value: bytes = b""
-    """Its value, if one was set. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-    (queue_result_bytes_max) with a broker that lacks the capability job_history. The default is empty.
-    """
+    """Its value, if one was set. It may be empty. The limit is queue_value_bytes_max. The default is empty."""
     closed: bool = False
-    """Whether it is done, and no signal or retry can change it. The default is false. Setting it fails with
-    conn.unsupported if the broker lacks the capability flow_scope.
-    """
+    """Whether it is done, and no signal or retry can change it. The default is false."""
     failure: QueueStepFailure | None = None
-    """Why its function failed, if the handler has acted on that. The default is unset. Setting it fails with
-    conn.unsupported if the broker lacks the capability flow_scope.
-    """
+    """Why its function failed, if the handler has acted on that. The default is unset."""
     any: Sequence[str] = ()
     """The steps of which it waits for one, until it has the winner's name as its value. It holds at most 256 items
-    (queue_any_steps_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    capability flow_scope.
+    (queue_any_steps_max). The default is empty.
     """
     created_at: Instant | None = None
     """When it was first stored. For a checkpoint, that is when its function returned. It is truncated to milliseconds.
-    The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+    The default is unset.
     """
     done_at: Instant | None = None
     """When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
-    milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-    job_history.
+    milliseconds. The default is unset.
     """
 
 
@@ -1091,9 +1085,7 @@ class QueueStepJob:
     step's finished job and left no record.
     """
     result: bytes
-    """The result that it was completed with, or empty. The limit is queue_value_bytes_max, or 16384 bytes
-    (queue_result_bytes_max) with a broker that lacks the capability job_history.
-    """
+    """The result that it was completed with, or empty. The limit is queue_value_bytes_max."""
     last_error: str
     """Why its last attempt failed, or why it is a dead letter. It may be empty. The limit is 1024 bytes
     (queue_reason_bytes_max).
@@ -1245,60 +1237,44 @@ class QueueMethods:
         route: The queue.
         body: The message. The limit is the client's body_max (sdk_body_max by default).
         delay: How long the broker holds the message back before a consumer can receive it. It is rounded up to
-        milliseconds. Unless it is whole seconds, it needs the broker's capability job_control. The maximum is
-        31536000 s (queue_delay_secs_max). The default is 0.
+        milliseconds. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
         headers: Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max).
-        The default is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+        The default is empty.
         max_attempts: After this many failed attempts the message becomes a dead letter. It replaces the broker's
-        queue_attempts_max. The minimum is 1. The default is unset, and zero selects it. Setting it fails with
-        conn.unsupported if the broker lacks the capability jobs.
+        queue_attempts_max. The minimum is 1. The default is unset, and zero selects it.
         expires_after: How long after sending the message becomes a dead letter instead of being delivered. It must
-        be longer than the delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless
-        it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-        (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if
-        the broker lacks the capability jobs.
+        be longer than the delay, and does not interrupt a running handler. It is rounded up to milliseconds. The
+        maximum is 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
         key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
-        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails
-        with conn.unsupported if the broker lacks the capability jobs.
+        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
         sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
-        unless it is the latest. A skipped number is rejected. The default is 0. Setting it fails with
-        conn.unsupported if the broker lacks the capability jobs.
+        unless it is the latest. A skipped number is rejected. The default is 0.
         buffered: Return when the broker has accepted the message, before it is stored. A crash of the broker can
-        lose it until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
-        lacks the capability levels.
+        lose it until a sync succeeds. The default is false.
         key_lifetime: How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It
         is a whole number of seconds and is never rounded. The range is 1 s to 2592000 s
-        (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
-        conn.unsupported if the broker lacks the capability workers.
+        (queue_key_lifetime_secs_max). The default is unset, and zero selects it.
         priority: Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.
-        The range is -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if
-        the broker lacks the capability job_control.
+        The range is -100 to 100 (queue_priority_max). The default is 0.
         group: Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is
-        4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-        broker lacks the capability job_control.
+        4096 bytes (queue_group_bytes_max). The default is empty.
         unique: While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.
-        The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported
-        if the broker lacks the capability job_control.
+        The limit is 128 bytes (queue_unique_bytes_max). The default is empty.
         replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
-        running. It needs write access. The default is false. Setting it fails with conn.unsupported if the broker
-        lacks the capability job_control.
+        running. It needs write access. The default is false.
         keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
         policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
-        (queue_keep_ms_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
-        capability job_control.
+        (queue_keep_ms_max). The default is unset.
         run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
-        milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-        job_control.
+        milliseconds. The default is unset.
         default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
         keep_finished. It is a whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms
-        (queue_keep_ms_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
-        broker lacks the capability job_endings.
+        (queue_keep_ms_max). The default is unset, and zero selects it.
         parent: The step of another job that the sent jobs become. If that step exists, nothing is stored, and the
         original IDs are returned. It needs consume access to the parent's queue, and excludes key and unique. The
-        default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+        default is unset.
         allow_failure: Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead
-        letter. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-        flows.
+        letter. The default is false.
         attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
         attachments gets it.
         """
@@ -1333,67 +1309,50 @@ class QueueMethods:
 
     async def submit(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, default_keep_finished: Seconds | timedelta | None = 0, parent: QueueParent | None = None, allow_failure: bool | None = False, attachment: Attachment | None = None) -> QueueSubmission:
         """Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
-        used, an unfinished job has its unique key, or its parent's step exists. It fails with conn.unsupported if
-        the broker lacks the capability job_control.
+        used, an unfinished job has its unique key, or its parent's step exists.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
         queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
         route: The queue.
         body: The message. The limit is the client's body_max (sdk_body_max by default).
         delay: How long the broker holds the message back before a consumer can receive it. It is rounded up to
-        milliseconds. Unless it is whole seconds, it needs the broker's capability job_control. The maximum is
-        31536000 s (queue_delay_secs_max). The default is 0.
+        milliseconds. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
         headers: Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max).
-        The default is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+        The default is empty.
         max_attempts: After this many failed attempts the message becomes a dead letter. It replaces the broker's
-        queue_attempts_max. The minimum is 1. The default is unset, and zero selects it. Setting it fails with
-        conn.unsupported if the broker lacks the capability jobs.
+        queue_attempts_max. The minimum is 1. The default is unset, and zero selects it.
         expires_after: How long after sending the message becomes a dead letter instead of being delivered. It must
-        be longer than the delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless
-        it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
-        (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if
-        the broker lacks the capability jobs.
+        be longer than the delay, and does not interrupt a running handler. It is rounded up to milliseconds. The
+        maximum is 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
         key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
-        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails
-        with conn.unsupported if the broker lacks the capability jobs.
+        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
         sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
-        unless it is the latest. A skipped number is rejected. The default is 0. Setting it fails with
-        conn.unsupported if the broker lacks the capability jobs.
+        unless it is the latest. A skipped number is rejected. The default is 0.
         buffered: Return when the broker has accepted the message, before it is stored. A crash of the broker can
-        lose it until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
-        lacks the capability levels.
+        lose it until a sync succeeds. The default is false.
         key_lifetime: How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It
         is a whole number of seconds and is never rounded. The range is 1 s to 2592000 s
-        (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
-        conn.unsupported if the broker lacks the capability workers.
+        (queue_key_lifetime_secs_max). The default is unset, and zero selects it.
         priority: Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.
-        The range is -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if
-        the broker lacks the capability job_control.
+        The range is -100 to 100 (queue_priority_max). The default is 0.
         group: Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is
-        4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-        broker lacks the capability job_control.
+        4096 bytes (queue_group_bytes_max). The default is empty.
         unique: While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.
-        The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported
-        if the broker lacks the capability job_control.
+        The limit is 128 bytes (queue_unique_bytes_max). The default is empty.
         replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
-        running. It needs write access. The default is false. Setting it fails with conn.unsupported if the broker
-        lacks the capability job_control.
+        running. It needs write access. The default is false.
         keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
         policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
-        (queue_keep_ms_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
-        capability job_control.
+        (queue_keep_ms_max). The default is unset.
         run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
-        milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
-        job_control.
+        milliseconds. The default is unset.
         default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
         keep_finished. It is a whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms
-        (queue_keep_ms_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
-        broker lacks the capability job_endings.
+        (queue_keep_ms_max). The default is unset, and zero selects it.
         parent: The step of another job that the sent jobs become. If that step exists, nothing is stored, and the
         original IDs are returned. It needs consume access to the parent's queue, and excludes key and unique. The
-        default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+        default is unset.
         allow_failure: Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead
-        letter. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-        flows.
+        letter. The default is false.
         attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
         attachments gets it.
         """
@@ -1428,8 +1387,7 @@ class QueueMethods:
     async def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, parent: QueueParent | None = None, allow_failure: bool | None = False) -> QueueReceipt:
         """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
         from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves
-        its ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability
-        jobs.
+        its ID unused; submit_many lists those.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
         queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
         route: The queue.
@@ -1439,18 +1397,15 @@ class QueueMethods:
         sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
         unless it is the latest. A skipped number is rejected. The default is 0.
         buffered: Return when the broker has accepted the messages, before they are stored. A crash of the broker can
-        lose them until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
-        lacks the capability levels.
+        lose them until a sync succeeds. The default is false.
         key_lifetime: How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It
         is a whole number of seconds and is never rounded. The range is 1 s to 2592000 s
-        (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
-        conn.unsupported if the broker lacks the capability workers.
+        (queue_key_lifetime_secs_max). The default is unset, and zero selects it.
         parent: The step of another job that the sent jobs become. If that step exists, nothing is stored, and the
         original IDs are returned. It needs consume access to the parent's queue, and excludes key and unique. The
-        default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+        default is unset.
         allow_failure: Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead
-        letter. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-        flows.
+        letter. The default is false.
         """
         with _naming(QUEUE_ENQUEUE_BATCH, route):
             _request = WireQueueEnqueueBatchRequest(
@@ -1466,8 +1421,7 @@ class QueueMethods:
         return _queue_receipt_decode(await _ask_sending(self._engine, QUEUE_ENQUEUE_BATCH, _request))
 
     async def submit_many(self, route: str, entries: Iterable[QueueEntry], *, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, parent: QueueParent | None = None, allow_failure: bool | None = False) -> QueueBatchSubmission:
-        """Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
-        conn.unsupported if the broker lacks the capability job_control.
+        """Stores messages as send_many does, and also lists the entries whose unique key was taken.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
         queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
         route: The queue.
@@ -1477,18 +1431,15 @@ class QueueMethods:
         sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
         unless it is the latest. A skipped number is rejected. The default is 0.
         buffered: Return when the broker has accepted the messages, before they are stored. A crash of the broker can
-        lose them until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
-        lacks the capability levels.
+        lose them until a sync succeeds. The default is false.
         key_lifetime: How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It
         is a whole number of seconds and is never rounded. The range is 1 s to 2592000 s
-        (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
-        conn.unsupported if the broker lacks the capability workers.
+        (queue_key_lifetime_secs_max). The default is unset, and zero selects it.
         parent: The step of another job that the sent jobs become. If that step exists, nothing is stored, and the
         original IDs are returned. It needs consume access to the parent's queue, and excludes key and unique. The
-        default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flows.
+        default is unset.
         allow_failure: Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead
-        letter. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-        flows.
+        letter. The default is false.
         """
         with _naming(QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY, route):
             _request = WireQueueEnqueueBatchRequest(
@@ -1506,14 +1457,13 @@ class QueueMethods:
     async def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int | None = 0, group: str | None = "") -> AsyncGenerator[QueueMessageInfo, None]:
         """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
         moment. It needs write access. An unknown queue is empty. It requests each page when the iteration reaches
-        it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability jobs.
+        it, and stops at the first error.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         state: Only messages in this state. The default is unset.
         page_size: How many messages one request reads at most. The range is 1 to 1024 (queue_batch_max). The default
         is unset, and zero selects it.
         group: Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
-        Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
         """
         with _naming(QUEUE_PEEK, route):
             _request = WireQueuePeekRequest(
@@ -1535,19 +1485,16 @@ class QueueMethods:
 
     async def cancel(self, route: str, message_id: int | str, *, force: bool | None = False, free_slot: bool | None = False) -> None:
         """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
-        reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks
-        the capability jobs.
+        reserved message, is left as it is, and the call fails.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_waiting, queue.backend_error.
         route: The queue.
         message_id: The ID that sending returned.
         force: Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the
-        job's record says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-        capability job_control.
+        job's record says so. The default is false.
         free_slot: Free the job's group, unique key and concurrency slot at once, even if its handler may still run.
         It also applies to a job that is already cancelled, and without force to one whose worker's session has
-        ended. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
-        job_endings.
+        ended. The default is false.
         """
         with _naming(QUEUE_REMOVE, route):
             _request = WireQueueRemoveRequest(
@@ -1559,14 +1506,12 @@ class QueueMethods:
         await self._engine.ask(QUEUE_REMOVE, _request)
 
     async def read_body(self, route: str, message_id: int | str, *, finished: bool | None = False) -> bytes:
-        """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
-        with conn.unsupported if the broker lacks the capability jobs.
+        """Returns the body of a message without reserving it. Use it for a large body that peeking left out.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         storage.corrupt, attachment.unsupported, queue.no_history.
         route: The queue.
         message_id: The ID of the message.
         finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
-        Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         """
         with _naming(QUEUE_READ_BODY, route):
             _request = WireQueueReadBodyRequest(
@@ -1578,8 +1523,7 @@ class QueueMethods:
         return _reply.body
 
     async def key_limits(self, route: str) -> QueueKeyLimits:
-        """Returns how long the broker remembers the idempotency keys of a queue, by default and at most. It fails with
-        conn.unsupported if the broker lacks the capability workers.
+        """Returns how long the broker remembers the idempotency keys of a queue, by default and at most.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
         route: The queue. It need not exist.
         """
@@ -1592,7 +1536,7 @@ class QueueMethods:
     async def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None, group_rate: int | None = None, group_rate_period: Seconds | timedelta | None = None, hold_on_dead: bool | None = None, endings: str | None = None, group_burst: int | None = None, group_max_waiting: int | None = None, keep_history: bool | None = None) -> None:
         """Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero
         resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
-        the grant #*. It fails with conn.unsupported if the broker lacks the capability job_control.
+        the grant #*.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue. It need not exist.
         paused: Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.
@@ -1619,25 +1563,20 @@ class QueueMethods:
         keep_dead: How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never
         rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
         group_rate: The most deliveries of each group in each group_rate_period, or 0 for no limit. The maximum is
-        1000000 (queue_rate_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks
-        the capability job_steering.
+        1000000 (queue_rate_max). The default is unset.
         group_rate_period: The period of group_rate, or 0 for one second. It is a whole number of milliseconds and is
-        never rounded. The maximum is 86400000 ms (queue_rate_period_ms_max). The default is unset. Setting it fails
-        with conn.unsupported if the broker lacks the capability job_steering.
+        never rounded. The maximum is 86400000 ms (queue_rate_period_ms_max). The default is unset.
         hold_on_dead: Whether a dead letter holds up its group until it is retried or dropped. The default is unset.
-        Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
         endings: The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter,
         or empty for none. It needs write access to that stream. The limit is 4096 bytes (route_bytes_max). The
-        default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
+        default is unset.
         group_burst: The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no
         period has more deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset.
-        Setting it fails with conn.unsupported if the broker lacks the capability job_states.
         group_max_waiting: The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected,
-        unless it sends the children of a job. The default is unset. Setting it fails with conn.unsupported if the
-        broker lacks the capability job_states.
+        unless it sends the children of a job. The default is unset.
         keep_history: Whether the record of a completed or cancelled job keeps its body, headers, files, failures and
         steps, so that it can be inspected and run again. Without any keep_finished, the record stays for a day. The
-        default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_history.
+        default is unset.
         """
         with _naming(QUEUE_CONFIGURE, route):
             _request = WireQueueConfigureRequest(
@@ -1664,8 +1603,7 @@ class QueueMethods:
         await self._engine.ask(QUEUE_CONFIGURE, _request)
 
     async def info(self, route: str) -> QueueInfo:
-        """Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
-        conn.unsupported if the broker lacks the capability job_control.
+        """Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
         route: The queue.
         """
@@ -1677,14 +1615,12 @@ class QueueMethods:
 
     async def purge(self, route: str, *, finished_only: bool | None = False, free_slots: bool | None = False) -> int:
         """Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
-        jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the
-        broker lacks the capability job_control.
+        jobs once that is durable. The policy stays. It needs the grant #*.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         finished_only: Remove only the records of finished jobs, and return their number. The default is false.
         free_slots: Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once,
-        even if their handlers may still run. The default is false. Setting it fails with conn.unsupported if the
-        broker lacks the capability job_endings.
+        even if their handlers may still run. The default is false.
         """
         with _naming(QUEUE_PURGE, route):
             _request = WireQueuePurgeRequest(
@@ -1697,8 +1633,7 @@ class QueueMethods:
 
     async def get(self, route: str, message_id: int | str) -> QueueJobRecord:
         """Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
-        unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
-        conn.unsupported if the broker lacks the capability job_control.
+        unless it or its queue has keep_finished. It needs await access, which write access includes.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
         attachment.unsupported.
         route: The queue.
@@ -1718,8 +1653,7 @@ class QueueMethods:
         returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that
         has finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max)
         since the broker's start, or has keep_finished. It needs await access, which write access includes. Its time
-        limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
-        broker lacks the capability job_control.
+        limit grows by wait, and cancelling it ends the wait in the broker.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
         storage.corrupt, attachment.unsupported.
         route: The queue.
@@ -1728,8 +1662,7 @@ class QueueMethods:
         (queue_job_wait_ms_max).
         known_for: For how long the caller has known the ID. A broker with memory storage that has started since then
         reports the job as unknown, because it issues the same IDs again. The SDK adds the time for which it has
-        waited. It is a whole number of milliseconds and is never rounded. The default is 0. Setting it fails with
-        conn.unsupported if the broker lacks the capability job_endings.
+        waited. It is a whole number of milliseconds and is never rounded. The default is 0.
         """
         with _naming(QUEUE_WAIT, route):
             _request = WireQueueWaitRequest(
@@ -1744,15 +1677,13 @@ class QueueMethods:
 
     async def get_unique(self, route: str, unique: str, *, finished: bool | None = False) -> QueueJobRecord:
         """Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
-        superseded. Without either, the state is unknown. It needs await access, which write access includes. It
-        fails with conn.unsupported if the broker lacks the capability job_steering.
+        superseded. Without either, the state is unknown. It needs await access, which write access includes.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
         attachment.unsupported.
         route: The queue.
         unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
         finished: Without an unfinished job or a dead letter, return the newest completed or cancelled job with the
-        key that keep_history has kept. The default is false. Setting it fails with conn.unsupported if the broker
-        lacks the capability job_history.
+        key that keep_history has kept. The default is false.
         """
         with _naming(QUEUE_GET_UNIQUE, route):
             _request = WireQueueGetUniqueRequest(
@@ -1766,8 +1697,7 @@ class QueueMethods:
 
     async def cancel_unique(self, route: str, unique: str, *, force: bool | None = False, free_slots: bool | None = False) -> int:
         """Cancels the waiting jobs with a unique key, and returns their number once that is durable. Dead letters stay,
-        and so does a running job without force. It fails with conn.unsupported if the broker lacks the capability
-        job_steering.
+        and so does a running job without force.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
@@ -1787,8 +1717,7 @@ class QueueMethods:
 
     async def cancel_group(self, route: str, group: str, *, force: bool | None = False, free_slots: bool | None = False) -> int:
         """Cancels the waiting jobs of a group, and returns their number once that is durable. Dead letters stay, and so
-        do running jobs without force. It fails with conn.unsupported if the broker lacks the capability
-        job_steering.
+        do running jobs without force.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         group: The group. The limit is 4096 bytes (queue_group_bytes_max).
@@ -1808,8 +1737,7 @@ class QueueMethods:
 
     async def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False) -> None:
         """Replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without options the
-        job is due now. It keeps its attempts, and still waits for its group and the queue's limits. It fails with
-        conn.unsupported if the broker lacks the capability job_steering.
+        job is due now. It keeps its attempts, and still waits for its group and the queue's limits.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_waiting, queue.backend_error.
         route: The queue.
@@ -1819,7 +1747,7 @@ class QueueMethods:
         run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
         milliseconds. The default is unset.
         end_wait: If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at.
-        The default is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_scope.
+        The default is false.
         """
         with _naming(QUEUE_RESCHEDULE, route):
             _request = WireQueueRescheduleRequest(
@@ -1832,8 +1760,7 @@ class QueueMethods:
         await self._engine.ask(QUEUE_RESCHEDULE, _request)
 
     async def set_priority(self, route: str, message_id: int | str, priority: int) -> None:
-        """Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group. It
-        fails with conn.unsupported if the broker lacks the capability job_steering.
+        """Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_waiting, queue.backend_error.
         route: The queue.
@@ -1850,7 +1777,7 @@ class QueueMethods:
 
     async def dead_letter(self, route: str, message_id: int | str, *, reason: str | None = "") -> None:
         """Makes a waiting job a dead letter, and returns once that is durable. Unlike a cancelled job, it can be
-        retried later. It fails with conn.unsupported if the broker lacks the capability job_steering.
+        retried later.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_waiting, queue.backend_error.
         route: The queue.
@@ -1868,8 +1795,7 @@ class QueueMethods:
 
     async def retry_now(self, route: str, *, group: str | None = "") -> int:
         """Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable.
-        Jobs that wait for the time of their send or of a reschedule stay as they are, and so do dead letters. It
-        fails with conn.unsupported if the broker lacks the capability job_steering.
+        Jobs that wait for the time of their send or of a reschedule stay as they are, and so do dead letters.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         group: Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
@@ -1885,7 +1811,7 @@ class QueueMethods:
     async def pause(self, route: str, *, group: str | None = "", duration: Seconds | timedelta | None = None, until: Instant | None = None) -> None:
         """Stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the pause
         lasts until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It
-        needs the grant #*. It fails with conn.unsupported if the broker lacks the capability job_steering.
+        needs the grant #*.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         group: Pause only this group. It need not have a job. The limit is 4096 bytes (queue_group_bytes_max). The
@@ -1905,8 +1831,7 @@ class QueueMethods:
 
     async def resume(self, route: str, *, group: str | None = "") -> None:
         """Ends the pause of a queue or of one group, including a handler's, and returns once that is durable. Resuming
-        a queue leaves its paused groups paused. It needs the grant #*. It fails with conn.unsupported if the broker
-        lacks the capability job_steering.
+        a queue leaves its paused groups paused. It needs the grant #*.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         group: Resume this group instead of the queue. The limit is 4096 bytes (queue_group_bytes_max). The default
@@ -1920,8 +1845,7 @@ class QueueMethods:
         await self._engine.ask(QUEUE_UNPAUSE, _request)
 
     async def stopped_groups(self, route: str) -> QueueStoppedGroups:
-        """Returns the groups that are paused or that a dead letter holds, as many as fit one reply. It fails with
-        conn.unsupported if the broker lacks the capability job_steering.
+        """Returns the groups that are paused or that a dead letter holds, as many as fit one reply.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
         route: The queue.
         """
@@ -1933,16 +1857,14 @@ class QueueMethods:
 
     async def set_step(self, route: str, message_id: int | str, name: str, value: Data) -> QueueStepValue:
         """Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues,
-        and one that waits later finds the value. The first value stays, so it is safe to call again. It fails with
-        conn.unsupported if the broker lacks the capability flows.
+        and one that waits later finds the value. The first value stays, so it is safe to call again.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
         attachment.unsupported.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
-        value: The value. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-        (queue_result_bytes_max) with a broker that lacks the capability job_history.
+        value: The value. It may be empty. The limit is queue_value_bytes_max.
         """
         with _naming(QUEUE_SET_STEP, route):
             _request = WireQueueSetStepRequest(
@@ -1953,11 +1875,40 @@ class QueueMethods:
             )
         return _queue_step_value_decode(await _fetched(self._engine, QUEUE_SET_STEP.subject(_request), await _ask_uploading(self._engine, QUEUE_SET_STEP, _request, "value", WireQueueValueFile, lambda _request: _ask_resending(self._engine, QUEUE_SET_STEP, _request)), "value"))
 
+    async def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False) -> QueueAwaitedStep:
+        """Returns a step of a received job if that is done or has timed out. Otherwise the state is suspended: the
+        reservation has ended without using an attempt, and the job is redelivered when the step is done. Leave a
+        suspended job's message without an outcome. A worker's handler uses flow instead.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
+        route: The job's queue.
+        message_id: The ID of the job.
+        token: The reservation token of the job's message.
+        name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
+        timeout: How long from now the step times out. Only the first timeout of a step counts. It is a whole number
+        of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default
+        is unset.
+        any: Other steps of the job. This step is done when one of them is not open, and its value is that step's
+        name. It holds at most 256 items (queue_any_steps_max). The default is empty.
+        reset_attempts: If the job is suspended, it gets back its used attempts, and its backoff starts again. The
+        default is false.
+        """
+        with _naming(QUEUE_AWAIT_STEP, route):
+            _request = WireQueueAwaitStepRequest(
+                route=route,
+                message_id=_encode_id("message_id", message_id),
+                token=token,
+                name=name,
+                timeout=None if timeout is None else _encode_duration("timeout", timeout, 1),
+                any=tuple(_one for _one in _encode_items("any", (() if any is None else any))) or None,
+                reset_attempts=reset_attempts or None,
+            )
+        return _queue_awaited_step_decode(await _fetched(self._engine, QUEUE_AWAIT_STEP.subject(_request), await _ask_resending(self._engine, QUEUE_AWAIT_STEP, _request), "value"))
+
     async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None) -> AsyncGenerator[QueueStep, None]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
-        reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
-        flows.
+        reaches it, and stops at the first error.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
         route: The job's queue.
@@ -1965,12 +1916,9 @@ class QueueMethods:
         name: Only the step with this name, if the job has it. The limit is 128 bytes (queue_step_name_bytes_max).
         The default is empty.
         finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
-        Setting it fails with conn.unsupported if the broker lacks the capability job_history.
-        omit_values: List the steps without their values, which may be large. The default is false. Setting it fails
-        with conn.unsupported if the broker lacks the capability job_history.
+        omit_values: List the steps without their values, which may be large. The default is false.
         scope_token: The reservation token of a handler that opens the scope flow. Only such handlers then get the
-        steps that it stores. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
-        capability flow_scope.
+        steps that it stores. The default is unset.
         """
         with _naming(QUEUE_STEPS, route):
             _request = WireQueueStepsRequest(
@@ -1996,15 +1944,13 @@ class QueueMethods:
     async def step_jobs(self, route: str, message_id: int | str, name: str, *, finished: bool | None = False) -> AsyncGenerator[QueueStepJob, None]:
         """Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no
         such step. It needs await access to their queues, which write access includes. Each page is read at another
-        moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
-        conn.unsupported if the broker lacks the capability flows.
+        moment. It requests each page when the iteration reaches it, and stops at the first error.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
         finished: Also find a completed or cancelled job, if its queue has keep_history. The default is false.
-        Setting it fails with conn.unsupported if the broker lacks the capability job_history.
         """
         with _naming(QUEUE_STEP_JOBS, route):
             _request = WireQueueStepJobsRequest(
@@ -2027,15 +1973,13 @@ class QueueMethods:
 
     async def signal(self, route: str, message_id: int | str, name: str, value: Data, *, key: str | None = "") -> QueueSignalReceipt:
         """Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in
-        the order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
-        conn.unsupported if the broker lacks the capability flow_scope.
+        the order of sending, and may precede it. Without a key, calling again sends a second signal.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
-        value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max, or 16384 bytes
-        (queue_result_bytes_max) with a broker that lacks the capability job_history.
+        value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max.
         key: An idempotency key. If the job has a signal with this name and key, nothing is stored. The limit is 128
         bytes (queue_key_bytes_max). The default is empty.
         """
@@ -2052,8 +1996,7 @@ class QueueMethods:
     async def retry_dead(self, route: str, message_id: int | str) -> None:
         """Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If
         it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
-        superseded or replaced dead letter. It fails with conn.unsupported if the broker lacks the capability
-        job_states.
+        superseded or replaced dead letter.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_dead, queue.retry_blocked, queue.backend_error.
         route: The queue.
@@ -2067,8 +2010,7 @@ class QueueMethods:
         await self._engine.ask(QUEUE_RETRY_DEAD_LETTER, _request)
 
     async def drop_dead(self, route: str, message_id: int | str) -> None:
-        """Removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
-        conn.unsupported if the broker lacks the capability job_states.
+        """Removes a dead letter, and returns once that is durable. A group that it holds continues.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_dead, queue.backend_error.
         route: The queue.
@@ -2082,8 +2024,7 @@ class QueueMethods:
         await self._engine.ask(QUEUE_DROP_DEAD_LETTER, _request)
 
     async def largest_groups(self, route: str, *, limit: int | None = 0) -> QueueLargestGroups:
-        """Returns the groups that have the most waiting jobs, the largest first. It fails with conn.unsupported if the
-        broker lacks the capability job_states.
+        """Returns the groups that have the most waiting jobs, the largest first.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
         route: The queue.
         limit: The most groups to return. Fewer are returned if they do not fit one reply. The range is 1 to 1024
@@ -2098,8 +2039,7 @@ class QueueMethods:
 
     async def failures(self, route: str, message_id: int | str) -> Sequence[QueueJobFailure]:
         """Returns the first failure of a job and its latest four, the oldest first, each with its worker, causes and
-        stack trace. It needs consume access, because a trace can show what a sender must not see. It fails with
-        conn.unsupported if the broker lacks the capability job_history.
+        stack trace. It needs consume access, because a trace can show what a sender must not see.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         storage.corrupt.
         route: The queue.
@@ -2116,8 +2056,7 @@ class QueueMethods:
     async def rerun(self, route: str, message_id: int | str, *, key: str | None = "") -> QueueRerunReceipt:
         """Sends a completed or cancelled job again, and returns once that is durable. Its queue must have had
         keep_history. The new job has its own ID, and the same body, headers, files, group, unique key, priority and
-        limit of attempts. Every step runs again. Without a key, calling again sends a second job. It fails with
-        conn.unsupported if the broker lacks the capability job_history.
+        limit of attempts. Every step runs again. Without a key, calling again sends a second job.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
         attachment.full.

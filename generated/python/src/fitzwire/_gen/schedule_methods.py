@@ -146,43 +146,38 @@ class ScheduleInfo:
     """The policy after downtime, if there is a queue. The default is unset."""
     max_attempts: int = 0
     """After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
-    selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    selects it.
     """
     expires_after: Seconds = 0
     """How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
     milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is unset,
-    and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    and zero selects it.
     """
     priority: int = 0
     """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
-    the capability job_control.
+    -100 to 100 (queue_priority_max). The default is 0.
     """
     group: str = ""
     """Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
-    (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
-    capability job_control.
+    (queue_group_bytes_max). The default is empty.
     """
     unique: str = ""
     """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
-    128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
-    lacks the capability job_control.
+    128 bytes (queue_unique_bytes_max). The default is empty.
     """
     replace: bool = False
     """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
-    needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
-    capability job_control.
+    needs write access. The default is false.
     """
     keep_finished: Seconds | None = None
     """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
     whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-    is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    is unset.
     """
     default_keep_finished: Seconds = 0
     """How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
     of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
-    unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-    job_endings.
+    unset, and zero selects it.
     """
 
 
@@ -286,7 +281,7 @@ class ScheduleMethods:
         fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
         subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The
         options of a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is
-        unfinished. It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+        unfinished.
         The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
         schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
         route: The identity of the definition, such as schedule://acme/ops/report/run.
@@ -303,32 +298,24 @@ class ScheduleMethods:
         single: Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a
         queue. The default is false.
         max_attempts: After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is
-        unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
-        job_control.
+        unset, and zero selects it.
         expires_after: How long after it was sent a job becomes a dead letter instead of being delivered. It is a
         whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max).
-        The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the
-        capability job_control.
+        The default is unset, and zero selects it.
         priority: Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.
-        The range is -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if
-        the broker lacks the capability job_control.
+        The range is -100 to 100 (queue_priority_max). The default is 0.
         group: Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is
-        4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
-        broker lacks the capability job_control.
+        4096 bytes (queue_group_bytes_max). The default is empty.
         unique: While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.
-        The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported
-        if the broker lacks the capability job_control.
+        The limit is 128 bytes (queue_unique_bytes_max). The default is empty.
         replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
-        running. It needs write access. The default is false. Setting it fails with conn.unsupported if the broker
-        lacks the capability job_control.
+        running. It needs write access. The default is false.
         keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
         policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
-        (queue_keep_ms_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
-        capability job_control.
+        (queue_keep_ms_max). The default is unset.
         default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
         keep_finished. It is a whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms
-        (queue_keep_ms_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
-        broker lacks the capability job_endings.
+        (queue_keep_ms_max). The default is unset, and zero selects it.
         """
         with _naming(SCHEDULE_DEFINE, route):
             _request = WireScheduleDefineRequest(
@@ -353,7 +340,6 @@ class ScheduleMethods:
     async def describe(self) -> AsyncGenerator[ScheduleInfo, None]:
         """Yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs read
         access to schedule://**. It requests each page when the iteration reaches it, and stops at the first error.
-        It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
         The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
         """
         with _naming(SCHEDULE_DESCRIBE, ""):

@@ -114,6 +114,10 @@ class Capability(IntFlag):
     """
 
 
+REQUIRED_CAPABILITIES: Final = 0x7FFFFFF0001
+"""The capabilities without which the SDK does not connect."""
+
+
 CODED_STATUS: Final = 1
 """The first byte of a coded envelope."""
 

@@ -183,8 +183,7 @@ class StreamMethods:
 
     async def delete(self, route: str) -> None:
         """Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
-        unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
-        conn.unsupported if the broker lacks the capability one_request.
+        unknown stream counts as deleted. A stream that is created again continues at its old offset.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.session_already_active, stream.backend_error, storage.corrupt.
         route: The stream.
@@ -197,8 +196,7 @@ class StreamMethods:
 
     async def locate(self, selector: str, *, since: Instant | None = None) -> StreamLocation:
         """Returns the position after the last record of the streams that match a selector, or the position of a time. A
-        reader of the same selector can start there. It fails with conn.unsupported if the broker lacks the
-        capability one_request.
+        reader of the same selector can start there.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
         selector: The streams.
         since: Find the first record that was stored at or after this time. It is truncated to milliseconds. The
@@ -216,8 +214,7 @@ class StreamMethods:
         durable. Creating it again succeeds and changes nothing, unless its selector, filter or order differ. For a
         rolling deploy, types may be a superset of the consumer's, which adds the new ones and needs send access, or
         a subset, which changes nothing. It needs read access to the streams and consume access to the queue, and
-        send access too unless the consumer exists. It fails with conn.unsupported if the broker lacks the capability
-        stream_control.
+        send access too unless the consumer exists.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
         storage.corrupt.
@@ -253,7 +250,7 @@ class StreamMethods:
     async def update_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] | None = (), except_types: Iterable[str] | None = (), type_prefix: str | None = "", window: int | None = 0) -> None:
         """Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
         default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
-        area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.
+        area, realm or family.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
         queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
@@ -283,7 +280,7 @@ class StreamMethods:
     async def seek_consumer(self, queue: str, *, start: StreamConsumerStart | None = None, since: Instant | None = None, position: int | None = None) -> int:
         """Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing
         jobs stay, and records that are read again make new jobs. It needs read access to the streams and write
-        access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+        access to the queue.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.consumer_not_found, stream.invalid_setting, stream.backend_error, storage.corrupt.
         queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
@@ -304,7 +301,7 @@ class StreamMethods:
 
     async def delete_consumer(self, queue: str) -> bool:
         """Deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It needs write
-        access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+        access to the queue.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.invalid_setting, stream.backend_error.
         queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
@@ -318,7 +315,7 @@ class StreamMethods:
 
     async def consumer_info(self, queue: str) -> StreamConsumerInfo:
         """Returns the definition, position and lag of a consumer, and why it has stopped reading. It needs read access
-        to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+        to the queue.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.consumer_not_found, stream.invalid_setting, storage.corrupt.
         queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
@@ -332,8 +329,7 @@ class StreamMethods:
     async def set_retention(self, route: str, *, max_age: Seconds | timedelta | None = None, max_bytes: int | None = None) -> StreamRetention:
         """Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older
         records are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A
-        limit above that rule is rejected. It needs the grant #*. It fails with conn.unsupported if the broker lacks
-        the capability stream_control.
+        limit above that rule is rejected. It needs the grant #*.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.invalid_setting, stream.backend_error, storage.corrupt.
         route: The stream. It need not exist.
@@ -354,8 +350,7 @@ class StreamMethods:
         stream.consumer_not_found once the consumer is deleted. If the broker's data was replaced since the receipt,
         as by a restore, it creates the consumer again and returns at once. Consuming a stream does this
         automatically. It needs the same access as creating the consumer. Its time limit grows by wait, and
-        cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks the capability
-        consumer_watch.
+        cancelling it ends the wait in the broker.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.consumer_not_found, stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload,
         stream.backend_error, request.cancelled, storage.corrupt.

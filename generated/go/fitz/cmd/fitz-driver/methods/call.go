@@ -526,6 +526,26 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		r, err := c.Queue().SetStep(ctx, argRoute, argMessageID, argName, argValue, o)
 		return _showQueueStepValue(r), err
+	case "queue.await_step":
+		argRoute := parseAs[string](p, v["route"])
+		argMessageID := scan[uint64](p, v["message_id"])
+		argToken := scan[uint64](p, v["token"])
+		argName := parseAs[string](p, v["name"])
+		o := &fitz.QueueAwaitStepOptions{}
+		if x, ok := v["timeout"]; ok {
+			o.Timeout = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
+		if x, ok := v["any"]; ok {
+			o.Any = parseStrings(p, x)
+		}
+		if x, ok := v["reset_attempts"]; ok {
+			o.ResetAttempts = scan[bool](p, x)
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().AwaitStep(ctx, argRoute, argMessageID, argToken, argName, o)
+		return _showQueueAwaitedStep(r), err
 	case "queue.steps":
 		argRoute := parseAs[string](p, v["route"])
 		argMessageID := scan[uint64](p, v["message_id"])
@@ -1281,6 +1301,13 @@ func _showQueueStepValue(r fitz.QueueStepValue) any {
 	out["value"] = string(r.Value)
 	out["duplicate"] = fmt.Sprint(r.Duplicate)
 	out["timed_out"] = fmt.Sprint(r.TimedOut)
+	return out
+}
+
+func _showQueueAwaitedStep(r fitz.QueueAwaitedStep) any {
+	out := map[string]any{}
+	out["state"] = string(r.State)
+	out["value"] = string(r.Value)
 	return out
 }
 
