@@ -172,7 +172,7 @@ clauses:
   X-11: {proof: [{scenario: commit/SYNC-LEVELS}, {scenario: commit/SYNC-UNREACHABLE}, {test: broker/commit TestSyncNeverWeakensALevel}]}
   X-12: {proof: [{scenario: commit/SYNC-LEVELS}, {test: broker/commit TestSyncWaitsForTheStore}, {test: broker/commit TestSyncOnAFullDisk}]}
   X-20: {proof: [{scenario: commit/COMMIT-SDK-PARTS}, {scenario: commit/COMMIT-SDK-INVALID}]}
-  X-21: {proof: [{scenario: commit/COMMIT-SDK-PARTS}, {scenario: commit/COMMIT-SDK-OUTCOMES}, {scenario: kv/KV-SDK-OLD-BROKER}]}
+  X-21: {proof: [{scenario: commit/COMMIT-SDK-PARTS}, {scenario: commit/COMMIT-SDK-OUTCOMES}]}
   X-22: {proof: [{scenario: commit/COMMIT-SDK-REJECTED}]}
   X-23: {proof: [{scenario: commit/COMMIT-SDK-FENCE}]}
   X-24: {proof: [{scenario: commit/COMMIT-SDK-HANDLER}, {scenario: commit/COMMIT-SDK-RECEIVED}, {scenario: commit/COMMIT-SDK-KEEP}]}
@@ -275,18 +275,17 @@ clauses:
   Q-142: {proof: [{scenario: queue/FLOW-GROUP}]}
   Q-143: {proof: [{scenario: queue/FLOW-LIMITS}, {test: broker/queue TestJobOfAFullQueueHasLimitedRoomForSteps}, {test: broker/queue TestHandlerRepeatsItsStepsInFullStorage}]}
   Q-144: {proof: [{scenario: queue/FLOW-DENIED}]}
-  Q-145: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-SDK-OLDER}, {test: broker/queue TestStepsNeedTheirDataFormat}]}
+  Q-145: {proof: [{scenario: queue/FLOW-CHILDREN}, {test: broker/queue TestStepsNeedTheirDataFormat}]}
   Q-146: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestBacklogOfFlowsDrainsAtEveryLimit}, {test: broker/queue TestFlowsFinishAFewAtATimeBeyondTheExcess}, {test: broker/queue TestFlowThatSendsChildrenWithoutEndIsStopped}]}
   Q-147: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestJobWaitsForRoomWithoutAnAttemptAndTheQueueSaysWhy}, {test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
   # flows.md, SDKs
-  Q-150: {proof: [{scenario: queue/FLOW-SDK-ORDER}]}
-  Q-151: {proof: [{scenario: queue/FLOW-SDK-ORDER}, {scenario: queue/FLOW-SDK-SWALLOWED}]}
-  Q-152: {proof: [{scenario: queue/FLOW-SDK-RESEND}, {scenario: queue/FLOW-SDK-OLDER}, {scenario: queue/FLOW-SDK-CANCELLED-WAIT}]}
-  Q-153: {proof: [{scenario: queue/FLOW-SDK-OLDER}, {scenario: queue/FLOW-SDK-SENDS}]}
+  Q-150: {proof: [{scenario: queue/FLOW-SDK-RECEIVED}]}
+  Q-151: {proof: [{scenario: queue/FLOW-SDK-RECEIVED}]}
+  Q-152: {proof: [{scenario: queue/FLOW-SDK-RESEND}]}
+  Q-153: {proof: [{scenario: queue/FLOW-SDK-SENDS}]}
   Q-154: {proof: [{test: sdk-templates/go/package/tests TestTypedFlowDecodesStepsSignalsAndResults}, {test: sdk-templates/go/adapters/fitzotel TestOneTraceRunsThroughAFlow}]}
-  Q-155: {proof: [{scenario: queue/FLOW-SDK-OUTAGE}, {scenario: queue/FLOW-SDK-INTERRUPTED}, {test: sdk-templates/go/package/tests TestInterruptedStepBlocksTheOthersAndSnoozesTheJob}]}
-  Q-156: {proof: [{scenario: queue/FLOW-SDK-WARNINGS}]}
-  Q-157: {proof: [{scenario: queue/FLOW-SDK-CONCURRENT}, {scenario: queue/FLOW-SDK-CONCURRENT-LIMIT}]}
+  Q-155: {proof: [{test: conformance/flows TestScope}]}
+  Q-157: {proof: [{test: conformance/flows TestScope}]}
   # kv.md
   K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}]}
   K-02: {proof: [{scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestIsolation}]}
@@ -336,12 +335,12 @@ clauses:
   K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-32: {proof: [{scenario: kv/KV-SDK-TRANSACTION}, {scenario: kv/KV-SDK-WRITES}]}
   K-33: {proof: [{scenario: kv/KV-SDK-PAGES}, {scenario: kv/KV-SDK-SCAN}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
-  K-34: {proof: [{scenario: kv/KV-SDK-WATCH-PREFIX}, {scenario: kv/KV-SDK-WATCH}, {test: sdk-templates/go/package/tests TestWatchedPrefixIsBounded}]}
-  K-35: {proof: [{scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-VERSIONS}, {scenario: kv/KV-SDK-TTL}, {scenario: kv/KV-SDK-SIZES}, {scenario: kv/KV-SDK-OLD-BROKER}]}
+  K-34: {proof: [{scenario: kv/KV-SDK-WATCH}, {test: sdk-templates/go/package/tests TestWatchedPrefixIsBounded}]}
+  K-35: {proof: [{scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-VERSIONS}, {scenario: kv/KV-SDK-TTL}, {scenario: kv/KV-SDK-SIZES}]}
   K-36: {proof: [{scenario: kv/KV-SDK-LINE}, {scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-CANCEL}, {scenario: kv/KV-SDK-LEAVING}]}
   K-37: {proof: [{scenario: kv/KV-SDK-CHANGES}, {scenario: kv/KV-SDK-CHANGES-RESET}, {scenario: kv/KV-SDK-CHANGES-PAGES}]}
-  K-38: {proof: [{scenario: kv/KV-SDK-MANY}, {scenario: kv/KV-SDK-INCREMENT}, {scenario: client/CONTROL-OLD-BROKER}]}
-  K-39: {proof: [{scenario: kv/KV-SDK-HOLD}, {scenario: kv/KV-SDK-HOLD-RESTART}, {scenario: kv/KV-SDK-HOLD-LOST}, {scenario: kv/KV-SDK-HOLD-CANCEL}, {scenario: kv/KV-SDK-HOLD-OUTAGE}, {scenario: kv/KV-SDK-HOLD-BUSY}, {scenario: kv/KV-SDK-HOLD-UPDATE}, {scenario: client/CONTROL-OLD-BROKER}]}
+  K-38: {proof: [{scenario: kv/KV-SDK-MANY}, {scenario: kv/KV-SDK-INCREMENT}]}
+  K-39: {proof: [{scenario: kv/KV-SDK-HOLD}, {scenario: kv/KV-SDK-HOLD-RESTART}, {scenario: kv/KV-SDK-HOLD-LOST}, {scenario: kv/KV-SDK-HOLD-CANCEL}, {scenario: kv/KV-SDK-HOLD-OUTAGE}, {scenario: kv/KV-SDK-HOLD-BUSY}, {scenario: kv/KV-SDK-HOLD-UPDATE}]}
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
@@ -471,7 +470,7 @@ clauses:
   N-13: {proof: [{scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}, {scenario: notice/NOTICES-UNCONFIRMED}]}
   N-14: {proof: [{scenario: notice/NOTICES-OVERFLOW}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}]}
   N-15: {proof: [{scenario: notice/NOTICES-RESTORED}, {scenario: notice/NOTICES-SHARED}]}
-  N-18: {proof: [{scenario: notice/NOTICES-BUS}, {scenario: notice/NOTICES-BUS-RESTORED}, {scenario: notice/NOTICES-BUS-UNSUPPORTED}, {test: sdk-templates/go/package/tests TestOnlyNoticesHaveNoEcho}]}
+  N-18: {proof: [{scenario: notice/NOTICES-BUS}, {scenario: notice/NOTICES-BUS-RESTORED}, {test: sdk-templates/go/package/tests TestOnlyNoticesHaveNoEcho}]}
   N-19: {proof: [{scenario: notice/NOTICES-AFTER-DENIAL}, {test: fitztest TestDeniedNoticesAreLoggedBeforeCloseReturns}, {test: fitztest TestDeniedRoutesAreLimited}]}
   # observer.md
   OB-01: {proof: [{scenario: observer/OBS-002}, {scenario: observer/OBS-077}, {scenario: observer/OB-67}]}
@@ -620,8 +619,8 @@ clauses:
   Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}, {scenario: queue/QUEUE-SDK-SENDING}, {scenario: queue/QUEUE-SDK-OUTCOMES}]}
   Q-31: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-WAIT}, {scenario: queue/QUEUE-SDK-SENDING}]}
   Q-36: {proof: [{scenario: queue/QUEUE-SDK-OUTCOMES}, {scenario: queue/QUEUE-SDK-RESUME}]}
-  Q-75: {proof: [{scenario: queue/CONTROL-SDK-RECEIVED}, {scenario: queue/CONTROL-SDK-HANDLER}, {scenario: queue/CONTROL-SDK-CANCELLED}, {scenario: queue/CONTROL-SDK-PROGRESS}, {scenario: queue/CONTROL-SDK-OLD-BROKER}, {scenario: queue/CONTROL-SDK-OUTBOX}]}
-  Q-110: {proof: [{scenario: queue/STEER-SDK-PAUSE}, {scenario: queue/STEER-SDK-OLD-BROKER}]}
+  Q-75: {proof: [{scenario: queue/CONTROL-SDK-RECEIVED}, {scenario: queue/CONTROL-SDK-HANDLER}, {scenario: queue/CONTROL-SDK-CANCELLED}, {scenario: queue/CONTROL-SDK-PROGRESS}, {scenario: queue/CONTROL-SDK-OUTBOX}]}
+  Q-110: {proof: [{scenario: queue/STEER-SDK-PAUSE}]}
   Q-32: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-RESTART}, {scenario: queue/QUEUE-SDK-PREFETCH}]}
   Q-33: {proof: [{scenario: queue/QUEUE-SDK-KEEP}, {scenario: queue/QUEUE-SDK-RESUME}, {scenario: queue/QUEUE-SDK-RESTART}, {test: sdk-templates/go/package/tests TestConsumersUnderCuts}]}
   Q-34: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-FAILURES}, {scenario: queue/QUEUE-SDK-TIMEOUT}, {scenario: queue/QUEUE-SDK-SETTLE}]}
@@ -728,14 +727,14 @@ clauses:
   P-37: {proof: [{scenario: rpc/RPC-LEAVING}, {test: broker/rpc TestModel}]}
   P-38: {proof: [{scenario: rpc/RPC-CANCEL}]}
   P-39: {proof: [{scenario: rpc/RPC-CANCEL}, {scenario: rpc/RPC-FRAMES}]}
-  P-40: {proof: [{scenario: rpc/CALLS-OLD-BROKER}, {scenario: rpc/CALLS-PLAIN}, {scenario: rpc/WORKER-WINDOW}]}
+  P-40: {proof: [{scenario: rpc/CALLS-NO-CANCELLATION}, {scenario: rpc/CALLS-PLAIN}, {scenario: rpc/WORKER-WINDOW}]}
   P-41: {proof: [{scenario: rpc/CALLS-CANCEL}, {test: fitztest TestHandlerThatEndsLate}]}
   P-42: {proof: [{scenario: rpc/CALLS-LOST}, {scenario: rpc/CALLS-PLAIN}, {test: fitztest TestAnswersAreBounded}]}
   P-43: {proof: [{scenario: rpc/CALLS-LOST}, {scenario: rpc/CALLS-RESENT}, {scenario: rpc/WORKER-RESTORED}]}
   P-44: {proof: [{scenario: rpc/WORKER-PATTERNS}, {scenario: rpc/WORKER-PLAIN}]}
   P-45: {proof: [{scenario: rpc/WORKER-SMALL-MESSAGES}, {scenario: rpc/WORKER-PLAIN}, {scenario: rpc/WORKER-WINDOW}, {test: fitztest TestHandlerThatEndsLate}]}
   P-46: {proof: [{scenario: rpc/WORKER-DRAIN}, {scenario: rpc/WORKER-GOAWAY}, {scenario: rpc/WORKER-RESTORED}]}
-  P-47: {proof: [{scenario: rpc/RPC-SDK-HEADERS}, {scenario: client/CONTROL-OLD-BROKER}]}
+  P-47: {proof: [{scenario: rpc/RPC-SDK-HEADERS}]}
   # schedule.md
   H-01: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestCreateReplaces}, {test: broker/schedule TestCreateDoesNotRemoveAQueue}, {test: broker/schedule TestBoundsOfAFamily}, {scenario: schedule/SCHEDULE-DEFINE}]}
   H-02: {proof: [{test: broker/schedule TestCancel}, {scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: storage/STORAGE-KILL}]}
@@ -803,7 +802,7 @@ clauses:
   S-98: {proof: [{scenario: stream/STREAM-CONSUMER-PASSING}, {test: broker/consumer TestFailingStreamIsPassed}, {test: broker/consumer TestEachRecordMakesOneJobAcrossPowerCuts}, {test: broker/consumer TestPassedStreamsAreLimited}, {test: broker/consumer TestRemovedRecordsOfAPassedStreamAreCountedOnce}, {test: broker/consumer TestSeekKeepsPassedRecords}, {test: broker/consumer TestCorruptRecordStopsOnlyItsPassedStream}]}
   S-99: {proof: [{scenario: stream/STREAM-CONSUMER-PASSING}, {scenario: stream/STREAM-CONSUMER-SMALL-WINDOW}, {test: broker/consumer TestFullQuotaLeavesASmallWindow}, {test: broker/consumer TestFullQueueLeavesASmallWindow}, {test: broker/consumer TestDeadLettersFillTheSmallWindow}]}
   S-100: {proof: [{scenario: stream/STREAM-CONSUMER-TYPES}, {test: broker/consumer TestRollingDeployAddsTypes}, {test: broker/consumer TestRejectedTypesChangeNothing}, {test: broker/consumer TestWatchAddsTypesOnlyToOtherData}, {test: broker/internal/e2e TestPermissionsOfStreamConsumers}]}
-  S-95: {proof: [{scenario: stream/STREAM-SDK-CONSUME}, {scenario: stream/STREAM-SDK-CONSUME-RECEIPT}, {scenario: client/CONTROL-OLD-BROKER}]}
+  S-95: {proof: [{scenario: stream/STREAM-SDK-CONSUME}, {scenario: stream/STREAM-SDK-CONSUME-RECEIPT}]}
   S-97: {proof: [{scenario: stream/STREAM-SDK-CONSUME-WATCH}]}
   S-101: {proof: [{scenario: stream/STREAM-SDK-CONSUME-TYPES}]}
   # stream.md
@@ -864,7 +863,7 @@ clauses:
   S-63: {proof: [{scenario: stream/STREAM-SDK-START}]}
   S-64: {proof: [{scenario: stream/STREAM-SDK-REPLACED}]}
   S-65: {proof: [{scenario: stream/STREAM-SDK-REMOVED}]}
-  S-66: {proof: [{scenario: stream/STREAM-SDK-HEADERS}, {scenario: client/CONTROL-OLD-BROKER}]}
+  S-66: {proof: [{scenario: stream/STREAM-SDK-HEADERS}]}
   # wire.md
   W-01: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestCheckRecords}, {test: broker/session TestClosingRules}]}
   W-02: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestRecordHeaderRefusesLongValues}, {test: broker/internal/e2e TestLargestMessage}]}

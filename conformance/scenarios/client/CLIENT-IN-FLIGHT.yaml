@@ -470,18 +470,6 @@ steps:
         - join: $call
         - run: stopped
   - each:
-      in: $in_flight.queue.await_step
-      var: case
-      steps:
-        - run: connect
-        - {do: queue.send, on: $c, args: {route: $Q}, save: {m: message}}
-        - {do: queue.receive, on: $c, args: {selector: $Q}, ok: {items: [{message: $m}]}}
-        - run: hold
-        - {start: queue.wait_step, call: $call, args: {message: $m, name: approved}}
-        - run: stop_and_answer
-        - {join: $call, ok: {state: suspended}}
-        - run: stopped
-  - each:
       in: $in_flight.queue.settle
       var: case
       steps:
@@ -570,11 +558,13 @@ steps:
         - run: stopped
 
   # Transfers. A broker that has not sent the GOAWAY itself would end a ticket with its session (T-52), so the links
-  # hide tickets. The second session gets a GOAWAY too, and is left when its transfer has ended.
+  # replace the ticket with a JWT. The second session gets a GOAWAY too, and is left when its transfer has ended.
+  - mint: second_jwt
   - routine: connect_without_tickets
     steps:
       - run: name
-      - {link: $c, hides: [tickets]}
+      - link: $c
+      - edit: {link: $c, conn: 2, dir: up, message: session.connect, set: {token: $second_jwt}}
       - connect: $c
       - run: hold
   - routine: transfer_at_drain

@@ -14,6 +14,13 @@ steps:
   - connect: c0
     through: old
     err: {code: conn.unsupported, class: ConnectionRefused, retry: reconnect, outcome: rejected, text: {$names: live_inventory}}
+  # Each required capability counts, in both halves of the hello.
+  - each:
+      in: [transfer, call_headers, job_starts, job_history]
+      var: lacking
+      steps:
+        - {link: "without_$lacking", hides: [$lacking]}
+        - {connect: "without_$lacking", err: {code: conn.unsupported, text: {$names: $lacking}}}
   # The broker is rolled back and forward again.
   - connect: c1
   - swap: c1

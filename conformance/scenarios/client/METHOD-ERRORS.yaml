@@ -9,7 +9,7 @@ budget_ms: 120000   # it grows with the spec, and sdk:one-edit doubles the metho
 steps:
   - {link: c1, announces: $capabilities}
   - {connect: c1, args: {request_timeout_ms: 800}} # a write that finds the broker busy is resent for so long
-  - {fake: old, script: {hello: {capabilities: [correlation, lifecycle, live_inventory]}}}
+  - {fake: old, script: {}} # it announces no capability that an SDK can do without
   - {link: c2, to: old}
   - connect: c2
   - each:

@@ -12,8 +12,8 @@ vars: {R: "lease://$REALM/jobs"}
 steps:
   - fake: f1
     script:
-      # version 9, every one of 64 bits but TRANSFER, an extension of 44 + 4 bytes.
-      hello: {hex: "04 0039 0009 fffbffff 0030 000102030405060708090a0b0c0d0e0f 0000000000000001 00100000 00000000 0000000000000001 ffffffff 01020304 99"}
+      # version 9, all 64 bits, an extension of 44 + 4 bytes.
+      hello: {hex: "04 0039 0009 ffffffff 0030 000102030405060708090a0b0c0d0e0f 0000000000000001 00100000 00000000 0000000000000001 ffffffff 01020304 99"}
       rules:
         - {on: {message: lease.query}, do: [{together: [{hex: "ffea60 0003 010203"}, {message: lease.query, value: {held: false, pending_waiters: 0}}, {hex: "63 0000"}]}]}
         - {on: {message: lease.subscribe}, do: [{reply: {message: lease.subscribe, value: {subscription_id: 7}}}]}

@@ -11,11 +11,8 @@ small_bodies: "the values must fill replies"
 vars: {R: "kv://$REALM/a/b", large: {$repeat: {text: "07", times: 40000}}}
 steps:
   - connect: c1
-  - {link: c2, hides: [kv_updates]}
-  - connect: c2
   - {do: kv.put, on: c1, args: {route: $R, key: "0a00", bytes: "01"}}
   - {do: kv.watch_prefix, on: c1, as: s1, args: {route: $R, prefix: "0a"}}
-  - {do: kv.watch_prefix, on: c2, as: s2, args: {route: $R, prefix: "0a"}}
   - {do: sub.read, of: s1, ok: {items: [{changes: {$len: 1}}]}}
   - {do: sub.read, of: s2, ok: {items: [{changes: {$len: 1}}]}}
   - mark: scanned
@@ -29,7 +26,6 @@ steps:
     of: s1
     ok: {items: [{changes: [{key: "0a00", bytes: {$absent: true}}, {key: "0a01"}, {key: "0a02"}, {key: "0a03", bytes: $large}]}]}
   - count: {link: c1, dir: up, message: kv.scan, since: scanned, is: 0}
-  # Without the capability the watch scans.
   - {do: sub.read, of: s2, ok: {items: [{changes: {$len: 4}}]}}
   - {do: kv.delete, on: c1, args: {route: $R, key: "0a01"}}
   - {do: sub.read, of: s1, ok: {items: [{changes: [{key: "0a01", bytes: {$absent: true}}]}]}}

@@ -11,6 +11,8 @@ vars: {R: "kv://$REALM/a/b"}
 steps:
   - connect: c1
   - connect: c2
+  - {do: kv.watch_prefix, on: c1, as: s0, args: {route: "kv://$REALM/a/*"}}
+  - {do: sub.read, of: s0, err: config.invalid}
   - {do: kv.put, on: c2, args: {route: $R, key: "0a01", bytes: "01"}}
   - {do: kv.watch_prefix, on: c1, as: s1, args: {route: $R, prefix: "0a"}}
   - {do: sub.read, of: s1, ok: {items: [{changes: [{key: "0a01", bytes: "01"}]}]}}

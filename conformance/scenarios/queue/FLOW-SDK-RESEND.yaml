@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: FLOW-SDK-RESEND
-title: a checkpoint, a child, a signal and a wait whose replies are lost are resent and take effect once
+title: a checkpoint, a child and a signal whose replies are lost are resent and take effect once
 subject: client
 transports: [tcp]
 time: virtual
@@ -42,9 +42,5 @@ steps:
   - {start: method.call, on: c1, call: signal, args: {method: queue.set_step, values: {route: $R, message_id: $id, name: s, value: v}}}
   - run: reconnect
   - {join: signal, ok: {values: {value: v}}}
-  - drop: {link: c1, dir: down, message: queue.await_step}
-  - {start: queue.wait_step, call: wait, args: {message: $a, name: pack}}
-  - run: reconnect
-  - {join: wait, ok: {state: suspended}}
+  - {do: queue.finish, of: k1, args: {message: $a}}
   - {do: queue.drain, of: k1}
-  - {do: queue.get, on: p, args: {route: $R, message_id: $a}, ok: {record: {state: blocked, attempts: 0}}}

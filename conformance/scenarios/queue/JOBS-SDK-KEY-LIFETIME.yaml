@@ -1,8 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: JOBS-SDK-KEY-LIFETIME
-title: a key's lifetime reaches the broker, also with an uploaded batch, and is never sent to an older broker
+title: a key's lifetime reaches the broker, also with an uploaded batch
 proves: [Q-54]
-refuses: [Q-54]
 transports: [tcp]
 auth: [anonymous]
 auth_reason: "other scenarios send the same requests with a JWT"
@@ -12,7 +11,6 @@ needs: [queue, methods, transfer, workers]
 budget_ms: 60000
 vars: {R: "queue://$REALM/a/b"}
 steps:
-  - {peer: p, save: {all: capabilities}}
   - connect: c1
   - {do: method.call, on: c1, args: {method: queue.key_limits, values: {route: $R}}, ok: {values: {window: "120000", longest_lifetime: "2592000000"}}}
   - set: {entry: {body: {$repeat: {text: x, times: 30000}}}, one: {route: $R, body: a, key: k1, key_lifetime: "259200000"}}
@@ -23,10 +21,3 @@ steps:
     when: {bodies: small}
   - count: {link: c1, dir: up, message: queue.enqueue_batch, where: {files: {$len: 3}, key: k2, key_lifetime: 259200}, is: 1}
     when: {bodies: large}
-  - link: c2
-  - edit: {link: c2, dir: down, message: session.server_hello, set: {capabilities: {$sum: [$all, -33554432]}}} # bit 25
-  - connect: c2
-  - {do: method.call, on: c2, args: {method: queue.send, values: $one}, err: conn.unsupported}
-  - {do: method.call, on: c2, args: {method: queue.send_many, values: {route: $R, entries: [{body: b}], key: k3, key_lifetime: "259200000"}}, err: conn.unsupported}
-  - count: {link: c2, dir: up, message: queue.enqueue, is: 0}
-  - count: {link: c2, dir: up, message: queue.enqueue_batch, is: 0}

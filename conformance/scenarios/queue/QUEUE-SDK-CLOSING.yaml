@@ -51,13 +51,6 @@ steps:
   - await: {link: $c, dir: up, message: queue.closing, at: read}
   - advance: {ms: $bound.sdk_close_timeout_ms, first: driver}
   - join: unanswered
-  # An older broker would not understand it.
-  - {link: older, hides: [orderly_close]}
-  - set: {c: older}
-  - run: receive
-  - {do: client.close, on: $c}
-  - count: {link: $c, dir: up, message: queue.closing, at: read, is: 0}
-  - run: still_reserved
   # After GOAWAY the program is still at work, and a close does not wait for a session.
   - set: {c: leaving}
   - run: receive

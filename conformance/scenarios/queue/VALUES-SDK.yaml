@@ -8,7 +8,7 @@ auth: [anonymous]
 auth_reason: "VALUES-LARGE sends the same requests with a JWT"
 proves: [Q-218, Q-219]
 refuses: [Q-218, Q-219]
-needs: [queue, methods, transfer, workers]
+needs: [queue, methods, transfer]
 small_bodies: "it tests a size limit"
 budget_ms: 60000
 vars:
@@ -29,19 +29,15 @@ steps:
     on: c1
     args: {method: queue.steps, values: {route: $R, message_id: $id}}
     ok: {values: [{name: small, value: $inline}, {name: note, value: $least}, {name: review, value: $least}]}
-  # A handler's step runs once, and a later attempt gets its value.
-  - {do: queue.consume, on: c1, as: k1, args: {selector: $R}}
-  - event: {of: k1, ev: queue.message, where: {attempt: 1}, save: {a: message}}
+  # A later attempt gets a step's value, and so does a wait.
+  - {do: queue.receive, on: c1, args: {selector: $R}, save: {a: items.0.message}}
   - {do: queue.step, args: {message: $a, name: draft, bytes: $draft}, ok: {ran: true, bytes: $draft}}
   - {do: queue.snooze, args: {message: $a, delay_ms: 100}}
-  - {do: queue.finish, of: k1, args: {message: $a}}
-  - settle: all
   - advance: {ms: 200}
-  - event: {of: k1, ev: queue.message, where: {message: $a, attempt: 1}}
+  - {do: queue.receive, on: c1, args: {selector: $R}, ok: {items: [{message: $a, attempt: 1}]}}
   - {do: queue.step, args: {message: $a, name: draft, bytes: "01"}, ok: {ran: false, bytes: $draft}}
   - {do: queue.wait_step, args: {message: $a, name: review}, ok: {state: done, bytes: $least_hex}}
-  - {do: queue.finish, of: k1, args: {message: $a}}
-  - {do: queue.drain, of: k1}
+  - {do: queue.complete, args: {message: $a}}
   - do: method.call
     on: c1
     args: {method: queue.send, values: {route: "${R}2", body: report, keep_finished: "60000"}}
@@ -50,11 +46,3 @@ steps:
   - {do: queue.set_result, args: {message: $b, bytes: $least_hex}}
   - {do: queue.complete, args: {message: $b}}
   - {do: method.call, on: c1, args: {method: queue.get, values: {route: "${R}2", message_id: $report}}, ok: {values: {result: $least}}}
-  # With an older broker the limit stays 16 KiB, and nothing is sent.
-  - {link: c2, hides: [job_history]}
-  - connect: c2
-  - {do: method.call, on: c2, args: {method: queue.set_step, values: {route: $R, message_id: $id, name: note, value: $least}}, err: config.invalid}
-  - count: {link: c2, dir: up, message: queue.set_step, is: 0}
-  - {do: queue.send, on: c2, args: {route: "${R}3"}}
-  - {do: queue.receive, on: c2, args: {selector: "${R}3"}, save: {c: items.0.message}}
-  - {do: queue.set_result, args: {message: $c, bytes: $least_hex}, err: config.invalid}

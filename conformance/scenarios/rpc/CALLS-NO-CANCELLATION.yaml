@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-id: CALLS-OLD-BROKER
+id: CALLS-NO-CANCELLATION
 title: a broker without cancellation is not called
 refuses: [P-40]
 subject: client
@@ -7,8 +7,7 @@ time: virtual
 needs: [rpc]
 vars: {R: "rpc://$REALM"}
 steps:
-  - {fake: f1, script: {hello: {capabilities: [correlation, lifecycle, live_inventory]}}}
-  - {link: c1, to: f1}
+  - {link: c1, hides: [rpc_cancellation]}
   - connect: c1
   - {do: rpc.call, on: c1, args: {route: $R/a}, err: conn.unsupported}
   - {do: rpc.serve, on: c1, as: w1, args: {selector: "$R/a", concurrency: 1}, err: conn.unsupported}
