@@ -560,11 +560,11 @@ steps:
   # Transfers. A broker that has not sent the GOAWAY itself would end a ticket with its session (T-52), so the links
   # replace the ticket with a JWT. The second session gets a GOAWAY too, and is left when its transfer has ended.
   - mint: second_jwt
-  - routine: connect_without_tickets
+  - routine: connect_with_two_jwts
     steps:
       - run: name
       - link: $c
-      - edit: {link: $c, conn: 2, dir: up, message: session.connect, set: {token: $second_jwt}}
+      - edit: {link: $c, dir: up, message: session.connect, nth: 2, times: 0, set: {token: $second_jwt}}
       - connect: $c
       - run: hold
   - routine: transfer_at_drain
@@ -590,7 +590,7 @@ steps:
             in: $list
             var: case
             steps:
-              - run: connect_without_tickets
+              - run: connect_with_two_jwts
               - {do: source.open, as: $h, args: {bytes: "0a"}}
               - {start: attachment.upload, on: $c, call: $call, args: {route: $Q, source: $h}}
               - set: {result: {attachment: {size: 1}}}
@@ -599,7 +599,7 @@ steps:
       in: $in_flight.attachment.read
       var: case
       steps:
-        - run: connect_without_tickets
+        - run: connect_with_two_jwts
         - {do: source.open, as: $h, args: {bytes: "0a"}}
         - {do: attachment.upload, on: $c, args: {route: $Q, source: $h}, save: {a: attachment}}
         - {start: attachment.download, on: $c, call: $call, args: {attachment: $a}}
@@ -609,7 +609,7 @@ steps:
       in: $in_flight.attachment.drop
       var: case
       steps:
-        - run: connect_without_tickets
+        - run: connect_with_two_jwts
         - {do: source.open, as: $h, args: {zeros: 100000, hold: true}}
         - {start: attachment.upload, on: $c, call: $call, args: {route: $Q, source: $h}}
         - await: {link: $c, dir: down, message: attachment.write}

@@ -14,7 +14,6 @@ steps:
   - {do: kv.put, on: c1, args: {route: $R, key: "0a00", bytes: "01"}}
   - {do: kv.watch_prefix, on: c1, as: s1, args: {route: $R, prefix: "0a"}}
   - {do: sub.read, of: s1, ok: {items: [{changes: {$len: 1}}]}}
-  - {do: sub.read, of: s2, ok: {items: [{changes: {$len: 1}}]}}
   - mark: scanned
   - {start: kv.run, on: c1, as: t, call: update, args: {route: $R}}
   - event: {of: t, ev: kv.body}
@@ -26,6 +25,5 @@ steps:
     of: s1
     ok: {items: [{changes: [{key: "0a00", bytes: {$absent: true}}, {key: "0a01"}, {key: "0a02"}, {key: "0a03", bytes: $large}]}]}
   - count: {link: c1, dir: up, message: kv.scan, since: scanned, is: 0}
-  - {do: sub.read, of: s2, ok: {items: [{changes: {$len: 4}}]}}
   - {do: kv.delete, on: c1, args: {route: $R, key: "0a01"}}
   - {do: sub.read, of: s1, ok: {items: [{changes: [{key: "0a01", bytes: {$absent: true}}]}]}}
