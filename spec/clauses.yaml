@@ -281,10 +281,10 @@ clauses:
   # flows.md, SDKs
   Q-150: {proof: [{scenario: queue/FLOW-SDK-RECEIVED}]}
   Q-151: {proof: [{scenario: queue/FLOW-SDK-RECEIVED}]}
-  Q-152: {proof: [{scenario: queue/FLOW-SDK-RESEND}]}
+  Q-152: {proof: [{scenario: queue/FLOW-SDK-RESEND}, {test: conformance/flows TestLostRequestsOfAFlowAreResent}]}
   Q-153: {proof: [{scenario: queue/FLOW-SDK-SENDS}]}
   Q-154: {proof: [{test: sdk-templates/go/package/tests TestTypedFlowDecodesStepsSignalsAndResults}, {test: sdk-templates/go/adapters/fitzotel TestOneTraceRunsThroughAFlow}]}
-  Q-155: {proof: [{test: conformance/flows TestScope}]}
+  Q-155: {proof: [{test: conformance/flows TestLostRequestsOfAFlowAreResent}, {test: conformance/flows TestInterruptedFlowUndoesNothing}]}
   Q-157: {proof: [{test: conformance/flows TestScope}]}
   # kv.md
   K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}]}

@@ -41,6 +41,4 @@
 //	         "allow_failure" if that is set. With "forget_parent" it does nothing, and with "one_by_one" each
 //	         job is a batch of its own.
 //	results  Appends "NAME=" and the children's states, joined by commas.
-//
-// With "old", step, sleep and wait use the message's deprecated calls, and values are plain UTF-8.
 package flows

@@ -19,7 +19,7 @@ type Op struct {
 	AllowFailure  bool     `json:"allow_failure,omitempty"`
 	ForgetParent  bool     `json:"forget_parent,omitempty"`
 	OneByOne      bool     `json:"one_by_one,omitempty"`
-	Old           bool     `json:"old,omitempty"`
+	OnMessage     bool     `json:"old,omitempty"` // only the worker of 0.5.0 has the message's own step, sleep and wait
 }
 
 func scope(body ...Op) Op      { return Op{Op: "flow", Body: body} }
@@ -62,10 +62,5 @@ func (o Op) catch(ops ...Op) Op {
 
 func (o Op) rethrow() Op {
 	o.Rethrow = true
-	return o
-}
-
-func (o Op) old() Op {
-	o.Old = true
 	return o
 }

@@ -126,7 +126,7 @@ var rules = []rule{
 	}},
 	{"a failure is stored at the end of the scope", nil, func(t *testing.T, x *site) {
 		b := behaviours{"a": failTimes(1)}
-		j := x.send(t, 0, b.answer, scope(try(step("a").tries(1))), step("late").old())
+		j := x.send(t, 0, b.answer, scope(try(step("a").tries(1))), scope(step("late")))
 		j.dies(names.MessageFlowOpenedTwice)
 		equal(t, j.steps(), "a!503")
 	}},
@@ -270,13 +270,6 @@ var rules = []rule{
 			equal(t, j.end().State, fitz.QueueJobStateCompleted)
 		}
 	}},
-	{"a flow moves from the old calls into the scope", nil, func(t *testing.T, x *site) {
-		j := x.send(t, 0, succeed, step("charge").old(), nap("nap").old(), wait("approval").old())
-		j.waitsFor("approval")
-		j.setProgram(scope(step("charge"), nap("nap"), wait("approval"), step("end")))
-		j.signal("approval", "yes")
-		j.completes("charge end", "charge=charge1, approval=yes")
-	}},
 	{"a full queue starts no compensation and uses no attempt", nil, func(t *testing.T, x *site) {
 		const room = 4096
 		x = startSite(t, x.sdk, "--limit", fmt.Sprint("queue_bytes_max=", room))
@@ -322,7 +315,6 @@ func rejections() (list []rule) {
 	add("first for children that a wait has taken", nil, names.MessageFlowWaitedTwice, send("pack"), wait("pack"), first("pack", "x"))
 	add("results before the wait", nil, names.MessageFlowResultsTooEarly, send("pack"), results("pack"))
 	add("a second scope", nil, names.MessageFlowOpenedTwice, scope(step("mail")))
-	add("a deprecated call", nil, names.MessageFlowOpenedTwice, step("mail").old())
 	add("a name that is too long", nil, "", step(strings.Repeat("n", 129)))
 	return append(list, rule{"it rejects a step that was a wait", nil, func(t *testing.T, x *site) {
 		j := x.start(t, nil, nap("x"), wait("go"))

@@ -102,8 +102,10 @@ func startSiteWith(t *testing.T, s sdk, program string, args ...string) *site {
 func (x *site) url() string { return "tcp://" + x.broker.Address(brokerproc.TCP) }
 
 // startWorker returns once a worker consumes. The test shows its log if it fails.
-func (x *site) startWorker(t *testing.T) (kill func()) {
-	cmd := exec.Command(x.sdk.command[0], append(x.sdk.command[1:], x.url(), x.listener.Addr().String())...)
+func (x *site) startWorker(t *testing.T) (kill func()) { return x.startWorkerAt(t, x.url()) }
+
+func (x *site) startWorkerAt(t *testing.T, url string) (kill func()) {
+	cmd := exec.Command(x.sdk.command[0], append(x.sdk.command[1:], url, x.listener.Addr().String())...)
 	log := &workerLog{grown: make(chan struct{}, 1)}
 	x.log = log
 	cmd.Dir, cmd.Env, cmd.Stderr = root, append(os.Environ(), x.sdk.env...), log
