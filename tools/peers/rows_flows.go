@@ -31,37 +31,42 @@ func flowRows() []row {
 				Operation: "job", Durable: true,
 			},
 			sdk:  true,
-			ours: consume.on(fitzServer, withBacklog(fitzBacklog, savingWorker(saveStep))),
-			peer: consume.on(fitzServer, withBacklog(fitzBacklog, savingWorker(saveKey))),
+			ours: consume.on(fitzServer, withBacklog(fitzBacklog, savingWorker(saveSteps))),
+			peer: consume.on(fitzServer, withBacklog(fitzBacklog, savingWorker(saveKeys))),
 		},
 	}
 }
 
-// A saver stores a job's checkpoint with the given number.
-type saver func(ctx context.Context, client *fitz.Client, m *fitz.QueueMessage, number int) error
+// A saver stores a job's checkpoints one after the other.
+type saver func(ctx context.Context, client *fitz.Client, m *fitz.QueueMessage) error
 
-func saveStep(ctx context.Context, _ *fitz.Client, m *fitz.QueueMessage, number int) error {
-	//lint:ignore SA1019 the row is compared with the last release, whose broker has no scope
-	_, err := m.Step(ctx, strconv.Itoa(number), func(context.Context) ([]byte, error) { return record(number), nil })
-	return err
+func saveSteps(ctx context.Context, _ *fitz.Client, m *fitz.QueueMessage) error {
+	return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
+		for number := range checkpointsPerJob {
+			value := func(context.Context) ([]byte, error) { return record(number), nil }
+			if _, err := fitz.Step(ctx, flow, strconv.Itoa(number), value, nil); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
-func saveKey(ctx context.Context, client *fitz.Client, m *fitz.QueueMessage, number int) error {
-	return client.KV().Put(ctx, kvRoute(stockName), keyOf(int(m.ID)*checkpointsPerJob+number), record(number), nil)
+func saveKeys(ctx context.Context, client *fitz.Client, m *fitz.QueueMessage) error {
+	for number := range checkpointsPerJob {
+		key := keyOf(int(m.ID)*checkpointsPerJob + number)
+		if err := client.KV().Put(ctx, kvRoute(stockName), key, record(number), nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// savingWorker consumes jobs with a handler that saves its checkpoints one after the other.
+// savingWorker consumes jobs with a handler that saves its checkpoints.
 func savingWorker(save saver) workerStarter {
 	return func(b *bench, s *server) (worker, error) {
 		client, err := b.connectSDK(s)
-		handle := func(ctx context.Context, m *fitz.QueueMessage) error {
-			for number := range checkpointsPerJob {
-				if err := save(ctx, client, m, number); err != nil {
-					return err
-				}
-			}
-			return nil
-		}
+		handle := func(ctx context.Context, m *fitz.QueueMessage) error { return save(ctx, client, m) }
 		return worker{run: func(t task) error { return consumeAll(b.ctx, client, t, handle) }}, err
 	}
 }

@@ -1,8 +1,7 @@
-//lint:file-ignore SA1019 Only the deprecated calls work on a received message.
-
 package main
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -16,12 +15,49 @@ import (
 // sendChild lacks the name of a step of the first job in queue://r/a/k.
 const sendChild = "queue send queue://r/a/child --parent queue://r/a/k#1/"
 
+// flowOfNext runs body as the flow of the next job of queue://r/a/k, and returns the flow's error. Without one, the job
+// keeps running until the test ends.
+func (s *site) flowOfNext(body func(context.Context, *fitz.Flow) error) error {
+	s.t.Helper()
+	client, err := fitz.Connect(s.t.Context(), s.proxy.url())
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.t.Cleanup(func() { _ = client.Close() })
+	result := make(chan error, 1)
+	consumer, err := client.Queue().Consume(s.t.Context(), "queue://r/a/k", func(ctx context.Context, m *fitz.QueueMessage) error {
+		err := m.Flow(ctx, body)
+		result <- err
+		if err == nil {
+			<-s.t.Context().Done()
+		}
+		return err
+	}, nil)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	if err = <-result; err != nil {
+		_ = consumer.Close()
+	}
+	return err
+}
+
 // suspendNext makes the next job of queue://r/a/k wait for a step.
 func (s *site) suspendNext(name string) {
 	s.t.Helper()
-	if _, _, err := s.hold().Wait(s.t.Context(), name, 0); !errors.Is(err, fitz.ErrJobSuspended) {
+	err := s.flowOfNext(func(ctx context.Context, flow *fitz.Flow) error {
+		_, err := flow.Wait(ctx, name, 0)
+		return err
+	})
+	if !errors.Is(err, fitz.ErrJobSuspended) {
 		s.t.Fatal(err)
 	}
+}
+
+// sleepNext makes the next job of queue://r/a/k sleep.
+func (s *site) sleepNext(name string, duration time.Duration) error {
+	s.t.Helper()
+	return s.flowOfNext(func(ctx context.Context, flow *fitz.Flow) error { return flow.Sleep(ctx, name, duration) })
 }
 
 func TestBadFlowInputNamesItsCauseAndStoresNothing(t *testing.T) {
@@ -83,7 +119,7 @@ func TestSignalWakesAJobAndKeepsItsFirstValue(t *testing.T) {
 	if out := s.ok(onQueue("steps 1"), "") + s.ok(onQueue("get 1"), ""); strings.Contains(out, "\x1b") {
 		t.Errorf("a control character is printed: %q", out)
 	}
-	if err := s.hold().Sleep(t.Context(), "late", 0); err != nil {
+	if err := s.sleepNext("late", 0); err != nil {
 		t.Fatal(err)
 	}
 	s.steps(
@@ -97,7 +133,7 @@ func TestSignalGoesToTheNextWaitAndRunNowEndsOne(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	s.ok(onQueue("send order"), "")
-	if err := s.hold().Sleep(t.Context(), "paid", time.Hour); !errors.Is(err, fitz.ErrJobSuspended) {
+	if err := s.sleepNext("paid", time.Hour); !errors.Is(err, fitz.ErrJobSuspended) {
 		t.Fatal(err)
 	}
 	s.steps(
@@ -105,7 +141,7 @@ func TestSignalGoesToTheNextWaitAndRunNowEndsOne(t *testing.T) {
 		step{line: onQueue("run-now 1"), code: exitFailure, message: "--end-wait ends it"},
 		step{line: onQueue("run-now 1 --end-wait")},
 	)
-	if err := s.hold().Sleep(t.Context(), "paid", time.Hour); err != nil {
+	if err := s.sleepNext("paid", time.Hour); err != nil {
 		t.Fatal(err)
 	}
 	s.steps(

@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 Only the deprecated calls work on a received message.
-
 package main
 
 import (
