@@ -376,23 +376,3 @@ func TestDocumentedPermissionsSufficeAndAMissingOneIsNamed(t *testing.T) {
 		}
 	}
 }
-
-func TestOlderBrokerIsNamedBeforeAnyChange(t *testing.T) {
-	for name, capability := range map[string]wire.Capabilities{
-		"job_control": wire.CapJobControl, "stream_control": wire.CapStreamControl,
-		"schedule_jobs": wire.CapScheduleJobs,
-	} {
-		b := fitztest.Start(t)
-		w := world{b, t, b.Holder()}
-		w.Network().Edit(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeServerHello}, func(value []byte) []byte {
-			var hello wire.ServerHello
-			check(t, hello.DecodeValue(value))
-			hello.SetCapabilities(hello.AllCapabilities() &^ capability)
-			return must(hello.AppendValue(nil))
-		})
-		_, err := apply(t.Context(), w.Connect(), shop(t), Options{})
-		if text := fmt.Sprint(err); !strings.Contains(text, name) || !strings.HasSuffix(text, "upgrade the broker") || w.existing() != nil {
-			t.Errorf("without %s: %v", name, err)
-		}
-	}
-}

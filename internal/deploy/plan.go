@@ -10,7 +10,6 @@ package deploy
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -234,11 +233,8 @@ func (p *planner) compare(ctx context.Context, d declaration) (Change, error) {
 
 // explain adds the remedy to the error of a request that needs the given permissions.
 func explain(err error, permissions ...string) error {
-	switch code := fitz.CodeOf(err); {
-	case strings.HasSuffix(string(code), ".unauthorized"):
+	if strings.HasSuffix(string(fitz.CodeOf(err)), ".unauthorized") {
 		return fmt.Errorf("%w; this needs %s", err, strings.Join(permissions, " and "))
-	case errors.Is(err, fitz.ErrConnUnsupported):
-		return fmt.Errorf("%w; upgrade the broker", err)
 	}
 	return err
 }

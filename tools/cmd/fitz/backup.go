@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/url"
 	"os"
@@ -14,12 +12,10 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/backup"
 	"github.com/fitzwire/fitz/internal/backup/encryption"
 	"github.com/fitzwire/fitz/internal/osfile"
-	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 type backupCmd struct {
@@ -112,25 +108,7 @@ func (k *asker) backup(ctx context.Context, path string, query url.Values, w io.
 	if errors.As(err, new(backup.Failure)) {
 		return &failure{code: exitUnavailable, err: err}
 	}
-	if err = cmp.Or(passing.err, err); err != nil {
-		if found := k.corruption(ctx); found != "" {
-			err = fmt.Errorf("%w; the broker has found corruption: %s", err, display.Text(found))
-		}
-	}
-	return err
-}
-
-// corruption returns the corruption in the broker's status, if it has one. An older broker breaks a
-// backup off without a reason.
-func (k *asker) corruption(ctx context.Context) string {
-	answer, err := k.ask(ctx, settings.AdminPathStatus, nil)
-	if err != nil {
-		return ""
-	}
-	defer func() { _ = answer.Close() }() // what matters was read
-	var status adminapi.Status
-	_ = json.NewDecoder(io.LimitReader(answer, answerBytesMax)).Decode(&status) // the backup's own error remains
-	return status.Storage.Corruption
+	return cmp.Or(passing.err, err)
 }
 
 // passing writes what is read. It keeps a failure of either side, which its reader would take for damage.

@@ -162,15 +162,14 @@ func (c *deadLsCmd) Run(a *app) error {
 	return c.Args.Admin.run(a, func(ctx context.Context, k *asker) error {
 		t := a.table("ROUTE", "ID", "ATTEMPTS", "FIRST READY", "SIZE", "REASON")
 		superseded := supersededIDs{}
-		found, err := c.Args.each(ctx, k, false, func(m adminapi.DeadLetter, body []byte) error {
+		found, err := c.Args.each(ctx, k, false, func(m adminapi.DeadLetter, _ []byte) error {
 			object := deadObject(m)
-			size := max(m.Size, uint64(len(body))) // older brokers send no size
-			object["bytes"] = size
+			object["bytes"] = m.Size
 			if m.Superseded {
 				superseded[m.Route] = append(superseded[m.Route], m.ID)
 			}
 			return t.addNoted(object, "GROUP", m.Group, m.Route, m.ID, m.Attempts, m.DueAt,
-				sizeWithAttachment(object, size, m.HasAttachment, m.AttachmentSize), withCauses(m.Reason, m.Causes))
+				sizeWithAttachment(object, m.Size, m.HasAttachment, m.AttachmentSize), withCauses(m.Reason, m.Causes))
 		})
 		if err := t.end(err); err != nil {
 			return err
@@ -199,11 +198,6 @@ func (c *deadShowCmd) Run(a *app) error {
 		found, err := c.Args.each(ctx, k, true, func(m adminapi.DeadLetter, body []byte) error {
 			if m.Corrupt {
 				unshown = fmt.Errorf("message %s is corrupt, and its body cannot be shown", display.Text(m.ID))
-				return nil
-			}
-			if m.LargeBody { // from an older broker
-				unshown = fmt.Errorf(`message %s has a body of %s, which is too large for the admin interface; "fitz queue peek --state dead" prints it`,
-					display.Text(m.ID), display.Size(m.Size))
 				return nil
 			}
 			object := deadObject(m)

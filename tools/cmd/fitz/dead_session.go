@@ -35,8 +35,6 @@ func (d *deadArgs) changeEach(a *app, change func(id uint64) error) (total admin
 		case code == fitz.CodeQueueRetryBlocked:
 			total.Skipped++
 			a.note("job %d: %v", id, err)
-		case code == fitz.CodeConnUnsupported:
-			return total, usage("this broker changes dead letters only through its admin interface: give --admin and --admin-token-file (%w)", err)
 		case total.Count > 0:
 			return total, fmt.Errorf("%w (after %s)", err, counted(total.Count, "dead letter"))
 		default:

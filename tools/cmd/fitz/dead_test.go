@@ -65,7 +65,7 @@ func (s *site) deadBodies(query string) string {
 	return strings.Join(facts, ", ")
 }
 
-// T-26: a request without large_bodies is that of an older client.
+// T-26
 func TestDeadLettersHaveTheirLargeBodies(t *testing.T) {
 	t.Parallel()
 	s, other := newSite(t), strings.Repeat("y", 100_000)

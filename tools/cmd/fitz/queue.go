@@ -233,7 +233,7 @@ func (c *purgeCmd) Run(a *app) error {
 		var changed adminapi.Changed
 		if c.Confirm.Yes {
 			query := queryOf("route", c.Route)
-			if c.FreeSlots { // an older broker rejects the parameter
+			if c.FreeSlots {
 				query.Set("free_slots", "true")
 			}
 			changed, err = k.change(ctx, settings.AdminPathQueuePurge, query)
@@ -251,7 +251,7 @@ func (c *purgeCmd) Run(a *app) error {
 	})
 }
 
-// warnOfRecords says so if the queue has records of finished jobs. A broker that cannot list them has none.
+// warnOfRecords says so if the queue has records of finished jobs. The preview does not fail without this hint.
 func (c *purgeCmd) warnOfRecords(ctx context.Context, a *app, k *asker) {
 	query := url.Values{"route": {c.Route}, "limit": {"1"}, "max_bytes": {"1"}}
 	_ = listing(ctx, k, settings.AdminPathQueueFinished, query, func(adminapi.QueueJob) error {

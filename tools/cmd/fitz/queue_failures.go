@@ -15,7 +15,7 @@ func (j *jobArgs) addFailures(ctx context.Context, queue *fitz.QueueClient, f *f
 	}
 	failures, err := queue.Failures(ctx, j.Route, j.ID, nil)
 	switch fitz.CodeOf(err) {
-	case fitz.CodeConnUnsupported, fitz.CodeQueueMessageNotFound, fitz.CodeQueueUnauthorized:
+	case fitz.CodeQueueMessageNotFound, fitz.CodeQueueUnauthorized:
 		return nil
 	}
 	if err == nil && len(failures) == 0 && r.Attempts > 0 {

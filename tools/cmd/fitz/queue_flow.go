@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"iter"
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -90,7 +89,7 @@ func (j *jobArgs) addFlow(ctx context.Context, a *app, queue *fitz.QueueClient, 
 		return nil // its steps are gone
 	}
 	switch err := j.addSteps(ctx, queue, f, r.HistoryKept); fitz.CodeOf(err) {
-	case fitz.CodeConnUnsupported, fitz.CodeQueueMessageNotFound: // an older broker, or the job has finished meanwhile
+	case fitz.CodeQueueMessageNotFound: // the job has finished meanwhile
 	case fitz.CodeQueueUnauthorized:
 		if r.AwaitedStep != "" {
 			a.note("what job %d waits for is not shown in full: %v", j.ID, err)
@@ -101,31 +100,11 @@ func (j *jobArgs) addFlow(ctx context.Context, a *app, queue *fitz.QueueClient, 
 	return nil
 }
 
-// stepsWithoutValues lists a job's steps. An older broker sends their values all the same, which are small.
-func stepsWithoutValues(
-	ctx context.Context, queue *fitz.QueueClient, route string, id uint64, finished bool,
-) iter.Seq2[fitz.QueueStep, error] {
-	return func(yield func(fitz.QueueStep, error) bool) {
-		for _, omit := range []bool{true, false} {
-			older := false
-			for step, err := range queue.Steps(ctx, route, id, &fitz.QueueStepsOptions{Finished: finished, OmitValues: omit}) {
-				step.Value, older = nil, omit && fitz.CodeOf(err) == fitz.CodeConnUnsupported
-				if !older && !yield(step, err) {
-					return
-				}
-			}
-			if !older {
-				return
-			}
-		}
-	}
-}
-
 // addSteps adds the steps without their values, which may total megabytes.
 func (j *jobArgs) addSteps(ctx context.Context, queue *fitz.QueueClient, f *facts, finished bool) error {
 	var objects []any
 	var awaited fitz.QueueStep
-	for step, err := range stepsWithoutValues(ctx, queue, j.Route, j.ID, finished) {
+	for step, err := range queue.Steps(ctx, j.Route, j.ID, &fitz.QueueStepsOptions{Finished: finished, OmitValues: true}) {
 		if err != nil {
 			return err
 		}

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 	"time"
@@ -35,9 +34,6 @@ func (c *pauseCmd) Run(a *app) error {
 	o, err := c.options(a)
 	if err := cmp.Or(checkRoute(&route.Queue, c.Route), err); err != nil {
 		return err
-	}
-	if o == (fitz.QueuePauseOptions{}) { // an older broker knows only this request
-		return a.configure(c.Route, fitz.QueueConfigureOptions{Paused: new(true)})
 	}
 	return a.changeQueue(groupObject(c.Route, o.Group), func(ctx context.Context, queue *fitz.QueueClient) error {
 		return queue.Pause(ctx, c.Route, &o)
@@ -91,14 +87,9 @@ func (c *resumeCmd) Run(a *app) error {
 	if err := cmp.Or(checkRoute(&route.Queue, c.Route), err); err != nil {
 		return err
 	}
-	return a.changeQueue(groupObject(c.Route, group), func(ctx context.Context, queue *fitz.QueueClient) (err error) {
+	return a.changeQueue(groupObject(c.Route, group), func(ctx context.Context, queue *fitz.QueueClient) error {
 		unpaused := knownUnpaused(ctx, queue, c.Route, group)
-		if group == "" { // an older broker knows only this request
-			err = queue.Configure(ctx, c.Route, &fitz.QueueConfigureOptions{Paused: new(false)})
-		} else {
-			err = queue.Resume(ctx, c.Route, &fitz.QueueResumeOptions{Group: group})
-		}
-		switch {
+		switch err := queue.Resume(ctx, c.Route, &fitz.QueueResumeOptions{Group: group}); {
 		case err != nil:
 			return err
 		case unpaused && group == "":
@@ -190,18 +181,19 @@ func (c *groupsCmd) listStopped(ctx context.Context, a *app, queue *fitz.QueueCl
 	return err
 }
 
-// listLargest prints the largest groups. As the second table, they are left out if there are none or the broker is older.
+// listLargest prints the largest groups. As the second table, they are left out if there are none.
 func (c *groupsCmd) listLargest(ctx context.Context, a *app, queue *fitz.QueueClient) error {
 	largest, err := queue.LargestGroups(ctx, c.Route, &fitz.QueueLargestGroupsOptions{Limit: uint32(c.Largest)})
-	second := c.Largest == 0
-	switch {
-	case second && (errors.Is(err, fitz.ErrConnUnsupported) || err == nil && len(largest.Groups) == 0):
-		return nil
-	case second && err == nil:
-		err = a.print("")
-	}
 	if err != nil {
 		return err
+	}
+	if c.Largest == 0 {
+		if len(largest.Groups) == 0 {
+			return nil
+		}
+		if err := a.print(""); err != nil {
+			return err
+		}
 	}
 	t := a.table("LARGEST GROUP", "WAITING")
 	for _, g := range largest.Groups {

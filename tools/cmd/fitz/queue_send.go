@@ -239,14 +239,14 @@ func (s *sender) fitting(bodies [][]byte) int {
 }
 
 // batchable reports whether a lone body is stored the same way when it is sent as a batch. A batch takes no attachment,
-// and its overhead would turn the largest inline bodies into files, which older consumers do not get.
+// and its overhead would turn the largest inline bodies into files, which workers without the capability transfer do not get.
 func (s *sender) batchable(body []byte, key string) bool {
 	room, options := s.budget()
 	return s.attachment == nil && (len(body)+len(key)+options <= room || len(body) > bounds.RecordValueMax)
 }
 
 // send stores the bodies. A lone body with a key goes as a batch if it can, because only that reply
-// tells a used key from a taken unique key, and shows a duplicate on a broker without job control.
+// tells a used key from a taken unique key.
 func (s *sender) send(ctx context.Context, bodies [][]byte, key string) (fitz.QueueBatchSubmission, error) {
 	if len(bodies) == 1 && (key == "" || !s.batchable(bodies[0], key)) {
 		return s.sendAlone(ctx, bodies[0], key)
@@ -275,15 +275,6 @@ func (s *sender) sendAlone(ctx context.Context, body []byte, key string) (r fitz
 		Key: key, KeyLifetime: s.keyLifetime, Attachment: s.attachment, DefaultKeepFinished: e.DefaultKeepFinished,
 		Parent: s.parent, AllowFailure: s.allowFailure,
 	})
-	if fitz.CodeOf(err) == fitz.CodeConnUnsupported { // nothing was sent; Send fails too if an option needs job control
-		one.MessageID, err = s.queue.Send(ctx, s.route, body, &fitz.SendOptions{
-			Delay: e.Delay, RunAt: e.RunAt, Headers: (*fitz.Headers)(&e.Headers), MaxAttempts: e.MaxAttempts,
-			ExpiresAfter: e.ExpiresAfter,
-			Priority:     e.Priority, Group: e.Group, Unique: e.Unique, Replace: e.Replace, KeepFinished: e.KeepFinished,
-			Key: key, KeyLifetime: s.keyLifetime, Attachment: s.attachment, DefaultKeepFinished: e.DefaultKeepFinished,
-			Parent: s.parent, AllowFailure: s.allowFailure,
-		})
-	}
 	if one.Duplicate && key == "" {
 		r.Duplicates = []fitz.QueueDuplicate{{MessageID: one.MessageID}}
 	}

@@ -44,18 +44,15 @@ func (c *stepsCmd) Run(a *app) error {
 		return usage("--raw needs the name of a step")
 	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
-		err := c.list(ctx, a, client.Queue(), fitz.QueueStepsOptions{Name: name, Finished: true})
-		if fitz.CodeOf(err) == fitz.CodeConnUnsupported { // an older broker keeps no finished job's steps
-			return c.list(ctx, a, client.Queue(), fitz.QueueStepsOptions{Name: name})
-		}
-		return withHistoryHint(err, c.Route)
+		return withHistoryHint(c.list(ctx, a, client.Queue(), name), c.Route)
 	})
 }
 
 // endWithoutValues ends the table with the steps from one whose value is corrupt, and returns that error with the step's name.
 func (c *stepsCmd) endWithoutValues(ctx context.Context, queue *fitz.QueueClient, t *table, from int, corrupt error) error {
 	i := 0
-	err := upTo(0, stepsWithoutValues(ctx, queue, c.Route, c.ID, true), func(step fitz.QueueStep) error {
+	steps := queue.Steps(ctx, c.Route, c.ID, &fitz.QueueStepsOptions{Finished: true, OmitValues: true})
+	err := upTo(0, steps, func(step fitz.QueueStep) error {
 		i++
 		if i == from+1 {
 			corrupt = fmt.Errorf("values are left out from step %q on, whose own cannot be read: %w", step.Name, corrupt)
@@ -68,9 +65,9 @@ func (c *stepsCmd) endWithoutValues(ctx context.Context, queue *fitz.QueueClient
 	return cmp.Or(t.end(err), corrupt)
 }
 
-func (c *stepsCmd) list(ctx context.Context, a *app, queue *fitz.QueueClient, o fitz.QueueStepsOptions) error {
-	steps := queue.Steps(ctx, c.Route, c.ID, &o)
-	if o.Name == "" {
+func (c *stepsCmd) list(ctx context.Context, a *app, queue *fitz.QueueClient, name string) error {
+	steps := queue.Steps(ctx, c.Route, c.ID, &fitz.QueueStepsOptions{Name: name, Finished: true})
+	if name == "" {
 		t := stepTable(a)
 		shown := 0
 		err := upTo(0, steps, func(step fitz.QueueStep) error {
@@ -86,12 +83,12 @@ func (c *stepsCmd) list(ctx context.Context, a *app, queue *fitz.QueueClient, o 
 		if err != nil {
 			return err
 		}
-		if step.Name == o.Name {
-			jobs := queue.StepJobs(ctx, c.Route, c.ID, step.Name, &fitz.QueueStepJobsOptions{Finished: o.Finished})
+		if step.Name == name {
+			jobs := queue.StepJobs(ctx, c.Route, c.ID, step.Name, &fitz.QueueStepJobsOptions{Finished: true})
 			return c.printOne(a, step, jobs)
 		}
 	}
-	return fmt.Errorf("job %d has no step %q", c.ID, o.Name)
+	return fmt.Errorf("job %d has no step %q", c.ID, name)
 }
 
 func stepTable(a *app) *table { return a.table("NAME", "STATE", "DETAILS", "VALUE") }

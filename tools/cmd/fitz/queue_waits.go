@@ -82,25 +82,14 @@ func (f *facts) addJobWaits(waits []fitz.QueueJobWait) {
 	}
 }
 
-// noteJobWaits says what a job that was made due still waits for, and returns the causes. If the broker names
-// none, it says what is known of the queue.
+// noteJobWaits says what a job that was made due still waits for, and returns the causes.
 func (a *app) noteJobWaits(ctx context.Context, queue *fitz.QueueClient, job waitingJob) []fitz.QueueJobWait {
 	r, err := queue.Get(ctx, job.Route, job.ID, nil)
-	switch {
-	case err != nil: // the change is made, so the command must not fail
+	if err != nil { // the change is made, so the command must not fail
 		a.note("job %d is due, but whether it still waits is unknown: %v", job.ID, err)
-	case len(r.Waits) > 0:
-		for _, wait := range r.Waits {
-			a.note("job %d is still waiting for %s", job.ID, waitText(wait, time.Now()))
-		}
-	case r.State == fitz.QueueJobStateBlocked: // an older broker
-		a.note("job %d is still blocked, and this broker does not say why", job.ID)
-		a.notePauses(ctx, queue, job.Route)
-		a.noteLimits(ctx, queue, job.Route)
-	case r.State == fitz.QueueJobStateReady:
-		if info, err := queue.Info(ctx, job.Route, nil); err == nil && info.Gate != fitz.QueueGateOpen {
-			a.note("job %d is still waiting for %s", job.ID, waitText(fitz.QueueJobWait{Cause: string(info.Gate)}, time.Now()))
-		}
+	}
+	for _, wait := range r.Waits {
+		a.note("job %d is still waiting for %s", job.ID, waitText(wait, time.Now()))
 	}
 	return r.Waits
 }

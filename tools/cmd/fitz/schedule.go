@@ -93,7 +93,7 @@ func (c *createCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	expression, due, err := a.parseCron(c.Cron, c.Zone)
+	expression, _, err := a.parseCron(c.Cron, c.Zone)
 	if err != nil {
 		return err
 	}
@@ -110,10 +110,6 @@ func (c *createCmd) Run(a *app) error {
 			DefaultKeepFinished: job.DefaultKeepFinished,
 		}
 		receipt, err := client.Schedule().Define(ctx, c.Route, expression, payload, options)
-		if fitz.CodeOf(err) == fitz.CodeConnUnsupported && c.Queue == "" { // a 0.1.0 broker has only live schedules
-			receipt.NextAt = due.Next(time.Now())
-			err = client.Schedule().Create(ctx, fitz.ScheduleEntry{Route: c.Route, Cron: expression, Payload: payload, Single: c.Single})
-		}
 		if err != nil {
 			return err
 		}
@@ -158,34 +154,20 @@ func (c *scheduleLsCmd) Run(a *app) error {
 	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
 		t := a.table("ROUTE", "CRON", "MODE", "NEXT", "ZONE", "QUEUE", "MISSES", "PAYLOAD")
-		show := func(s fitz.ScheduleInfo, misses any) error {
+		return t.end(upTo(0, client.Schedule().Describe(ctx, nil), func(s fitz.ScheduleInfo) error {
 			r, err := route.Schedule.ParseRoute(s.Route)
 			if err != nil || !selector.Matches(r) {
 				return err
 			}
-			return c.addRow(t, s, misses)
-		}
-		err := upTo(0, client.Schedule().Describe(ctx, nil), func(s fitz.ScheduleInfo) error { return show(s, s.Misses) })
-		if fitz.CodeOf(err) == fitz.CodeConnUnsupported { // a 0.1.0 broker has only live schedules, and counts no misses
-			err = upTo(0, client.Schedule().List(ctx), func(e fitz.ScheduleEntry) error {
-				due, err := cron.Parse(e.Cron)
-				if err != nil {
-					return err
-				}
-				return show(fitz.ScheduleInfo{
-					Route: e.Route, Cron: e.Cron, Payload: e.Payload, Single: e.Single,
-					TimeZone: due.Zone().String(), NextAt: due.Next(time.Now()),
-				}, nil)
-			})
-		}
-		return t.end(err)
+			return c.addRow(t, s)
+		}))
 	})
 }
 
-// addRow prints one definition. misses is nil if the broker does not count them.
-func (c *scheduleLsCmd) addRow(t *table, s fitz.ScheduleInfo, misses any) error {
+// addRow prints one definition.
+func (c *scheduleLsCmd) addRow(t *table, s fitz.ScheduleInfo) error {
 	mode, next, queue := "broadcast", s.NextAt.UTC().Format(time.RFC3339), "-"
-	object := map[string]any{"route": s.Route, "cron": s.Cron, "next_at": next, "time_zone": s.TimeZone, "misses": misses}
+	object := map[string]any{"route": s.Route, "cron": s.Cron, "next_at": next, "time_zone": s.TimeZone, "misses": s.Misses}
 	switch {
 	case s.Queue != "":
 		mode, queue = "queue", fmt.Sprintf("%s (%s)", s.Queue, s.Missed)
@@ -195,7 +177,7 @@ func (c *scheduleLsCmd) addRow(t *table, s fitz.ScheduleInfo, misses any) error 
 	}
 	object["mode"] = mode
 	return t.addNoted(withBytes(object, "payload", s.Payload), "OPTIONS", describeOptions(object, s),
-		s.Route, s.Cron, mode, next, s.TimeZone, queue, cmp.Or[any](misses, "-"), c.Encoding.word(string(s.Payload)))
+		s.Route, s.Cron, mode, next, s.TimeZone, queue, s.Misses, c.Encoding.word(string(s.Payload)))
 }
 
 type nextCmd struct {

@@ -93,7 +93,7 @@ func (c *revokeCmd) Run(a *app) error {
 }
 
 // checkTokenIDs returns an error if no JWT of the family could have matched an id, and warns if some
-// could not. seen is empty for a subject, and from a broker of release 0.3.0.
+// could not. seen is empty for a subject.
 func checkTokenIDs(a *app, seen adminapi.TokenIds) error {
 	const remedy = "revoke the subject, or set the broker's token_id_claim to the claim that holds the id (uti for Microsoft Entra)"
 	switch {

@@ -74,7 +74,7 @@ func (b broker) connect(ctx context.Context, options ...fitz.Option) (*fitz.Clie
 	if b.ClientCert != "" || b.ClientKey != "" {
 		options = append(options, fitz.WithClientCertificate(b.ClientCert, b.ClientKey))
 	}
-	return fitz.Connect(ctx, b.address(), options...)
+	return fitz.Connect(ctx, b.URL, options...)
 }
 
 // inFamily names the family of a session. Only the admin interface, which this program does not use, knows the number

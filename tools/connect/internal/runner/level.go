@@ -23,17 +23,11 @@ func ProveQueue(ctx context.Context, client *fitz.Client, d *config.Definition) 
 		return queue, err
 	}
 	limits, err := client.Queue().KeyLimits(ctx, d.Queue, nil)
-	queue.Window, queue.LongestWindow = limits.Window, limits.LongestLifetime
-	switch {
-	case errors.Is(err, fitz.ErrConnUnsupported):
-		queue.WhyWindow = "the broker is older than this program, and neither reports nor extends its key window"
-	case err != nil:
+	if err != nil {
 		return queue, err
-	case limits.LongestLifetime == 0:
-		queue.WhyWindow = "a node of the cluster may run an older release, which has no key lifetimes"
-	default:
-		queue.WhyWindow = "the broker's queue_key_lifetime_secs_max is " + config.WindowText(limits.LongestLifetime)
 	}
+	queue.Window, queue.LongestWindow = limits.Window, limits.LongestLifetime
+	queue.WhyWindow = "the broker's queue_key_lifetime_secs_max is " + config.WindowText(limits.LongestLifetime)
 	return queue, nil
 }
 

@@ -249,7 +249,7 @@ func TestNginxSurvivesTheLeadersCrash(t *testing.T) {
 	}
 }
 
-// The nodes read each request and then break its connection, as followers of 0.4.0 do when their leader crashes.
+// The nodes read each request and then break its connection, as a node does that crashes.
 func TestNginxRepeatsNoPostAndAnswersWithoutNodes(t *testing.T) {
 	r := newRig(t, 1)
 	var posts atomic.Int32
