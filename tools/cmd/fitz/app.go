@@ -55,7 +55,8 @@ Exit codes: 0 success, 1 failed, rejected or not found, 2 invalid usage, 69 the 
 With --json, a failure prints a final "error" object with exit_code, message and, if known, code and outcome. Bytes appear as "body" if they are UTF-8, and otherwise as "body_base64".
 When standard output belongs to a child command or a backup, the objects go to standard error.
 
-A command acts on the family (tenant) of --family, else of the admin token, else of the JWT, and stops if the last two differ.
+A command acts on the tenant of --family, else of the admin token, else of the JWT, and stops if the last two differ.
+Commands, flags and JSON fields call a tenant "family".
 
 Put -- before a key, value or body that starts with a dash.`
 

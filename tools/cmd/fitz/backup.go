@@ -28,7 +28,7 @@ type backupCmd struct {
 
 // Help is the long help text.
 func (*backupCmd) Help() string {
-	return `The backup is a consistent snapshot of all families, and is not compressed. "fitzd restore" turns it into a data directory.
+	return `The backup is a consistent snapshot of all tenants, and is not compressed. "fitzd restore" turns it into a data directory.
 With recipients it is encrypted as it arrives, and the private key of any one of them opens it, in "fitzd restore" or "age --decrypt".
 It is written to a temporary file, verified, synced and then renamed, so a failure leaves an older backup intact. Only its owner
 can read it. A backup written to standard output is complete only if the exit code is 0.

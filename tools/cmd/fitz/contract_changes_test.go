@@ -100,7 +100,7 @@ func TestPlanAndApplyNameTheFlagsThatTheyNeed(t *testing.T) {
 	expect(exitOK, "overwrite schedule "+digest+"\n  cron: 0 7", shop, "plan", "--check", "--overwrite-schedules")
 	expect(exitOK, "1 change applied\n", shop, "apply", "--overwrite-schedules")
 	expect(exitFailure, "  keep_dead: 168h -> 24h (needs --yes)\n", changed, "apply")
-	expect(exitOK, "daily (needs --prune)\n2 changes applied in family 1, 1 left for --prune\n", changed, "apply", "--yes")
+	expect(exitOK, "daily (needs --prune)\n2 changes applied in tenant 1, 1 left for --prune\n", changed, "apply", "--yes")
 	expect(exitDrift, "1 change\n", changed, "plan", "--check")
 	expect(exitUsage, "needs --prune", changed, "apply", digest)
 	expect(exitUsage, "exact routes", changed, "apply", "--prune", "schedule://**")

@@ -12,11 +12,11 @@ import (
 )
 
 type familyCmds struct {
-	Freeze freezeCmd       `cmd:"" help:"Turn a family's clients away, and stop its data from changing."`
-	Thaw   thawCmd         `cmd:"" help:"Let a frozen family serve again."`
-	Export familyExportCmd `cmd:"" help:"Write all data of a family."`
-	Import familyImportCmd `cmd:"" help:"Fill an empty family from an export or a backup."`
-	Drop   familyDropCmd   `cmd:"" help:"Remove all data of a frozen family."`
+	Freeze freezeCmd       `cmd:"" help:"Turn a tenant's clients away, and stop its data from changing."`
+	Thaw   thawCmd         `cmd:"" help:"Let a frozen tenant serve again."`
+	Export familyExportCmd `cmd:"" help:"Write all data of a tenant."`
+	Import familyImportCmd `cmd:"" help:"Fill an empty tenant from an export or a backup."`
+	Drop   familyDropCmd   `cmd:"" help:"Remove all data of a frozen tenant."`
 }
 
 // showFamily prints the result of a change, with a line for people.
@@ -24,7 +24,7 @@ func (a *app) showFamily(t adminapi.Tenant, what string) error {
 	if a.json {
 		return a.printJSON(a.stdout, t)
 	}
-	return a.print(fmt.Sprintf("family %d %s", t.Family, what))
+	return a.print(fmt.Sprintf("tenant %d %s", t.Family, what))
 }
 
 type freezeCmd struct {
@@ -33,9 +33,9 @@ type freezeCmd struct {
 
 // Help is the long help text.
 func (*freezeCmd) Help() string {
-	return `The family's clients get drain_grace_ms to finish, as at a shutdown, and then retry until it is thawed. Its schedules, stream
+	return `The tenant's clients get drain_grace_ms to finish, as at a shutdown, and then retry until it is thawed. Its schedules, stream
 consumers, retention and expiry stop. The command returns when no client can still trust a lease, which for one that has fallen silent takes
-up to session_idle_ms. The family stays frozen after a restart or failover, and all others keep working.
+up to session_idle_ms. The tenant stays frozen after a restart or failover, and all others keep working.
 
 ` + needsToken
 }
@@ -49,7 +49,7 @@ func (c *freezeCmd) Run(a *app) error {
 		noted := make(chan struct{})
 		note := time.AfterFunc(freezeNoteAfter, func() {
 			defer close(noted)
-			a.note("waiting for the family's clients to leave, and for their leases to end")
+			a.note("waiting for the tenant's clients to leave, and for their leases to end")
 		})
 		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyFreeze, nil)
 		if !note.Stop() {
@@ -64,15 +64,15 @@ func (c *freezeCmd) Run(a *app) error {
 
 type thawCmd struct {
 	Admin admin `embed:""`
-	Empty bool  `help:"Thaw a family that has no data and no completed import."`
+	Empty bool  `help:"Thaw a tenant that has no data and no completed import."`
 }
 
 // Help is the long help text.
 func (*thawCmd) Help() string {
-	return `The family is loaded as at a start of the broker, and its clients reconnect.
+	return `The tenant is loaded as at a start of the broker, and its clients reconnect.
 
-Use --empty only for a family that was empty when it was frozen here, or that is meant to start anew after a drop. Never use it in
-place of an import that has failed: the family would admit revoked JWTs, and issue its ids and fencing tokens again.
+Use --empty only for a tenant that was empty when it was frozen here, or that is meant to start anew after a drop. Never use it in
+place of an import that has failed: the tenant would admit revoked JWTs, and issue its ids and fencing tokens again.
 
 ` + needsToken
 }
@@ -95,8 +95,8 @@ type familyExportCmd struct {
 
 // Help is the long help text.
 func (*familyExportCmd) Help() string {
-	return `The export is a consistent snapshot with all that a backup has of the family, and is written like one: see "fitz backup --help".
-To move the family, freeze it first. Otherwise it keeps working, and its later writes are not in the export.
+	return `The export is a consistent snapshot with all that a backup has of the tenant, and is written like one: see "fitz backup --help".
+To move the tenant, freeze it first. Otherwise it keeps working, and its later writes are not in the export.
 
 ` + needsToken
 }
@@ -113,7 +113,7 @@ type familyDropCmd struct {
 
 // Help is the long help text.
 func (*familyDropCmd) Help() string {
-	return `It removes the family's keys, queues, streams, consumers, schedules and attachments, all or nothing. Revocations stay. The family
+	return `It removes the tenant's keys, queues, streams, consumers, schedules and attachments, all or nothing. Revocations stay. The tenant
 stays frozen, so that a client which was left behind cannot start on empty data.
 
 ` + needsToken
@@ -145,7 +145,7 @@ func (c *familyDropCmd) preview(ctx context.Context, a *app, k *asker) error {
 	}
 	at := slices.IndexFunc(status.Tenants, func(t adminapi.Tenant) bool { return t.Family == family })
 	if at < 0 {
-		return usage("the broker has no family %d", family)
+		return usage("the broker has no tenant %d", family)
 	}
 	t, first := status.Tenants[at], ""
 	if !t.Frozen {

@@ -28,7 +28,7 @@ import (
 // familyFlag is the flag of every command that acts on one family.
 type familyFlag struct{ Family uint32 }
 
-const familyHelp = "Family (tenant) number. By default that of the admin token, or else of the JWT."
+const familyHelp = "Tenant number. By default that of the admin token, or else of the JWT."
 
 // withoutFamily are the commands, and groups of commands, that need no broker or concern all of it. The flag of
 // sessions is a filter, and that of token mint a claim.
@@ -111,14 +111,14 @@ func (k *asker) chooseFamily(ctx context.Context, hasDefault bool) (uint32, erro
 	case hasDefault:
 		return settings.AnonymousFamily, nil
 	default:
-		return 0, usage("give --family: neither an admin token nor a JWT names a family")
+		return 0, usage("give --family: neither an admin token nor a JWT names a tenant")
 	}
 	if hasDefault && ofToken == 0 && k.hasOneFamily(ctx) { // so that a stale JWT is no obstacle
 		return settings.AnonymousFamily, nil
 	}
 	client, err := a.dial(ctx)
 	if err != nil {
-		return 0, fmt.Errorf("give --family: the family of %s is unknown, because it gets no session: %w", a.identity(), err)
+		return 0, fmt.Errorf("give --family: the tenant of %s is unknown, because it gets no session: %w", a.identity(), err)
 	}
 	defer func() { _ = client.Close() }()
 	family, err := k.sessionFamily(ctx, client)
@@ -128,7 +128,7 @@ func (k *asker) chooseFamily(ctx context.Context, hasDefault bool) (uint32, erro
 	case ofToken != 0:
 		return 0, a.disagreement(ofToken)
 	}
-	return 0, usage("give --family: the family of %s is unknown, because %w", a.identity(), err)
+	return 0, usage("give --family: the tenant of %s is unknown, because %w", a.identity(), err)
 }
 
 func (a *app) disagreement(ofToken uint32) error {
@@ -136,7 +136,7 @@ func (a *app) disagreement(ofToken uint32) error {
 	if a.identity() != "" {
 		session = a.identity()
 	}
-	return usage("the admin token is for family %d, but %s is for another family or broker; unset one of them, or give --family",
+	return usage("the admin token is for tenant %d, but %s is for another tenant or broker; unset one of them, or give --family",
 		ofToken, session)
 }
 
@@ -156,7 +156,7 @@ func (k *asker) hasOneFamily(ctx context.Context) bool {
 }
 
 var errSessionUnseen = errors.New("the admin interface does not show its session, as when --url and --admin name different brokers, " +
-	"or the admin token is for another family")
+	"or the admin token is for another tenant")
 
 // sessionFamily looks a client's session up. An admin token for one family sees no session of another.
 func (k *asker) sessionFamily(ctx context.Context, client *fitz.Client) (uint32, error) {
@@ -192,7 +192,7 @@ func (a *app) hasAdminToken() bool {
 	return a.admin.TokenFile != "" || input.Clean(a.variable(settings.SettingAdminToken.Env)) != ""
 }
 
-const notCompared = "the session's family is not compared with the admin token's"
+const notCompared = "the session's tenant is not compared with the admin token's"
 
 // checkSession fails if a session is not in the family of --family, or else of the admin token. A session cannot
 // choose its family, so stopping is the only way to honour them.
@@ -200,10 +200,10 @@ func (a *app) checkSession(ctx context.Context, client *fitz.Client) error {
 	if a.family != 0 {
 		actual, err := a.lookUpSession(ctx, client)
 		if err != nil {
-			return usage("--family: only the admin interface can tell the family of %s: %w", a.identity(), err)
+			return usage("--family: only the admin interface can tell the tenant of %s: %w", a.identity(), err)
 		}
 		if actual != a.family {
-			return usage("--family is %d, but this command uses a session, which is in family %d; give a JWT of family %[1]d",
+			return usage("--family is %d, but this command uses a session, which is in tenant %d; give a JWT of tenant %[1]d",
 				a.family, actual)
 		}
 		return nil
@@ -261,9 +261,9 @@ func (a *app) removing(t task) task {
 // inFamily names the command's family for people.
 func (a *app) inFamily() string {
 	if a.family == 0 {
-		return "in the family of " + a.identity()
+		return "in the tenant of " + a.identity()
 	}
-	return fmt.Sprint("in family ", a.family)
+	return fmt.Sprint("in tenant ", a.family)
 }
 
 // removed is done for a removal. It names the family on standard error, because scripts expect no other output.

@@ -113,7 +113,7 @@ func TestEveryCommandStopsIfItsTokensDisagree(t *testing.T) {
 	all := familyUses(t)
 	for _, u := range all {
 		code, _, errs := s.shell(tokenOfOne, s.jwt[2]).run(u.line(), u.input)
-		if asked := s.families(); code != exitUsage || !strings.Contains(errs, "the admin token is for family 1, but the JWT") || len(asked) > 0 {
+		if asked := s.families(); code != exitUsage || !strings.Contains(errs, "the admin token is for tenant 1, but the JWT") || len(asked) > 0 {
 			// Fatal, because a later command that does not stop may wait forever.
 			t.Fatalf("%s: exit code %d after requests in the families %v: %s", u.line(), code, asked, errs)
 		}
@@ -158,7 +158,7 @@ func TestEveryRemovalNamesItsFamily(t *testing.T) {
 		}
 		asking++
 		question := strings.Replace(u.line(), " --yes", "", 1)
-		for line, want := range map[string]string{question + " --json": `"family":2`, question: "in family 2"} {
+		for line, want := range map[string]string{question + " --json": `"family":2`, question: "in tenant 2"} {
 			if out := shell.ok(line, "") + shell.ok(line+" --yes", ""); strings.Count(out, want) != 2 {
 				t.Errorf("%s: %s", line, out)
 			}
@@ -174,7 +174,7 @@ func TestEveryRemovalNamesItsFamily(t *testing.T) {
 		}
 	}
 	for _, line := range quietRemovals(shell) {
-		shell.steps(step{line: line, message: " in family 2\n"})
+		shell.steps(step{line: line, message: " in tenant 2\n"})
 	}
 }
 
@@ -214,7 +214,7 @@ func TestRemovalActsInTheJWTsFamilyIfItsTokensCannotBeCompared(t *testing.T) {
 		"stream retention stream://r/a/k --max-age 1s --yes", "stream delete stream://r/a/k --yes",
 		"queue purge queue://r/a/k @ --finished --yes",
 	} {
-		if out := mixed.ok(line, ""); !strings.Contains(out, "in the family of the JWT") {
+		if out := mixed.ok(line, ""); !strings.Contains(out, "in the tenant of the JWT") {
 			t.Errorf("%s printed %q", line, out)
 		}
 	}
@@ -251,18 +251,18 @@ func TestPurgeSparesTheOtherFamily(t *testing.T) {
 	stale.steps(step{line: purge + " --yes", code: exitUnavailable, message: "give --family"})
 	two.steps(
 		step{line: "queue purge queue://r/a/k --yes --admin " + newTenants(t).admin, code: exitUsage, message: "different brokers"},
-		step{line: purge + " --yes --finished --family 1", code: exitUsage, message: "is in family 2"},
-		step{line: "kv del kv://r/a/k a --family 1", code: exitUsage, message: "is in family 2"},
+		step{line: purge + " --yes --finished --family 1", code: exitUsage, message: "is in tenant 2"},
+		step{line: "kv del kv://r/a/k a --family 1", code: exitUsage, message: "is in tenant 2"},
 		step{line: "kv put kv://r/a/k a b --family 2"},
 	)
 	stale.steps(
-		step{line: purge + " --yes --token-file " + fileWith(t, s.jwt[2]), out: "removed 1 message of queue://r/a/k in family 2\n"},
-		step{line: purge + " --family 1", out: "would remove 2 messages of queue://r/a/k in family 1; add --yes to confirm\n"},
+		step{line: purge + " --yes --token-file " + fileWith(t, s.jwt[2]), out: "removed 1 message of queue://r/a/k in tenant 2\n"},
+		step{line: purge + " --family 1", out: "would remove 2 messages of queue://r/a/k in tenant 1; add --yes to confirm\n"},
 	)
 	s.shell(siteToken, "").steps(step{line: "token revoke @ --subject app", code: exitUsage, message: "give --family"})
 	client := &site{t, s.proxy, "", []string{fitz.EnvToken + "=" + s.jwt[2]}}
 	client.steps(
-		step{line: "stream delete stream://r/a/k --yes", out: "deleted stream://r/a/k in the family of the JWT\n"},
+		step{line: "stream delete stream://r/a/k --yes", out: "deleted stream://r/a/k in the tenant of the JWT\n"},
 		step{line: "stream delete stream://r/a/k --yes --family 2", code: exitUsage, message: "only the admin interface"},
 		step{line: "kv get kv://r/a/k a --family 2", code: exitUsage, message: ": set " + fitz.EnvAdminURL},
 	)
@@ -300,5 +300,5 @@ func TestAdminCommandTakesTheFamilyOfAPrincipal(t *testing.T) {
 	socket := filepath.Join(dir, "s")
 	s := newSite(t, "--families", "2", "--unix", socket, "--auth", "peer", "--http", "off", "--tcp", "off",
 		"--principals-file", fileWith(t, fmt.Sprintf("principals: [{uid: %d, family: 2, permissions: ['queue://**']}]", os.Getuid())))
-	s.steps(step{line: "queue purge queue://r/a/k @ --yes --url unix://" + socket, out: "removed 0 messages of queue://r/a/k in family 2\n"})
+	s.steps(step{line: "queue purge queue://r/a/k @ --yes --url unix://" + socket, out: "removed 0 messages of queue://r/a/k in tenant 2\n"})
 }

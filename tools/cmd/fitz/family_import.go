@@ -21,8 +21,8 @@ type familyImportCmd struct {
 	File  string `arg:"" type:"file" completes:"files" help:"An export or a backup, or - for standard input."`
 	Admin admin  `embed:""`
 
-	From          uint32   `placeholder:"N" help:"The family to take from a backup. By default it has the number of --family."`
-	Move          bool     `help:"Keep stream positions valid. Use it only for the export of a frozen family that has not served since."`
+	From          uint32   `placeholder:"N" help:"The tenant to take from a backup. By default it has the number of --family."`
+	Move          bool     `help:"Keep stream positions valid. Use it only for the export of a frozen tenant that has not served since."`
 	IdentityFiles []string `name:"age-identity-file" sep:"none" type:"file" placeholder:"PATH" help:"The private key of an encrypted file, as age-keygen writes it. May be repeated."`
 
 	keysUnused bool // send has found the input unencrypted
@@ -30,10 +30,10 @@ type familyImportCmd struct {
 
 // Help is the long help text.
 func (*familyImportCmd) Help() string {
-	return `The data appears whole or not at all, also if the broker crashes. A frozen family stays frozen until "fitz family thaw". Any other
+	return `The data appears whole or not at all, also if the broker crashes. A frozen tenant stays frozen until "fitz family thaw". Any other
 turns its clients away during the import. Message ids, KV versions and a cluster's fencing tokens continue above those of the source.
-Without --move the family gets a new identity, so readers with a stored position fail with stream.log_replaced, as after a restore.
-A family without stored rows is imported too, with its counters and revocations.
+Without --move the tenant gets a new identity, so readers with a stored position fail with stream.log_replaced, as after a restore.
+A tenant without stored rows is imported too, with its counters and revocations.
 
 ` + needsToken
 }
@@ -71,7 +71,7 @@ func (c *familyImportCmd) Run(a *app) error {
 			return err
 		}
 		if t.ImportedEmpty {
-			a.note("the input has no stored rows of the family; its counters and revocations are carried over")
+			a.note("the input has no stored rows of the tenant; its counters and revocations are carried over")
 		}
 		if !c.Move {
 			a.note("this broker keeps its revocations; if the input is from another, repeat those made there since with fitz token revoke")

@@ -20,7 +20,7 @@ func TestFamilyMovesThroughAFileAndAPipe(t *testing.T) {
 	source.steps(
 		step{line: "family freeze @", code: exitUsage, message: "--family"},
 		step{line: "family drop @ --family 1 --yes", code: exitFailure, message: "not frozen"},
-		step{line: "family freeze @ --family 1", out: "family 1 is frozen\n"},
+		step{line: "family freeze @ --family 1", out: "tenant 1 is frozen\n"},
 		step{line: "family export @ --family 1 " + name + " --age-recipient " + identity.Recipient().String()},
 		step{line: "queue ls @", code: exitUnavailable, message: "frozen"},
 	)
@@ -36,7 +36,7 @@ func TestFamilyMovesThroughAFileAndAPipe(t *testing.T) {
 		step{line: line + "-", input: strings.Replace(plain, "blue", "glue", 1), code: exitFailure, message: "corrupt"},
 		step{line: line + "-" + key, input: plain[:len(plain)-1], code: exitFailure, message: "is not encrypted"},
 		step{line: line + "-" + key, input: string(encrypted[:len(encrypted)-1]), code: exitFailure, message: "nothing was imported"},
-		step{line: line + name + key, out: "family 1 is imported and serving\n"},
+		step{line: line + name + key, out: "tenant 1 is imported and serving\n"},
 		step{line: line + "-", input: plain + strings.Repeat("x", 16<<20), code: exitFailure, message: "not empty"},
 	)
 	if preview := source.ok("family drop @ --family 1", ""); !strings.Contains(preview, "add --yes") {
@@ -44,11 +44,11 @@ func TestFamilyMovesThroughAFileAndAPipe(t *testing.T) {
 	}
 	source.steps(
 		step{line: line + "-", input: plain, code: exitFailure, message: "not empty"},
-		step{line: "family drop @ --family 1 --yes", out: "family 1 is empty, and stays frozen\n"},
-		step{line: line + "-", input: plain, out: "family 1 is imported, and stays frozen until fitz family thaw\n"},
-		step{line: "family thaw @ --family 1", out: "family 1 is serving\n"},
+		step{line: "family drop @ --family 1 --yes", out: "tenant 1 is empty, and stays frozen\n"},
+		step{line: line + "-", input: plain, out: "tenant 1 is imported, and stays frozen until fitz family thaw\n"},
+		step{line: "family thaw @ --family 1", out: "tenant 1 is serving\n"},
 	)
-	newSite(t).steps(step{line: "family import @ --family 1 -", input: plain, out: "family 1 is imported and serving\n",
+	newSite(t).steps(step{line: "family import @ --family 1 -", input: plain, out: "tenant 1 is imported and serving\n",
 		message: "repeat those made there since"})
 	for _, s := range []*site{source, target} {
 		if value := s.ok("kv get kv://r/a/k colour", ""); !strings.HasPrefix(value, "blue") {

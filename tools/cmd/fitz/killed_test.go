@@ -21,7 +21,7 @@ func TestValueOutlivesTheBroker(t *testing.T) {
 	m.kill()
 	m.steps(
 		step{line: "kv get kv://acme/config/web colour", out: "blue\n"},
-		step{line: "kv del kv://acme/config/web colour", message: "in family 1"},
+		step{line: "kv del kv://acme/config/web colour", message: "in tenant 1"},
 	)
 	watch.next("kv://acme/config/web del colour")
 	watch.signal(os.Interrupt)

@@ -36,7 +36,7 @@ func TestKeys(t *testing.T) {
 		step{line: "kv ls kv://r/a/k", out: "-b -1\na 1\nab \"\"\n" + `"\xff" "\x00\xff\n "` + "\n"},
 		step{line: "kv ls kv://r/a/k --prefix 61 --reverse --limit 1 --hex", out: "6162 \"\"\n"},
 		step{line: "kv ls kv://r/a/none"},
-		step{line: "kv del kv://r/a/k a", message: "in family 1"},
+		step{line: "kv del kv://r/a/k a", message: "in tenant 1"},
 		step{line: "kv ls kv://r/a/k --prefix a", out: "ab \"\"\n"},
 		step{line: "kv put kv://r/a/k big -", input: largest},
 		step{line: "kv put kv://r/a/k big -", input: largest + "x", code: exitUsage, message: fmt.Sprintf("value: at most %d bytes", len(largest))},
@@ -71,7 +71,7 @@ func TestVersionsAndTTLs(t *testing.T) {
 		step{line: "kv del kv://r/a/k a" + first, code: exitFailure, message: "kv.version_conflict"},
 		step{line: "kv del kv://r/a/k a --if-version 0", code: exitUsage, message: "above 0"},
 		step{line: "kv get kv://r/a/k a --json", out: fmt.Sprintf(`{"key":"a","route":"kv://r/a/k","value":"2","version":%d}`+"\n", put.Version)},
-		step{line: fmt.Sprint("kv del kv://r/a/k a --if-version ", put.Version), message: "in family 1"},
+		step{line: fmt.Sprint("kv del kv://r/a/k a --if-version ", put.Version), message: "in tenant 1"},
 		step{line: "kv ls kv://r/a/k"},
 	)
 	s.object("kv put kv://r/a/k \xff \xfe", &put)

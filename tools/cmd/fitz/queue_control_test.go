@@ -127,7 +127,7 @@ func TestPausedQueueAndBlockedJobsAreShown(t *testing.T) {
 		step{line: "queue peek queue://r/a/k", out: "1 ready a\n2 blocked b\n3 delayed later\n4 ready urgent\n", message: `job 1: group "g"`},
 		step{line: "queue peek queue://r/a/k --state blocked", out: "2 blocked b\n", message: `job 2: group "g"`},
 		step{line: "queue peek queue://r/a/k --state delayed --count 1", out: "3 delayed later\n"},
-		step{line: "queue purge queue://r/a/k @", out: "would remove 4 messages of queue://r/a/k in family 1; add --yes to confirm\n"},
+		step{line: "queue purge queue://r/a/k @", out: "would remove 4 messages of queue://r/a/k in tenant 1; add --yes to confirm\n"},
 	)
 	for line, part := range map[string]string{
 		"queue ls @":               "OLDEST  HELD\n",
@@ -227,7 +227,7 @@ func TestGetAndWaitFollowAJob(t *testing.T) {
 	}
 	s.steps(
 		step{line: "queue cancel queue://r/a/k 4", code: exitFailure, message: "queue.message_not_waiting"},
-		step{line: "queue cancel queue://r/a/k 4 --force", message: "in family 1"},
+		step{line: "queue cancel queue://r/a/k 4 --force", message: "in tenant 1"},
 	)
 	s.record("wait", "4", exitCancelled, "cancelled")
 	if err := s.hold().Reject(t.Context(), "no"); err != nil {
@@ -301,11 +301,11 @@ func TestPurgeOfFinishedJobsKeepsTheOthers(t *testing.T) {
 	s.ok("queue send queue://r/a/k b", "")
 	s.steps(
 		step{line: "queue receive queue://r/a/k", out: "a\n"},
-		step{line: "queue purge queue://r/a/k --finished --family 2 --yes", code: exitUsage, message: "is in family 1"},
-		step{line: "queue purge queue://r/a/k @", out: "would remove 1 message of queue://r/a/k in family 1; add --yes to confirm\n", message: "records and histories"},
-		step{line: "queue purge queue://r/a/k --finished", out: "would remove 1 record of queue://r/a/k in family 1; add --yes to confirm\n"},
-		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 1 record of queue://r/a/k in family 1\n"},
-		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 0 records of queue://r/a/k in family 1\n"},
+		step{line: "queue purge queue://r/a/k --finished --family 2 --yes", code: exitUsage, message: "is in tenant 1"},
+		step{line: "queue purge queue://r/a/k @", out: "would remove 1 message of queue://r/a/k in tenant 1; add --yes to confirm\n", message: "records and histories"},
+		step{line: "queue purge queue://r/a/k --finished", out: "would remove 1 record of queue://r/a/k in tenant 1; add --yes to confirm\n"},
+		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 1 record of queue://r/a/k in tenant 1\n"},
+		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 0 records of queue://r/a/k in tenant 1\n"},
 		step{line: "queue peek queue://r/a/k", out: "2 ready b\n"},
 	)
 }

@@ -27,7 +27,7 @@ type jobArgs struct {
 }
 
 const recordHelp = `The state is ready, delayed, blocked, running, dead, completed, cancelled or unknown. A job that has finished is known
-for its own or its queue's --keep-finished, and while it is among the family's latest endings. --raw prints only the result,
+for its own or its queue's --keep-finished, and while it is among the tenant's latest endings. --raw prints only the result,
 and exits with 1 if that is gone.
 A waiting job has a line "waiting for" for each cause, with its end if that is known. A dead letter is superseded if
 ` + supersededMeans + `.

@@ -128,7 +128,7 @@ func TestPeekAndCancel(t *testing.T) {
 	s.steps(
 		step{line: "queue peek queue://r/a/k", out: m[0].ID + " ready now\n" + m[1].ID + " delayed " + largest + "\n"},
 		step{line: "queue peek queue://r/a/k --state running", code: exitUsage, message: "--state"},
-		step{line: "queue cancel queue://r/a/k " + m[1].ID, message: "in family 1"},
+		step{line: "queue cancel queue://r/a/k " + m[1].ID, message: "in tenant 1"},
 		step{line: "queue cancel queue://r/a/k " + m[1].ID, code: exitFailure, message: "queue.message_not_found"},
 		step{line: "queue peek queue://r/a/k --state delayed"},
 		step{line: "queue receive queue://r/a/k --count 0", out: "now\n"},

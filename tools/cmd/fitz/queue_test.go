@@ -181,14 +181,14 @@ func TestDeadLetters(t *testing.T) {
 		step{line: "queue dead show queue://r/a/k @ 0 " + id[0], code: exitFailure, out: "a\n", message: "1 of the 2"},
 		step{line: "queue dead retry queue://r/a/k @ " + id[0], out: "returned 1 dead letter to queue://r/a/k\n"},
 		step{line: "queue receive queue://r/a/k --count 0", out: "a\n"},
-		step{line: "queue dead drop queue://r/a/k @", out: "would remove 4 dead letters of queue://r/a/k in family 1; add --yes to confirm\n"},
-		step{line: "queue dead drop queue://r/a/k @ " + id[0] + " " + id[1], code: exitFailure, out: "removed 1 dead letter of queue://r/a/k in family 1\n", message: "1 of the 2"},
+		step{line: "queue dead drop queue://r/a/k @", out: "would remove 4 dead letters of queue://r/a/k in tenant 1; add --yes to confirm\n"},
+		step{line: "queue dead drop queue://r/a/k @ " + id[0] + " " + id[1], code: exitFailure, out: "removed 1 dead letter of queue://r/a/k in tenant 1\n", message: "1 of the 2"},
 		step{line: "queue send queue://r/a/k x"},
 		step{line: "queue send queue://r/a/k y --delay 1h"},
-		step{line: "queue purge queue://r/a/k @", out: "would remove 5 messages of queue://r/a/k in family 1; add --yes to confirm\n"},
-		step{line: "queue dead drop queue://r/a/k @ --yes", out: "removed 3 dead letters of queue://r/a/k in family 1\n"},
+		step{line: "queue purge queue://r/a/k @", out: "would remove 5 messages of queue://r/a/k in tenant 1; add --yes to confirm\n"},
+		step{line: "queue dead drop queue://r/a/k @ --yes", out: "removed 3 dead letters of queue://r/a/k in tenant 1\n"},
 		step{line: "queue purge queue://r/a/k --yes", code: exitUsage, message: "give --admin"},
-		step{line: "queue purge queue://r/a/k @ --yes", out: "removed 2 messages of queue://r/a/k in family 1\n"},
+		step{line: "queue purge queue://r/a/k @ --yes", out: "removed 2 messages of queue://r/a/k in tenant 1\n"},
 	)
 	s.bury("queue://r/a/k", "f\ng\n")
 	s.steps(step{line: "queue dead retry queue://r/a/k @ --json", out: `{"count":2}` + "\n"}, step{line: "queue receive queue://r/a/k --count 0", out: "f\ng\n"})

@@ -169,8 +169,8 @@ func TestDeadLettersAreChangedByIDWithoutTheAdminToken(t *testing.T) {
 		step{line: drop + " @ 1", code: exitUnavailable, message: "401"},
 		step{line: retry + " 1", code: exitFailure, out: "returned 0 dead letters to queue://r/a/k, and skipped 1\n", message: "unique key"},
 		step{line: retry + " 2 2 3 9", code: exitFailure, out: "returned 1 dead letter to queue://r/a/k\n", message: "1 of the 3"},
-		step{line: drop + " 1", out: "removed 1 dead letter of queue://r/a/k in the family of the JWT\n"},
-		step{line: drop + " 2", code: exitFailure, out: "removed 0 dead letters of queue://r/a/k in the family of the JWT\n", message: "0 of the 1"},
+		step{line: drop + " 1", out: "removed 1 dead letter of queue://r/a/k in the tenant of the JWT\n"},
+		step{line: drop + " 2", code: exitFailure, out: "removed 0 dead letters of queue://r/a/k in the tenant of the JWT\n", message: "0 of the 1"},
 		step{line: onQueue("peek --raw"), out: "bc"},
 	)
 	withPermission(t, "queue://**#read").steps(

@@ -27,8 +27,8 @@ func TestDefinitions(t *testing.T) {
 		t.Errorf("%v, %v", got, err)
 	}
 	s.steps(
-		step{line: "schedule cancel schedule://r/a/k/leap", message: "in family 1"},
-		step{line: "schedule cancel schedule://r/a/k/leap", message: "in family 1"},
+		step{line: "schedule cancel schedule://r/a/k/leap", message: "in tenant 1"},
+		step{line: "schedule cancel schedule://r/a/k/leap", message: "in tenant 1"},
 		step{line: "schedule ls schedule://r/a/** --json"},
 	)
 }

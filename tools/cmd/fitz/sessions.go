@@ -15,7 +15,7 @@ import (
 type sessionsCmd struct {
 	ID     string `arg:"" optional:"" name:"id" help:"A session's ID, to list what it holds."`
 	Admin  admin  `embed:""`
-	Family uint32 `placeholder:"N" help:"List only this family (tenant). By default all are listed."`
+	Family uint32 `placeholder:"N" help:"List only this tenant. By default all are listed."`
 }
 
 // Help is the long help text.
@@ -34,7 +34,7 @@ func (c *sessionsCmd) Run(a *app) error {
 		if c.Family != 0 {
 			query.Set("family", fmt.Sprint(c.Family))
 		}
-		t := a.table("ID", "FAMILY", "NAME", "SDK", "IDENTITY", "ADDRESS", "STATE", "AGE", "HOLDS")
+		t := a.table("ID", "TENANT", "NAME", "SDK", "IDENTITY", "ADDRESS", "STATE", "AGE", "HOLDS")
 		return t.end(pages(ctx, k, settings.AdminPathSessions, "sessions", query, func(s adminapi.Session) error {
 			name, sdk := cmp.Or(s.Service, strings.Join(s.Owners, ","), "-"), cmp.Or(strings.TrimSpace(s.SDK+" "+s.SDKVersion), "-")
 			return t.add(s, s.ID, s.Family, name, sdk, cmp.Or(s.Identity, "-"), cmp.Or(s.Address, "-"), s.State, display.Age(s.AgeSeconds), holdsText(s.Holds))

@@ -29,15 +29,15 @@ func TestRemovedRecordsAreReported(t *testing.T) {
 	t.Parallel()
 	newSite(t).steps(
 		step{line: "stream append stream://r/a/k --lines", input: numbers(0, 2)},
-		step{line: "stream drop stream://r/a/k @ --before 2 --yes", out: "removed 2 records of stream://r/a/k in family 1\n"},
+		step{line: "stream drop stream://r/a/k @ --before 2 --yes", out: "removed 2 records of stream://r/a/k in tenant 1\n"},
 		step{line: "stream read stream://r/a/k", out: "2\n", message: "skipped 2 records of stream://r/a/k"},
 		step{line: "stream read stream://r/a/* --from 1 --follow --limit 1", out: "2\n", message: "skipped 1 record of"},
 		step{line: "stream read stream://r/a/k --fail-on-removed", code: exitFailure, message: "stream.records_removed"},
 		step{line: "stream read stream://r/a/k --fail-on-removed --from 2", out: "2\n"},
 
-		step{line: "stream delete stream://r/a/k", out: "would remove 1 record of stream://r/a/k in family 1; add --yes to confirm\n"},
+		step{line: "stream delete stream://r/a/k", out: "would remove 1 record of stream://r/a/k in tenant 1; add --yes to confirm\n"},
 		step{line: "stream last stream://r/a/k", out: "2\n"},
-		step{line: "stream delete stream://r/a/k --yes", out: "deleted stream://r/a/k in family 1\n"},
+		step{line: "stream delete stream://r/a/k --yes", out: "deleted stream://r/a/k in tenant 1\n"},
 		step{line: "stream append stream://r/a/k 3 --expect 3"},
 		step{line: "stream read stream://r/a/k --from 2", out: "3\n", message: "skipped 1 record of"},
 	)

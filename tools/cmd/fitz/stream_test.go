@@ -30,10 +30,10 @@ func TestRecords(t *testing.T) {
 		step{line: "stream last stream://r/a/other --raw", out: everyByte},
 		step{line: "stream read stream://r/a/k --from 1 --limit 2 --follow", out: "\nb\n"},
 		step{line: "stream read stream://** --type x,y --type z", out: "a\n\nb\n" + everyByte + "\n"},
-		step{line: "stream drop stream://r/** @ --before 2", out: "would remove 2 records of stream://r/** in family 1; add --yes to confirm\n"},
-		step{line: "stream drop stream://r/** @ --before 2000-01-01T00:00:00+01:00 --yes", out: "removed 0 records of stream://r/** in family 1\n"},
+		step{line: "stream drop stream://r/** @ --before 2", out: "would remove 2 records of stream://r/** in tenant 1; add --yes to confirm\n"},
+		step{line: "stream drop stream://r/** @ --before 2000-01-01T00:00:00+01:00 --yes", out: "removed 0 records of stream://r/** in tenant 1\n"},
 		step{line: "stream drop stream://r/** @ --before yesterday --yes", code: exitUsage, message: "neither an offset nor a time"},
-		step{line: "stream drop stream://r/a/k @ --before 1 --yes", out: "removed 1 record of stream://r/a/k in family 1\n"},
+		step{line: "stream drop stream://r/a/k @ --before 1 --yes", out: "removed 1 record of stream://r/a/k in tenant 1\n"},
 		step{line: "stream info stream://r/a/k --json", out: `{"area_next":5,"first":1,"next":4,"realm_next":5,"route":"stream://r/a/k"}` + "\n"},
 	)
 	if got := strings.Fields(s.ok("stream ls @", "")); len(got) != 17 || strings.Join(got[5:10], " ") != "stream://r/a/k 1 4 8 B" {

@@ -28,8 +28,8 @@ const secretMax = 64 << 10
 
 type mintCmd struct {
 	SecretFile  string        `name:"secret-file" type:"file" placeholder:"PATH" help:"File that contains the HS256 secret; a trailing newline is ignored. Without it, the secret comes from ${token_secret_env}."`
-	Family      string        `name:"family" required:"" placeholder:"NAME" help:"Value of the claim that selects the family (tenant)."`
-	FamilyClaim string        `name:"family-claim" default:"${token_family_claim}" placeholder:"NAME" help:"Claim that selects the family (default ${token_family_claim})."`
+	Family      string        `name:"family" required:"" placeholder:"NAME" help:"Value of the claim that selects the tenant."`
+	FamilyClaim string        `name:"family-claim" default:"${token_family_claim}" placeholder:"NAME" help:"Claim that selects the tenant (default ${token_family_claim})."`
 	Permission  []string      `name:"permission" required:"" sep:"none" placeholder:"PATTERN#ACCESS" help:"A permission to grant; repeatable. ACCESS is read, write or *, for queues also send, consume or await, and for RPC also call or serve; without #ACCESS it is *."`
 	Subject     string        `name:"subject" default:"${token_subject}" placeholder:"NAME" help:"Subject (the sub claim)."`
 	Issuer      string        `name:"issuer" default:"" placeholder:"NAME" help:"Issuer (the iss claim). It must be empty if the broker has no issuer configured."`
@@ -125,8 +125,8 @@ type tokenSettings struct {
 	Issuer     []string `name:"issuer" type:"names" placeholder:"NAME" help:"Issuers that the broker accepts; without one the issuer must be empty."`
 	Audience   []string `name:"audience" type:"names" placeholder:"NAME" help:"Audiences that the broker accepts (default ${token_audiences})."`
 
-	FamilyClaim       string `name:"family-claim" placeholder:"NAME" help:"Claim that selects the family (default ${token_family_claim})."`
-	OrganisationClaim string `name:"organisation-claim" placeholder:"NAME" help:"Claim that takes precedence over the family claim when present."`
+	FamilyClaim       string `name:"family-claim" placeholder:"NAME" help:"Claim that selects the tenant (default ${token_family_claim})."`
+	OrganisationClaim string `name:"organisation-claim" placeholder:"NAME" help:"Claim that takes precedence over the tenant claim when present."`
 	CustomClaim       string `name:"custom-claim" placeholder:"NAME" help:"Claim object that holds permissions."`
 	PermissionsClaim  string `name:"permissions-claim" placeholder:"NAME" help:"Claim that holds permissions."`
 	RoleClaim         string `name:"role-claim" placeholder:"NAME" help:"Claim that holds roles (default ${token_role_claim})."`
@@ -330,7 +330,7 @@ func (i inspection) lines() []string {
 		add("id", display.Text(i.ID))
 	}
 	add("audience", shownClaim(i.Audience))
-	add("family", fmt.Sprintf("%s (claim %s)", shownClaim(i.Family), display.Text(i.FamilyClaim)))
+	add("tenant", fmt.Sprintf("%s (claim %s)", shownClaim(i.Family), display.Text(i.FamilyClaim)))
 	if i.NotBefore != "" {
 		add("not before", i.NotBefore)
 	}

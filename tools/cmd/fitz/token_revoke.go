@@ -51,7 +51,7 @@ type revokeCmd struct {
 func (*revokeCmd) Help() string {
 	return `The broker closes the sessions with such a JWT at once and rejects new ones, also after a restart or failover.
 Repeating the command can extend a revocation, but never shortens it. With --id, the exit code is 1 if clients of the
-family have connected with JWTs and none had an id. ` + needsToken
+tenant have connected with JWTs and none had an id. ` + needsToken
 }
 
 // whatRemains is true of every revocation, because the broker does not record who has stored

@@ -26,7 +26,7 @@ func TestRevokeListAndUndo(t *testing.T) {
 
 	s.steps(step{
 		line: "token revoke @ --family 1 --id " + shown.ID, message: "a restart undoes",
-		out: "revoked token id " + shown.ID + " in family 1 until it is undone; closed 0 sessions\n" + whatRemains + "\n",
+		out: "revoked token id " + shown.ID + " in tenant 1 until it is undone; closed 0 sessions\n" + whatRemains + "\n",
 	})
 	if admitted(leaked) || !admitted(other) {
 		t.Error("the id does not tell two minted JWTs apart")
@@ -36,7 +36,7 @@ func TestRevokeListAndUndo(t *testing.T) {
 		t.Error(listed)
 	}
 	s.steps(
-		step{line: "token unrevoke @ --family 1 --subject mailer", out: "removed the revocation of subject mailer in family 1\n"},
+		step{line: "token unrevoke @ --family 1 --subject mailer", out: "removed the revocation of subject mailer in tenant 1\n"},
 		step{line: "token unrevoke @ --family 1 --subject mailer", code: exitFailure, message: "no such revocation"},
 		step{line: "token revoke @ --family 1", code: exitUsage, message: "either --subject or --id"},
 		step{line: "token revoke @ --family 1 --id a --subject b", code: exitUsage, message: "either --subject or --id"},
@@ -69,12 +69,12 @@ func TestRevokedIDThatNoJWTHasIsReported(t *testing.T) {
 	}
 
 	s := newSite(t, flags...)
-	expect(s, revoke, exitOK, "has seen no JWT in family 1")
+	expect(s, revoke, exitOK, "has seen no JWT in tenant 1")
 	s.ok(put+fileWith(t, entra), "")
-	expect(s, revoke, exitFailure, "no JWT seen in family 1 had the claim jti")
+	expect(s, revoke, exitFailure, "no JWT seen in tenant 1 had the claim jti")
 	expect(s, revoke+" --json", exitFailure, "token_id_claim")
 	s.ok(put+fileWith(t, s.ok("token mint --family dev --subject other --permission kv://** --secret-file "+secret, "")), "")
-	expect(s, revoke, exitOK, "1 of 2 JWTs seen in family 1 lacked the claim jti")
+	expect(s, revoke, exitOK, "1 of 2 JWTs seen in tenant 1 lacked the claim jti")
 
 	s = newSite(t, append(flags, "--token-id-claim", "uti")...)
 	s.ok(put+fileWith(t, entra), "")

@@ -82,13 +82,13 @@ func (b broker) connect(ctx context.Context, options ...fitz.Option) (*fitz.Clie
 func (b broker) inFamily() string {
 	switch {
 	case b.TokenFile != "" || input.Clean(os.Getenv(fitz.EnvToken)) != "":
-		return "in the family of the JWT"
+		return "in the tenant of the JWT"
 	case strings.Contains(strings.ToLower(b.URL), "unix:"):
-		return "in the family of this user"
+		return "in the tenant of this user"
 	case b.ClientCert != "":
-		return "in the family of the client certificate"
+		return "in the tenant of the client certificate"
 	}
-	return fmt.Sprint("in family ", settings.AnonymousFamily)
+	return fmt.Sprint("in tenant ", settings.AnonymousFamily)
 }
 
 // app is what commands work with.

@@ -193,7 +193,7 @@ func (a *app) store(client *fitz.Client, d *config.Definition, text []byte) erro
 			return nil
 		}
 		if others == runner.ConnectorsMax {
-			return fmt.Errorf("a family has at most %d connectors", runner.ConnectorsMax)
+			return fmt.Errorf("a tenant has at most %d connectors", runner.ConnectorsMax)
 		}
 	}
 	last, _, err := client.KV().Get(a.ctx, connectors.Statuses, d.Name)

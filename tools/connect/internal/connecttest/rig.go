@@ -150,7 +150,7 @@ func (r *Rig) CLI(args ...string) (output string, code int) {
 }
 
 // RemovalNote is what rm writes to standard error before its result.
-const RemovalNote = "fitz-connect: removed the definition of " + Name + " in family 1\n"
+const RemovalNote = "fitz-connect: removed the definition of " + Name + " in tenant 1\n"
 
 // Apply applies a definition, to which it adds Name and Queue.
 func (r *Rig) Apply(definition string) {

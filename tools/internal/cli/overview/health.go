@@ -17,7 +17,7 @@ func Health(o adminapi.Overview, h adminapi.History) []string {
 	for _, f := range o.Findings {
 		lines = append(lines, fmt.Sprintf("%-9s %s", display.Text(f.Severity), display.Text(f.Message)))
 	}
-	rows := [][]string{{"FAMILY", "LIMIT", "USED", "OF", "SHARE"}}
+	rows := [][]string{{"TENANT", "LIMIT", "USED", "OF", "SHARE"}}
 	for _, l := range o.Limits {
 		family, format := "all", number
 		if l.Family != 0 {

@@ -59,7 +59,7 @@ func Lines(s *adminapi.Status) []string {
 	}
 	lines = append(lines, append(display.Table(rows), "")...)
 	if len(s.Families) > 0 {
-		rows = [][]string{{"FAMILY", "SESSIONS", "HELD", "WAITING", "SUBSCRIPTIONS", "CHARGED"}}
+		rows = [][]string{{"TENANT", "SESSIONS", "HELD", "WAITING", "SUBSCRIPTIONS", "CHARGED"}}
 		for _, f := range s.Families {
 			rows = append(rows, []string{number(uint64(f.Family)), number(f.Sessions), number(f.Held), number(f.Waiters), number(f.Subscriptions), display.Size(f.ChargedBytes)})
 		}
@@ -82,7 +82,7 @@ func tenants(all []adminapi.Tenant) []string {
 	if len(all) == 0 || len(all) == 1 && all[0].Name == "" && all[0].StorageQuotaBytes == 0 && problemOf(all[0]) == "-" {
 		return nil
 	}
-	rows := [][]string{{"FAMILY", "CONNECTIONS", "STORED", "QUOTA", "PROBLEM"}}
+	rows := [][]string{{"TENANT", "CONNECTIONS", "STORED", "QUOTA", "PROBLEM"}}
 	named := slices.ContainsFunc(all, func(t adminapi.Tenant) bool { return t.Name != "" })
 	if named {
 		rows[0] = slices.Insert(rows[0], 1, "NAME")

@@ -46,7 +46,7 @@ LISTENER              TRANSPORT  ADDRESS         AUTH       TLS
 tcp                   tcp        127.0.0.1:4191  token      yes
 a long\u001b[2J name  admin      [::1]:4192      anonymous  no
 
-FAMILY      SESSIONS  HELD  WAITING  SUBSCRIPTIONS  CHARGED
+TENANT      SESSIONS  HELD  WAITING  SUBSCRIPTIONS  CHARGED
 1           2         3     4        5              1023 B
 4294967295  0         0     0        0              1.5 KiB
 
@@ -65,7 +65,7 @@ none             0     0        -`
 
 func TestTenantsAreShownIfThereAreSeveralOrAQuota(t *testing.T) {
 	full := adminapi.Tenant{Family: 2, Connections: 7, StorageBytes: 2048, StorageQuotaBytes: 1024, StorageProblem: "full\x1b"}
-	want := `FAMILY  CONNECTIONS  STORED   QUOTA    PROBLEM
+	want := `TENANT  CONNECTIONS  STORED   QUOTA    PROBLEM
 1       0            0 B      -        -
 2       7            2.0 KiB  1.0 KiB  full\u001b
 `
@@ -79,7 +79,7 @@ func TestTenantsAreShownIfThereAreSeveralOrAQuota(t *testing.T) {
 }
 
 func TestTenantsAreShownWithTheirNames(t *testing.T) {
-	want := `FAMILY  NAME        CONNECTIONS  STORED  QUOTA  PROBLEM
+	want := `TENANT  NAME        CONNECTIONS  STORED  QUOTA  PROBLEM
 1       -           0            0 B     -      -
 2       Acme\u001b  0            0 B     -      -
 `
