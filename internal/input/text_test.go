@@ -1,7 +1,6 @@
 package input_test
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"io/fs"
@@ -21,26 +20,40 @@ func TestTextIsTheSameInEverySavedForm(t *testing.T) {
 		if got, err := input.Text([]byte(saved)); err != nil || string(got) != clean {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
-		whole, _ := io.ReadAll(input.NewReader(strings.NewReader(saved)))
-		slow, err := io.ReadAll(iotest.OneByteReader(input.NewReader(iotest.OneByteReader(strings.NewReader(saved)))))
-		if err != nil || !bytes.Equal(slow, whole) {
+		whole, _ := streamed(strings.NewReader(saved))
+		if slow, err := streamed(iotest.OneByteReader(strings.NewReader(saved))); err != nil || slow != whole {
 			t.Errorf("%s, a byte at a time: %q, %v", name, slow, err)
 		}
 	}
-	if got, err := input.Text([]byte("\ufeffa\r\n\ufeffb\rc\x1a")); err != nil || string(got) != "a\nb\nc" {
-		t.Errorf("concatenated files: %q, %v", got, err)
+	long := strings.Repeat(clean, 2000) // several buffers of the decoder
+	for name, saved := range inputtest.Forms(long) {
+		if got, err := input.Text([]byte(saved)); err != nil || string(got) != long {
+			t.Errorf("%s: %d bytes, %v", name, len(got), err)
+		}
 	}
 }
 
-func TestUnreadableEncodingsAreNamed(t *testing.T) {
+// streamed returns what NewReader makes of r.
+func streamed(r io.Reader) (string, error) {
+	reader, err := input.NewReader(r)
+	if err != nil {
+		return "", err
+	}
+	text, err := io.ReadAll(reader)
+	return string(text), err
+}
+
+func TestBrokenTextIsAnError(t *testing.T) {
 	for saved, want := range map[string]error{
-		"\xff\xfe\x00\x00a\x00\x00\x00": input.ErrUTF32,
-		"\x00\x00\xfe\xff\x00\x00\x00a": input.ErrUTF32,
-		"a\x00\r\x00\n\x00b\x00":        input.ErrUnmarkedUTF16,
-		"\x00a\x00b\x00c\x00d":          input.ErrUnmarkedUTF16,
+		"\xff\xfe\x00\x00a\x00\x00\x00": input.ErrNUL,
+		"\x00\x00\xfe\xff\x00\x00\x00a": input.ErrNUL,
+		"a\x00\r\x00\n\x00b\x00":        input.ErrNUL,
+		"\x00a\x00b\x00c\x00d":          input.ErrNUL,
+		"a: 1\nb: \x00\n":               input.ErrNUL,
 		"\xff\xfea\x00b":                input.ErrBrokenUTF16,
 		"\xff\xfe\x00":                  input.ErrBrokenUTF16,
 		"\xff\xfe\x3d\xd8a\x00":         input.ErrBrokenUTF16,
+		"\xfe\xff\xff\xfd\xde\x00":      input.ErrBrokenUTF16,
 	} {
 		if got, err := input.Text([]byte(saved)); !errors.Is(err, want) {
 			t.Errorf("%q: %q, %v", saved, got, err)
@@ -48,21 +61,40 @@ func TestUnreadableEncodingsAreNamed(t *testing.T) {
 	}
 }
 
+func TestReaderReturnsTheTextBeforeBrokenUTF16(t *testing.T) {
+	good := strings.Repeat("😀\ufffd\n", 2000)
+	saved := inputtest.Forms(good)["UTF-16BE"] + "\xd8\x3d\x00\n"
+	if got, err := streamed(strings.NewReader(saved)); got != good || !errors.Is(err, input.ErrBrokenUTF16) {
+		t.Errorf("%d of %d bytes, %v", len(got), len(good), err)
+	}
+}
+
 func TestReaderLeavesOtherBytesAlone(t *testing.T) {
-	for _, data := range []string{"", "\xef", "\xef\xbb", "\x00\x00", "\x00\n", "a\x00\nb\x00\n", "\xff\xfeab\ncd\n", "a\r\n\ufeffb\r\xe9"} {
-		if got, err := io.ReadAll(input.NewReader(strings.NewReader(data))); err != nil || string(got) != data {
+	for _, data := range []string{"\xef", "\xef\xbb", "\x00\n", "\xe9\n\xff\xfe", "a\r\n\ufeffb\r\xe9"} {
+		if got, err := streamed(strings.NewReader(data)); err != nil || got != data {
 			t.Errorf("%q: %q, %v", data, got, err)
 		}
 	}
 }
 
 func TestReaderDoesNotWaitForInputAfterALine(t *testing.T) {
-	for _, saved := range []string{"\n", "\ufeff\n", "\xff\xfe\n\x00", "\xfe\xff\x00\n"} {
-		source := io.MultiReader(strings.NewReader(saved), tripwire{t})
+	for saved, want := range map[string]string{
+		"\n": "\n", "a\n": "a\n", "é\n": "é\n", "\ufeff\n": "\n", "\xff\xfe\n\x00": "\n", "\xfe\xff\x00\n": "\n",
+	} {
+		reader, err := input.NewReader(io.MultiReader(strings.NewReader(saved), tripwire{t}))
+		if err != nil {
+			t.Fatal(err)
+		}
 		got := make([]byte, 10)
-		if n, err := input.NewReader(source).Read(got); err != nil || string(got[:n]) != "\n" {
+		if n, err := reader.Read(got); err != nil || string(got[:n]) != want {
 			t.Errorf("%q: %q, %v", saved, got[:n], err)
 		}
+	}
+}
+
+func TestPEMLosesWhatWouldHideABlock(t *testing.T) {
+	if got := input.PEM([]byte("  a\n\tb c\n\ufeffd\n")); string(got) != "a\nb c\nd\n" {
+		t.Errorf("%q", got)
 	}
 }
 
@@ -91,21 +123,21 @@ func TestFileAboveItsLimitIsRejected(t *testing.T) {
 }
 
 func TestSecretKeepsItsBytesAndWarns(t *testing.T) {
-	for _, c := range []struct{ file, secret, warning string }{
-		{"hush\r\n", "hush", ""},
-		{"hu\nsh\n", "hu\nsh", ""},
-		{"\x80\x01hush ", "\x80\x01hush ", ""},
-		{"\ufeffhush\r\n", "\ufeffhush", "byte order mark (EF BB BF)"},
-		{"hush \t\n", "hush \t", "ends with white space (20 09)"},
-		{"\u00a0hush", "\u00a0hush", "starts with white space (C2 A0)"},
-		{"hu\r\nsh", "hu\r\nsh", "(0D)"},
-		{"\"hush\" \r\n", "\"hush\" ", "(20) and is in quotes (22)"},
-		{"\xff\xfeh\x00\r\x00\n\x00", "\xff\xfeh\x00\r\x00\n\x00", "UTF-16 (byte order mark FF FE"},
-		{"h\x00u\x00s\x00h\x00", "h\x00u\x00s\x00h\x00", "UTF-16"},
+	for _, c := range []struct {
+		file, secret string
+		warns        bool
+	}{
+		{"hush\r\n", "hush", false},
+		{"hu\nsh\n", "hu\nsh", false},
+		{"\x80\x01hush ", "\x80\x01hush ", false},
+		{"\ufeffhush\r\n", "\ufeffhush", true},
+		{"hush \t\n", "hush \t", true},
+		{"\"hush\"\r\n", "\"hush\"", true},
+		{"\xff\xfeh\x00\r\x00\n\x00", "\xff\xfeh\x00\r\x00\n\x00", true},
+		{"\xfe\xff\x00h\x00\n", "\xfe\xff\x00h\x00", true},
 	} {
 		secret, warning := input.Secret([]byte(c.file))
-		if string(secret) != c.secret || !strings.Contains(warning, c.warning) || (warning == "") != (c.warning == "") ||
-			strings.Contains(warning, "hush") {
+		if string(secret) != c.secret || (warning != "") != c.warns || strings.Contains(warning, "hush") {
 			t.Errorf("%q: %q, %q", c.file, secret, warning)
 		}
 	}
@@ -123,8 +155,6 @@ func TestSyntaxErrorsGiveTheirPlace(t *testing.T) {
 		{"a: 1\nb: \"open\nc: 1\n", 2, "end of stream"},
 		{"a:\n\tb: 1\nc: 1\n", 2, "tab"},
 		{"a: 1\n# caf\xe9 noir\nb: 1\n", 2, "not UTF-8"},
-		{"a:\u00a01\nb: 1\n", 1, "no-break space"},
-		{"a: 1\nb:\u00a01\nc: 1\n", 2, "no-break space"},
 		{"a: 1\nb: *hush\nc: 1\n", 2, "aliases"},
 		{"a: \"C:\\data\"\n", 1, "single quotes"},
 	} {

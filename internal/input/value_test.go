@@ -32,7 +32,7 @@ func TestWords(t *testing.T) {
 	reads(t, func(text string) (string, error) { return input.Enum(text, "info", "warn") },
 		map[string]string{"INFO": "info", " 'Warn' ": "warn", "loud": "!one of info, warn"})
 	reads(t, func(text string) (string, error) { return input.Clean(text), nil },
-		map[string]string{"“a b”": "a b", `"a","b"`: `"a","b"`, `"`: `"`, "\ufeffa\u00a0": "a"})
+		map[string]string{"'a b'": "a b", `"a","b"`: `"a","b"`, `"`: `"`, "\ufeffa\u00a0": "a"})
 }
 
 func TestNumbersAndSizes(t *testing.T) {

@@ -5,16 +5,13 @@ import (
 	"strings"
 )
 
-// quotes are the pairs that can enclose a value, including those that word processors substitute.
-var quotes = [][2]string{{`"`, `"`}, {"'", "'"}, {"“", "”"}, {"‘", "’"}}
-
 // Clean removes the white space and one pair of quotes around a value. Environment files and cmd.exe leave both.
 func Clean(text string) string {
 	text = strings.TrimFunc(text, invisible)
-	for _, pair := range quotes {
-		inner, opened := strings.CutPrefix(text, pair[0])
-		inner, closed := strings.CutSuffix(inner, pair[1])
-		if opened && closed && !strings.Contains(inner, pair[1]) {
+	for _, quote := range []string{`"`, "'"} {
+		inner, opened := strings.CutPrefix(text, quote)
+		inner, closed := strings.CutSuffix(inner, quote)
+		if opened && closed && !strings.Contains(inner, quote) {
 			return inner
 		}
 	}

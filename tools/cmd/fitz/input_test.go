@@ -28,9 +28,12 @@ func TestTextInputIsReadInEverySavedForm(t *testing.T) {
 	}
 	s.steps(
 		step{line: "kv apply kv://r/a/k", input: "# CR ends these lines\rput a 1\rput b 2\r"},
-		step{line: "kv apply kv://r/a/k", input: "put c 3\n\ufeffput d 4\n\x1a"},
-		step{line: "kv export kv://r/a/k", out: pair("a", "1") + pair("b", "2") + pair("c", "3") + pair("d", "4")},
-		step{line: "queue send queue://r/a/q --lines", input: "a\x00\n\x00", code: exitUsage, message: "UTF-16"},
+		step{line: "kv apply kv://r/a/k", input: "put c 3\n\ufeffput d 4\n", code: exitUsage, message: "line 2"},
+		step{line: "kv export kv://r/a/k", out: pair("a", "1") + pair("b", "2")},
+		step{line: "queue send queue://r/a/q --lines", input: "a\x00\n\x00", code: exitUsage, message: "line 1: the text contains NUL"},
+		step{line: "queue send queue://r/a/q --lines", input: "\xff\xfea\x00\n\x00\x3d\xd8\n\x00", code: exitUsage,
+			message: "line 2: the text starts with the byte order mark of UTF-16 but is not valid"},
+		step{line: "queue receive queue://r/a/q --count 0", out: "a\n"},
 		step{line: "queue send queue://r/a/q --lines", input: "a\rb\r", message: "stored as one body"},
 	)
 }

@@ -43,18 +43,25 @@ func (a *app) input(name string) (io.ReadCloser, error) {
 	return file, nil
 }
 
-// A lineKind says which bytes of a line are data.
+// A lineKind says what ends a line.
 type lineKind int
 
 const (
-	bodyLines     lineKind = iota // all of them but the line end
-	documentLines                 // not the marks that editors and shells add
+	bodyLines     lineKind = iota // LF or CRLF
+	documentLines                 // also CR, in an input without LF
 )
 
 // scanLines calls take for each line, with whether the next one has already arrived. A line that a failure of the input
 // has cut short is not passed on.
 func scanLines(source io.Reader, kind lineKind, take func(number int, text string, more bool) error) error {
-	lines := bufio.NewReaderSize(input.NewReader(source), longLine)
+	decoded, err := input.NewReader(source)
+	if err == io.EOF {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	lines := bufio.NewReaderSize(decoded, longLine)
 	for number := 1; ; number++ {
 		line, end := readLine(lines)
 		switch {
@@ -62,8 +69,10 @@ func scanLines(source io.Reader, kind lineKind, take func(number int, text strin
 			return usage("line %d: longer than %d bytes", number, lineMax)
 		case end == io.EOF && len(line) == 0:
 			return nil
-		case end == input.ErrUTF32, end == input.ErrUnmarkedUTF16, end == input.ErrBrokenUTF16:
-			return usage("line %d: %w; for binary data use base64", number, end)
+		case end == input.ErrBrokenUTF16:
+			return notText(number, end)
+		case bytes.IndexByte(line, 0) >= 0:
+			return notText(number, input.ErrNUL)
 		case end != nil && end != io.EOF:
 			return end
 		}
@@ -85,6 +94,10 @@ func scanLines(source io.Reader, kind lineKind, take func(number int, text strin
 	}
 }
 
+func notText(line int, cause error) error {
+	return usage("line %d: %w; for binary data use base64", line, cause)
+}
+
 // readLine is ReadSlice for lines of up to lineMax bytes.
 func readLine(lines *bufio.Reader) ([]byte, error) {
 	line, end := lines.ReadSlice('\n')
@@ -101,14 +114,7 @@ func readLine(lines *bufio.Reader) ([]byte, error) {
 
 // split returns the lines in text, which is the first of its input or not, and has ended with LF or not.
 func (k lineKind) split(text string, first, whole bool) []string {
-	if k == bodyLines {
-		return []string{text}
-	}
-	text = strings.TrimPrefix(text, input.BOM) // of a file that was appended to another
-	switch {
-	case !whole && text == "\x1a": // cmd.exe's copy appends it
-		return nil
-	case !whole && first: // without any LF, CR is the line end
+	if k == documentLines && first && !whole {
 		return strings.Split(text, "\r")
 	}
 	return []string{text}
