@@ -167,7 +167,7 @@ func TestInspect(t *testing.T) {
 			t.Errorf("%s: %+v", name, got)
 		}
 		for _, want := range []string{
-			"algorithm   HS256", `issuer      ""`, `subject     "some\nbody"`, `audience    ["fitz","x"]`, `family      "dev" (claim tid)`,
+			"algorithm   HS256", `issuer      ""`, `subject     "some\nbody"`, `audience    ["fitz","x"]`, `tenant      "dev" (claim tid)`,
 			"not before  1970-01-01T00:00:00Z", "permission  lease://r/** grants read", "permission  queue://** grants read, write, all",
 			"permission  lease://a/b/c/d grants nothing: no route of lease matches",
 		} {
