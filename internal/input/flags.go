@@ -12,7 +12,7 @@ import (
 )
 
 // Flags makes a parser read durations, booleans, enumerations and whole numbers as this package does, strings with
-// the tag type:"file" as a Path, and lists with the tag type:"names" as Names.
+// the tag type:"file" as a Path, and rejects a list with the tag type:"names" that fails CheckNames.
 func Flags() kong.Option {
 	standard := kong.NewRegistry().RegisterDefaults()
 	options := []kong.Option{

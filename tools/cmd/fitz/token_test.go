@@ -226,15 +226,17 @@ func TestInspectVerifies(t *testing.T) {
 	}
 }
 
-func TestInspectKeepsADistinguishedNameWhole(t *testing.T) {
+func TestInspectNeverSplitsADistinguishedName(t *testing.T) {
 	secret := secretFile(t, tokenSecret)
 	for _, test := range []struct {
 		flag, issuer string
 		code         int
 	}{
-		{"CN=idp,O=acme", "CN=idp,O=acme", exitOK},
-		{"CN=idp,O=acme", "O=acme", exitFailure},
-		{`CN=a\,O=x,CN=b\,O=x`, "CN=b,O=x", exitOK},
+		{"CN=idp,O=acme", "O=acme", exitUsage},
+		{`CN=a\,O=x,CN=b\,O=x`, "CN=b,O=x", exitUsage},
+		{`CN=idp\,O=acme`, "CN=idp,O=acme", exitOK},
+		{`CN=idp\,O=acme`, "O=acme", exitFailure},
+		{"api=orders", "api=orders", exitOK},
 		{"a,b", "b", exitOK},
 	} {
 		token := inspected(t, func(c *devtoken.Claims) { c.Issuer = test.issuer })
