@@ -34,7 +34,7 @@ func TestCommandsShowWhatThePageShows(t *testing.T) {
 		step{line: "sessions @ 7", code: exitUsage, message: "16 hexadecimal digits"},
 		step{line: "queue ls @ --rates=-1s", code: exitUsage, message: "negative"},
 	)
-	s.shows("overview @", `^health warning\nwarning 1 job is in the dead letters of family 1$`)
+	s.shows("overview @", `^health warning\nwarning 1 job is in the dead letters of tenant 1$`)
 	s.shows("rpc ls @", `^rpc://demo/\S+ 1 \d+ 0 0 `)
 	s.shows("kv routes @", `^kv://r/a/k 2 21 B$`)
 	s.shows("kv keys kv://r/a/k @ --prefix user/", `EXPIRES\nuser/1 \d+ 5 B 20\S+Z\n\z`)
@@ -47,7 +47,7 @@ func TestQueueWhoseAttemptsAllFailNeedsAttention(t *testing.T) {
 	s.ok("queue send queue://r/a/k job", "")
 	worker := s.start("queue work queue://r/a/k -- false")
 	worker.messages.line("fitz: queue://r/a/k: message 1 failed at attempt 6")
-	s.shows("overview @", `^health warning\nwarning the last \d+ attempts in "queue://r/a/k" of family 1 have all failed$`)
+	s.shows("overview @", `^health warning\nwarning the last \d+ attempts in "queue://r/a/k" of tenant 1 have all failed$`)
 	s.shows("queue ls @ --json", `"failing":true`)
 	s.ok("queue purge queue://r/a/k @ --yes", "")
 	s.shows("overview @", `^health ok$`)

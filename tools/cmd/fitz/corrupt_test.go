@@ -72,7 +72,7 @@ func TestFailedBackupNamesWhatToRemove(t *testing.T) {
 			take := "backup @ " + filepath.Join(t.TempDir(), "backup")
 			code, _, told := s.run(take, "")
 			for _, owner := range owners {
-				if code != exitUnavailable || !strings.Contains(told, "family 1, "+owner) || strings.Contains(told, `key "a"`) {
+				if code != exitUnavailable || !strings.Contains(told, "tenant 1, "+owner) || strings.Contains(told, `key "a"`) {
 					t.Errorf("exit code %d, and %s is missing in: %s", code, owner, told)
 				}
 			}

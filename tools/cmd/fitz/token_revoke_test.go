@@ -42,7 +42,7 @@ func TestRevokeListAndUndo(t *testing.T) {
 		step{line: "token revoke @ --family 1 --id a --subject b", code: exitUsage, message: "either --subject or --id"},
 		step{line: "token revoke @ --family 1 --id eyJh.eyJz.c2ln", code: exitUsage, message: "a whole JWT"},
 		step{line: "token revoke @ --id a", code: exitUsage, message: "--family"},
-		step{line: "token revoke @ --family 2 --id a", code: exitUsage, message: "no family"},
+		step{line: "token revoke @ --family 2 --id a", code: exitUsage, message: "no tenant"},
 		step{line: "token revoke @ --family 1 --id a --for 0s", code: exitUsage, message: "--for"},
 	)
 	if admitted(leaked) || !admitted(other) {
