@@ -41,7 +41,7 @@ func (r *runner) planCI(ctx context.Context, reuse bool, limit time.Duration) ([
 	}
 	r.slots = ciSlots
 	if limit != 0 {
-		r.deadline, r.expired = r.now().Add(limit), time.After(limit)
+		r.expired = time.After(limit)
 	}
 	var parts []part
 	for _, declared := range run.Budget.Parts {

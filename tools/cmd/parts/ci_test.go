@@ -63,15 +63,12 @@ func newMachine(t *testing.T) (install func(name, text string)) {
 }
 
 // runCI returns what a run prints, whether it passes or not.
-func runCI(ctx context.Context, t *testing.T, reuse bool, adjust ...func(*runner)) string {
+func runCI(ctx context.Context, t *testing.T, reuse bool) string {
 	var out strings.Builder
 	r := newRunner(&out)
 	parts, err := r.planCI(ctx, reuse, 0)
 	if err != nil {
 		return err.Error()
-	}
-	for _, f := range adjust {
-		f(r)
 	}
 	if err := r.run(ctx, parts); err != nil {
 		t.Log(err)
@@ -224,41 +221,36 @@ func TestPartsThatHoldTheSameThingTakeTurns(t *testing.T) {
 	}
 }
 
-func TestDeadlineListsWhatIsLeftAndHidesNoFailure(t *testing.T) {
+func TestPartsThatMissTheTimeLimitFailTheRunByName(t *testing.T) {
 	newMachine(t)
-	enterClone(t, "[{task: big, minutes: 11}, {task: waits sound}, {task: waits failed}, {task: later}]")
-	next, done, expired := listen(t), make(chan string), make(chan time.Time)
-	go func() {
-		done <- runCI(t.Context(), t, true, func(r *runner) { r.deadline, r.expired = r.now().Add(10*time.Minute), expired })
-	}()
+	enterClone(t, "[{task: waits a}, {task: waits failed}, {task: later}]")
+	next, done, expired := listen(t), make(chan error), make(chan time.Time)
+	var out strings.Builder
+	r := newRunner(&out)
+	parts, err := r.planCI(t.Context(), true, 0)
+	must(t, err)
+	r.expired = expired
+	go func() { done <- r.run(t.Context(), parts) }()
 	next()
 	next()
 	expired <- time.Time{}
-	printed := <-done
-	expect(t, "the run", printed, "skipped big", "skipped waits sound", "FAILED waits failed", "skipped later")
-	for _, want := range []string{"./task big: not reached", "./task waits sound: stopped", "parts: 0 passed, 1 failed, 3 skipped\n"} {
-		if !strings.Contains(printed, want) {
-			t.Errorf("no %q in\n%s", want, printed)
+	if err := <-done; err == nil || err.Error() != "3 of 3 tasks failed" {
+		t.Errorf("the run ended with %v", err)
+	}
+	expect(t, "the run", out.String(), "FAILED waits a", "FAILED waits failed", "FAILED later")
+	for _, want := range []string{
+		"./task waits a  # not finished within the run's time limit\n",
+		"./task waits failed  # not finished within the run's time limit\n    go test ./y\n",
+		"./task later  # not started within the run's time limit\n",
+		"parts: 0 passed, 3 failed\n",
+	} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("no %q in\n%s", want, &out)
 		}
 	}
 	if records, err := os.ReadDir(os.Getenv(passes.StoreVariable)); err != nil || len(records) > 0 {
 		t.Errorf("the store has %v, %v", records, err)
 	}
-}
-
-func TestPartThatHangsUntilTheDeadlineFails(t *testing.T) {
-	newMachine(t)
-	enterClone(t, "[{task: waits}]")
-	next, done, expired := listen(t), make(chan string), make(chan time.Time)
-	go func() {
-		done <- runCI(t.Context(), t, true, func(r *runner) {
-			now := r.now()
-			r.expired, r.now = expired, func() time.Time { now = now.Add(hung); return now }
-		})
-	}()
-	next()
-	expired <- time.Time{}
-	expect(t, "the run", <-done, "FAILED waits")
 }
 
 func TestChangedPartsStartFirstAndThenTheOldestPass(t *testing.T) {

@@ -20,8 +20,6 @@ type process struct {
 	began   time.Time
 	printed output
 	err     error // set when it has ended
-
-	wasSound bool // at the deadline it had neither reported a failure nor hung
 }
 
 // start runs a part, and sends it to ended afterwards.

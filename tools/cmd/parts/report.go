@@ -13,13 +13,12 @@ import (
 
 // result is the outcome of one task.
 type result struct {
-	Task       string
-	Failure    string   // empty if it passed
-	Details    []string // of a failure: commands that repeat single tests, and skips that CI does not allow
-	Skips      []string
-	Summary    []string // lines that the task wants at the end of the run
-	Reused     bool
-	Unfinished bool // it neither passed nor failed before the deadline
+	Task    string
+	Failure string   // empty if it passed
+	Details []string // of a failure: commands that repeat single tests, and skips that CI does not allow
+	Skips   []string
+	Summary []string // lines that the task wants at the end of the run
+	Reused  bool
 }
 
 type report []result
@@ -102,11 +101,6 @@ func (r report) print(w io.Writer, skipFile, closing string) (err error) {
 	for _, line := range summary {
 		fmt.Fprintln(w, line)
 	}
-	unfinished := r.count(func(one result) bool { return one.Unfinished })
-	fmt.Fprintf(w, "parts: %d passed, %d failed", len(r)-len(failures)-unfinished, len(failures))
-	if unfinished > 0 {
-		fmt.Fprintf(w, ", %d skipped", unfinished)
-	}
-	fmt.Fprintln(w)
+	fmt.Fprintf(w, "parts: %d passed, %d failed\n", len(r)-len(failures), len(failures))
 	return err
 }

@@ -14,11 +14,8 @@ import (
 	"github.com/fitzwire/fitz/internal/dev/skips"
 )
 
-// hung is how long a part may have run when the deadline stops it. One that has run longer fails, so that a hang is
-// never listed as a mere skip.
-const hung = 30 * time.Minute
-
-var errDeadline = errors.New("the run's time was up")
+// errDeadline stops the parts that are running at the time limit.
+var errDeadline = errors.New("not finished within the run's time limit")
 
 // part is a task to run.
 type part struct {
@@ -37,8 +34,7 @@ type runner struct {
 	alive <-chan time.Time
 	now   func() time.Time
 
-	deadline time.Time        // zero for none
-	expired  <-chan time.Time // fires at the deadline
+	expired <-chan time.Time // fires at the time limit; nil for none
 
 	strict     bool   // a skip fails its task unless it is allowed
 	reportFile string // see passes.ReportVariable; may be empty
@@ -96,9 +92,9 @@ func (r *runner) schedule(ctx context.Context, pending []part) (results report) 
 			}
 			switch {
 			case ctx.Err() != nil:
-				results = append(results, result{Task: p.Task, Failure: "not started: the run was interrupted"})
-			case limit.Err() != nil || !r.fits(p):
-				results = append(results, r.unfinished(p, r.now(), "not reached"))
+				results = append(results, r.notStarted(p, "not started: the run was interrupted"))
+			case limit.Err() != nil:
+				results = append(results, r.notStarted(p, "not started within the run's time limit"))
 			default:
 				running = append(running, r.start(limit, p, ended))
 			}
@@ -106,10 +102,6 @@ func (r *runner) schedule(ctx context.Context, pending []part) (results report) 
 		}
 		select {
 		case <-r.expired:
-			for _, p := range running {
-				sofar, _ := r.collect(p.Task, p.printed)
-				p.wasSound = len(sofar.Details) == 0 && r.now().Sub(p.began) < hung
-			}
 			stop(errDeadline)
 		case <-r.alive:
 			for _, p := range running {
@@ -123,22 +115,15 @@ func (r *runner) schedule(ctx context.Context, pending []part) (results report) 
 	return results
 }
 
-// fits reports whether a part that keeps to its budget would end before the deadline.
-func (r *runner) fits(p part) bool {
-	return p.Always || r.deadline.IsZero() || r.deadline.Sub(r.now()).Minutes() >= p.Minutes
-}
-
-func (r *runner) unfinished(p part, began time.Time, why string) result {
-	r.line("skipped", p.Task, began, why)
-	return result{Task: p.Task, Unfinished: true, Skips: []string{fmt.Sprintf("./task %s: %s: %v", p.Task, why, errDeadline)}}
+// notStarted prints and returns the failure of a part that the run did not reach.
+func (r *runner) notStarted(p part, why string) result {
+	r.line("FAILED", p.Task, r.now(), why)
+	return result{Task: p.Task, Failure: why}
 }
 
 // finish prints the result of a part that has ended, and records it if it passed.
 func (r *runner) finish(p *process) result {
 	defer p.printed.remove()
-	if errors.Is(p.err, errDeadline) && p.wasSound {
-		return r.unfinished(p.part, p.began, "stopped")
-	}
 	outcome, notes := r.collect(p.Task, p.printed)
 	if p.err != nil {
 		p.printed.copyTo(r.out)
