@@ -15,7 +15,7 @@ vars:
     sh: git rev-parse --short=12 HEAD 2>/dev/null || echo unknown
   LDFLAGS: -w -X github.com/fitzwire/fitz/internal/version.Commit={{.COMMIT}}
   # The tasks that ./task lists.
-  MAIN_TASKS: up|up:cluster|build|gen|check|test|test:all|test:ci|conformance|docs|bench|release
+  MAIN_TASKS: up|up:cluster|build|gen|check|test|test:changed|test:all|test:ci|conformance|docs|bench|release
   BINARIES: ./broker/cmd/fitzd ./codegen/cmd/fitzgen ./tools/cmd/fitz ./tools/cmd/fitz-up ./sdk-templates/go/examples/shop ./conformance/cmd/fitz-conformance
   CONFORMANCE: .task/conformance/fitz-conformance run --programs .task/conformance
   SHOP_CONTRACT: >-

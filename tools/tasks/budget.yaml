@@ -25,11 +25,16 @@ variables: [CI, FITZ_, RAPID_, GODEBUG, GORACE, GOMAXPROCS, NODE_OPTIONS, PYTEST
 programs: [age, cc, chromium, curl, fish, git, groff, ip, java, jq, luacheck, mandoc, micromamba, mosquitto, mvn, nft,
   nginx, openssl, promtool, redis-server, shellcheck, systemd-analyze, tshark, wine, x86_64-w64-mingw32-ld, zsh]
 
+# The most that the parts' minutes may add up to, which keeps .ci/run at 65 minutes. A new part replaces or shortens
+# another.
+minutes: 121
+
 # The parts of ./task test:ci. On a new machine they start in this order, two at a time.
-#   minutes  its time on two cores, beside another part; it starts only if that much is left
+#   minutes  its time on two cores, beside another part
 #   ignores  groups and patterns that cannot affect it; every other file counts
 #   reads    exceptions from ignores
 #   holds    what it needs for itself: both cores, or a folder that it writes
+#   owns     ./task test:changed runs it if one of these files has changed
 #   always   its pass is never reused
 parts:
   - {task: "test:upgrade", minutes: 1, always: true, holds: [cores]}
@@ -60,7 +65,8 @@ parts:
   - {task: "conformance:browser", minutes: 0.5, holds: [conformance], ignores: *not-typescript}
   - {task: "test:frameworks", minutes: 1.5, ignores: *not-typescript}
   - {task: "check:reference", minutes: 0.5, ignores: *not-typescript}
-  - {task: "page:test", minutes: 2, holds: [page], ignores: *not-typescript-or-go}
+  - {task: "page:test", minutes: 2, holds: [page], ignores: *not-typescript-or-go,
+    owns: [broker/page/src/, broker/page/test/, broker/page/static/index.html, broker/page/static/page.css]}
 
   - {task: "unit:python", minutes: 6, ignores: &not-python [docs, ci, go-tests, go, typescript, rust, dotnet]}
   - {task: "check:sdk:python", minutes: 1, ignores: *not-python}
@@ -115,11 +121,12 @@ parts:
     ignores: &not-zmq [docs, ci, go-tests, go, sdks, spec/, broker/, codegen/, conformance/, generated/]}
   - {task: "check:peers", minutes: 1, holds: [cores], ignores: *not-go, reads: [tools/peers/]}
   - {task: "check:adapters", minutes: 0.5, holds: [cores], ignores: *not-go, reads: [sdk-templates/go/adapters/]}
-  - {task: "test:adapters", minutes: 0.5, ignores: *not-go, reads: [sdk-templates/go/adapters/]}
+  - {task: "test:adapters", minutes: 0.5, ignores: *not-go, reads: [sdk-templates/go/adapters/],
+    owns: [sdk-templates/go/adapters/]}
   - {task: "test:connectors:ci", minutes: 1.5, ignores: *not-go, reads: [tools/connect/, "*/connectors.md",
-    docs/guides/functions.md]}
-  - {task: "test:zmq", minutes: 0.6, ignores: *not-zmq, reads: [tools/zmq/]}
-  - {task: "test:peers:ci", minutes: 0.5, ignores: [ci, go-tests], reads: [tools/peers/]}
+    docs/guides/functions.md], owns: [tools/connect/]}
+  - {task: "test:zmq", minutes: 0.6, ignores: *not-zmq, reads: [tools/zmq/], owns: [tools/zmq/]}
+  - {task: "test:peers:ci", minutes: 0.5, ignores: [ci, go-tests], reads: [tools/peers/], owns: [tools/peers/]}
 
 # test:slow, test:programs and test:race also reuse the passes of single Go packages. The code that a package's tests
 # link always counts, as do its own files. Here is what else they ignore; the longest match decides, and without one

@@ -119,7 +119,7 @@ tasks:
       - go run ./codegen/cmd/fitzgen drift
 
   check:budget:
-    desc: Check that compiling and the quick tests cost no more than tools/tasks/budget.yaml allows
+    desc: Check that compiling, the quick tests and CI's listed minutes cost no more than tools/tasks/budget.yaml allows
     cmds:
       - |
         tests=$(git ls-files --cached --others --exclude-standard '*_test.go' tools/tasks/budget.yaml)

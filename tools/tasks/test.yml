@@ -10,6 +10,11 @@ tasks:
         {{.PARTS}} -skips .task/skips.txt -closing './task test:all tests all five languages'
         check:format check:spec check:drift:generated build test:quick conformance:sample conformance:ledger
 
+  test:changed:
+    desc: Run the drift check, the quick Go tests that a change affects, and the unit tests of a changed SDK; SINCE=HEAD counts only uncommitted files
+    cmds:
+      - '{{.PARTS}} -changed -since {{.SINCE | default "auto" | shellQuote}}'
+
   test:all:
     desc: Run all unit tests, and every conformance scenario, in each of the five languages whose toolchain is installed
     cmds:
@@ -328,6 +333,12 @@ tasks:
     desc: Run the unit tests that tools/tasks/budget.yaml does not list as slow
     cmds:
       - '{{.GO_SUITE}} quick -times .task/times.json -- {{.TEST_FLAGS}}'
+
+  test:affected:
+    desc: Run the quick tests of the Go packages that link or read a changed file, as test:changed does
+    env: {FITZ_TEST_SEED: 1, RAPID_SEED: 1, GOGC: 400}
+    cmds:
+      - '{{.GO_SUITE}} affected -since {{.SINCE | default "auto" | shellQuote}} -- {{.TEST_FLAGS}}'
 
   test:slow:
     desc: Run the unit tests that tools/tasks/budget.yaml lists as slow

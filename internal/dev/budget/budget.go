@@ -21,6 +21,7 @@ type Budget struct {
 	Groups    map[string][]string
 	Variables []string
 	Programs  []string
+	Minutes   float64 // the most that the minutes of all parts may add up to
 	Parts     []Part
 	Packages  []Package
 	Surfaces  map[string]Inputs // of check:compat, by name
@@ -41,6 +42,7 @@ type Part struct {
 	Minutes float64
 	Always  bool     // no pass is reused, and no deadline applies
 	Holds   []string // two parts that hold the same thing do not run together
+	Owns    []string // patterns of the files for whose change the task test:changed runs it
 	Inputs  `yaml:",inline"`
 }
 

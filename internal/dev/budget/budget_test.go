@@ -28,7 +28,7 @@ func TestBudgetNamesTasksAndFilesThatExist(t *testing.T) {
 		if _, found := tasks.Find(p.Task); !found || p.Minutes <= 0 {
 			t.Errorf("%s is no task, or has no minutes", p.Task)
 		}
-		patterns = slices.Concat(patterns, p.Ignores, p.Reads)
+		patterns = slices.Concat(patterns, p.Ignores, p.Reads, p.Owns)
 	}
 	for _, p := range b.Packages {
 		patterns = slices.Concat(patterns, p.Below, p.Ignores, p.Reads)

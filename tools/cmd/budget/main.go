@@ -1,5 +1,5 @@
-// Command budget checks that compiling and testing cost no more than tools/tasks/budget.yaml allows. It uses counts and
-// ratios, never a time alone, because machines differ twofold.
+// Command budget checks that compiling and testing cost no more than tools/tasks/budget.yaml allows. It uses counts,
+// ratios and the minutes that the file lists, never a measured time alone, because machines differ twofold.
 //
 //	budget -times .task/times.json
 //
@@ -41,7 +41,7 @@ func check(ctx context.Context, out io.Writer, timesFile string) error {
 	if err != nil {
 		return err
 	}
-	faults := checkObjects(out, b.Objects, objects)
+	faults := append(checkMinutes(out, b), checkObjects(out, b.Objects, objects)...)
 	m, err := newMeter(ctx)
 	if err != nil {
 		return err

@@ -29,6 +29,17 @@ func TestObjectsMayReachTheirLimitsAndNotExceedThem(t *testing.T) {
 	}
 }
 
+func TestListedMinutesMayReachTheTotalAndNotExceedIt(t *testing.T) {
+	b := &budget.Budget{Minutes: 0.3, Parts: []budget.Part{{Minutes: 0.1}, {Minutes: 0.2}}}
+	if faults := checkMinutes(io.Discard, b); len(faults) > 0 {
+		t.Errorf("at the total: %q", faults)
+	}
+	b.Parts = append(b.Parts, budget.Part{Minutes: 0.1})
+	if faults := checkMinutes(io.Discard, b); len(faults) != 1 || !strings.Contains(faults[0], "list 0.4 minutes, and the total is 0.3") {
+		t.Errorf("above the total: %q", faults)
+	}
+}
+
 func TestOnlyATestThatCostsTooMuchTwiceIsAFault(t *testing.T) {
 	times := budget.Times{"p TestBrief": 2, "p TestWaits": 60, "p TestDisturbed": 3, "p TestHeavy": 3}
 	seconds := map[string][]time.Duration{"TestWaits": {1}, "TestDisturbed": {5, 4}, "TestHeavy": {5, 6}}

@@ -8,6 +8,7 @@
 //
 //	unit         all but the tiers programs, upgrade and full, with -short
 //	quick, slow  the two halves of unit; tools/tasks/budget.yaml lists the second
+//	affected     quick, in the packages that link or read a file which differs from -since
 //	race         the concurrent packages under the race detector, with -short and without the tier bulky
 //	bulky        the tier bulky under the race detector
 //	programs     the tier programs
@@ -33,12 +34,13 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/internal/dev/budget"
+	"github.com/fitzwire/fitz/internal/dev/change"
 	"github.com/fitzwire/fitz/internal/dev/passes"
 )
 
 type command struct {
 	dir, suite, show string
-	times            string
+	since, times     string
 	list, reuse      bool
 	record           bool // records the passes of a suite's packages even without reuse
 	out              io.Writer
@@ -50,6 +52,7 @@ func main() {
 	flag.StringVar(&c.suite, "suite", "", "the tests to run, in place of packages after --")
 	flag.StringVar(&c.show, "show", "", "also print the lines of passing tests that contain this string")
 	flag.StringVar(&c.times, "times", "", "write the seconds of each test that passes to this `file`, for tools/cmd/budget")
+	flag.StringVar(&c.since, "since", change.Auto, "for the suite affected, the `revision` to compare the working tree with")
 	flag.BoolVar(&c.reuse, "reuse", os.Getenv(passes.ReuseVariable) == "true", "reuse and record the passes of a suite's packages")
 	flag.BoolVar(&c.list, "list", false, "print the packages and run nothing")
 	flag.Parse()

@@ -34,7 +34,7 @@ func newReuse(ctx context.Context, packages []*testPackage) (*reuse, error) {
 		return nil, err
 	}
 	for _, p := range packages {
-		r.reads[p.importPath] = inputsOf(p, graph, run.Budget.InputsOf(p.dir))
+		r.reads[p.importPath] = inputsOf(p, graph, run.Budget.InputsOf(p.dir), anyCode)
 	}
 	return r, nil
 }
@@ -63,10 +63,18 @@ func loadGraph(ctx context.Context) (map[string]node, error) {
 // start a program, or parse source.
 var reachesOtherCode = []string{"os/exec", "go/parser"}
 
+// reach says which Go files count as inputs of a package's tests.
+type reach int
+
+const (
+	linkedCode reach = iota // those that the tests link
+	anyCode                 // also those that the tests may build or parse
+)
+
 // inputsOf returns the test for the files that can affect a package's tests. What they link always counts, as do the
 // package's own files, except an embedded file that the budget ignores by its whole name. The budget decides about the rest.
-// Where it ignores anything, other Go files count only if the tests can reach them.
-func inputsOf(p *testPackage, graph map[string]node, declared budget.Inputs) func(file string) bool {
+// Other Go files count only with anyCode, and where the budget ignores anything, only if the tests can reach them.
+func inputsOf(p *testPackage, graph map[string]node, declared budget.Inputs, code reach) func(file string) bool {
 	own := graph[p.importPath]
 	seen, linked, embedded := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for todo := slices.Concat([]string{p.importPath}, own.TestImports, own.XTestImports); len(todo) > 0; todo = todo[1:] {
@@ -77,6 +85,8 @@ func inputsOf(p *testPackage, graph map[string]node, declared budget.Inputs) fun
 				embedded[n.dir()+file] = !slices.Contains(declared.Ignores, n.dir()+file)
 			}
 			todo = append(todo, n.Imports...)
+		} else if dir, found := strings.CutPrefix(todo[0], own.Module.Path+"/"); found {
+			linked[dir] = true // it may have been deleted, which breaks the tests
 		}
 		seen[todo[0]] = true
 	}
@@ -88,7 +98,7 @@ func inputsOf(p *testPackage, graph map[string]node, declared budget.Inputs) fun
 			return true
 		case isGo && linked[path.Dir(file)] && !strings.HasSuffix(file, "_test.go"):
 			return true
-		case isGo && !reachesAll:
+		case isGo && (code == linkedCode || !reachesAll):
 			return budget.Matches(declared.Reads, file)
 		}
 		return declared.Has(file)

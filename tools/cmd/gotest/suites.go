@@ -60,13 +60,16 @@ func (c command) calls(ctx context.Context, packages []*testPackage) ([]call, er
 	switch c.suite {
 	case "unit":
 		return batch(packages, inUnit, "-short"), nil
-	case "quick", "slow":
+	case "quick", "slow", "affected":
 		b, err := budget.Load(c.dir)
 		if err != nil {
 			return nil, err
 		}
 		inHalf := func(p *testPackage, t test) bool {
 			return inUnit(p, t) && b.IsSlow(p.dir, t.name) == (c.suite == "slow")
+		}
+		if c.suite == "affected" {
+			return c.affected(ctx, packages, b, inHalf)
 		}
 		return batch(packages, inHalf, "-short"), checkSlow(b, packages)
 	case "race":

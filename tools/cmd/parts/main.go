@@ -5,9 +5,11 @@
 //
 //	parts -task .task/bin/task check:format test:unit 'conformance -- --sparse'
 //	parts -task .task/bin/task -ci -minutes 70
+//	parts -task .task/bin/task -changed -since HEAD
 //
 // Named tasks run one after the other. With -ci it runs the parts of tools/tasks/budget.yaml, two at a time, and reuses
-// the pass of a part whose inputs are unchanged.
+// the pass of a part whose inputs are unchanged. A part that it does not finish within -minutes fails. With -changed it
+// runs the tasks that test the changed files, and says why it chose each.
 package main
 
 import (
@@ -21,6 +23,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/internal/dev/budget"
+	"github.com/fitzwire/fitz/internal/dev/change"
 	"github.com/fitzwire/fitz/internal/dev/languages"
 	"github.com/fitzwire/fitz/internal/dev/passes"
 )
@@ -40,15 +43,21 @@ func main() {
 	flag.StringVar(&r.closing, "closing", "", "a line to print after the results")
 	ci := flag.Bool("ci", false, "run the parts of "+budget.File)
 	reuse := flag.Bool("reuse", true, "with -ci, reuse passes with the same inputs")
-	minutes := flag.Int("minutes", 0, "with -ci, end after this time and list the parts that are left; 0 runs all")
+	minutes := flag.Int("minutes", 0, "with -ci, end after this time and fail the parts that are left; 0 runs all")
+	changed := flag.Bool("changed", false, "run the tasks that test the changed files")
+	since := flag.String("since", change.Auto, "with -changed, the `revision` to compare the working tree with")
 	flag.Parse()
 	var parts []part
 	var err error
 	switch {
-	case !*ci:
+	case !*ci && !*changed:
 		parts = named(flag.Args())
-	case flag.NArg() > 0:
-		err = errors.New("-ci takes no tasks")
+	case flag.NArg() > 0 || *ci && *changed:
+		err = errors.New("want only one of -ci, -changed and a list of tasks")
+	case *changed:
+		if parts, err = r.planChanged(ctx, *since); err == nil && len(parts) == 0 {
+			return
+		}
 	default:
 		parts, err = r.planCI(ctx, *reuse, time.Duration(*minutes)*time.Minute)
 	}
