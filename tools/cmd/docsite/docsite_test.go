@@ -148,26 +148,11 @@ func TestProseGetsTheNamesOfEveryLanguage(t *testing.T) {
 	}
 }
 
-func TestFormerPathsRedirect(t *testing.T) {
-	files := map[string]string{"docs/a/new.md": "# New"}
-	if err := addRedirects(files, "# comment\n\ndocs/old.md docs/a/new.md\n"); err != nil {
-		t.Fatal(err)
-	}
-	if page := files["docs/old.html"]; !strings.Contains(page, `href="../docs/a/new.html"`) {
-		t.Errorf("the former path has %q", page)
-	}
-	for _, line := range []string{"docs/old.md", "docs/old.md docs/gone.md", "docs/a/new.md docs/a/new.md"} {
-		if addRedirects(files, line) == nil {
-			t.Errorf("%q is accepted", line)
-		}
-	}
-}
-
 func TestManualConverts(t *testing.T) {
 	tree := os.DirFS("../../..")
 	files, filesErr := collect(tree)
 	_, navErr := navigation(tree)
-	if err := errors.Join(filesErr, navErr, addRedirects(files, movedPages)); err != nil {
+	if err := errors.Join(filesErr, navErr); err != nil {
 		t.Fatal(err)
 	}
 	const keepDead = `<code data-names="KeepDead keepDeadMs keep_dead keep_dead KeepDead">`

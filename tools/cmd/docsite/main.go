@@ -28,8 +28,6 @@ var (
 	styles string
 	//go:embed site.js
 	script string
-	//go:embed moved.txt
-	movedPages string
 	//go:embed requirements.txt
 	requirements []byte
 )
@@ -69,7 +67,7 @@ func stage() error {
 	tree := os.DirFS(".")
 	files, filesErr := collect(tree)
 	nav, navErr := navigation(tree)
-	if err := errors.Join(filesErr, navErr, addRedirects(files, movedPages), os.RemoveAll(workFolder)); err != nil {
+	if err := errors.Join(filesErr, navErr, os.RemoveAll(workFolder)); err != nil {
 		return err
 	}
 	files["site.css"], files["site.js"] = styles, script
