@@ -95,15 +95,7 @@ type runCommand struct {
 	Traces        bool          `help:"Also keep the frames of passing cases."`
 	Quiet         bool          `help:"Print only cases that do not pass." short:"q"`
 
-	NoDriver bool `help:"Deprecated: use --subject broker."`
-	budget
-
 	root string // the value of --root, for the command that repeats a case
-}
-
-// budget keeps the flag --budget of earlier versions working.
-type budget struct {
-	Budget time.Duration `help:"Deprecated and ignored: a slow machine does not fail a run." placeholder:"60s"`
 }
 
 type listCommand struct{ selection }
@@ -206,12 +198,6 @@ func (l *listCommand) run(root string, stdout io.Writer) error {
 }
 
 func (r *runCommand) run(ctx context.Context, root string, stdout, stderr io.Writer) error {
-	if r.NoDriver {
-		if r.Subject == string(scenario.Client) {
-			return &usageError{errors.New("--no-driver leaves no case for --subject client")}
-		}
-		r.Subject = string(scenario.Broker)
-	}
 	tree, err := open(root)
 	if err != nil {
 		return err

@@ -119,8 +119,7 @@ func TestRun(t *testing.T) {
 		t.Errorf("%v %+v", err, result)
 	}
 
-	// The deprecated --no-driver means --subject broker, and --budget is ignored.
-	code, out, _ = call(t, "--root", root, "run", "--no-driver", "--budget", "1ns", "--broker", program, "--seed", "7")
+	code, out, _ = call(t, "--root", root, "run", "--subject", "broker", "--broker", program, "--seed", "7")
 	replay := "again: " + shell.Join(os.Args[:1]) + " run --root '" + root + "' --broker '" + program + "' --subject broker --scenario A-2 --transport tcp --labels on --auth anonymous --seed 7"
 	if code != exitFailed || !strings.Contains(out, replay) || !strings.Contains(out, "a/A-2.yaml:10:5, step 1 (check)") {
 		t.Errorf("%d\n%s", code, out)

@@ -33,8 +33,6 @@ type mutantsCommand struct {
 
 	Sample *time.Duration `help:"Only a sample that takes about this long on two cores, picked by the commit's hash. The mutants of --changed-since (default: auto) come first." placeholder:"3m" xor:"sample"`
 	Part   string         `help:"Only part K of N. Together the N parts cover every mutant once." placeholder:"K/N"`
-
-	budget
 }
 
 func (m *mutantsCommand) run(ctx context.Context, root string, stdout io.Writer) error {
