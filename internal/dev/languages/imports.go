@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -63,7 +62,7 @@ func (l *Language) SelfTestImports(ctx context.Context, root string, out io.Writ
 	}
 	defer os.RemoveAll(sdk)
 	for _, name := range l.Imports.Reads {
-		if err := copyTree(filepath.Join(sdk, name), filepath.Join(root, l.Folder(), name)); err != nil {
+		if err := copyPath(filepath.Join(sdk, name), filepath.Join(root, l.Folder(), name)); err != nil {
 			return err
 		}
 	}
@@ -100,20 +99,14 @@ func (l *Language) catch(ctx context.Context, root, sdk string, v Violation) err
 	return os.WriteFile(file, intact, 0o644)
 }
 
-// copyTree copies a file or a folder.
-func copyTree(to, from string) error {
-	return filepath.WalkDir(from, func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		content, err := os.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		target := to + strings.TrimPrefix(name, from)
-		if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
-			return err
-		}
-		return os.WriteFile(target, content, 0o644)
-	})
+// copyPath copies a folder, or a file into an existing folder.
+func copyPath(to, from string) error {
+	if info, err := os.Stat(from); err == nil && info.IsDir() {
+		return os.CopyFS(to, os.DirFS(from))
+	}
+	content, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, content, 0o644)
 }
