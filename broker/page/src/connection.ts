@@ -95,7 +95,9 @@ export class Connection {
   /** Returns how this broker lets the page in. */
   async access(signal: AbortSignal): Promise<Answers['page_access']> {
     if (this.#access) return this.#access;
+    const token = this.#tokens.admin;
     const access = await this.get<Answers['page_access']>(pageAccessPath, {}, signal);
+    if (token !== this.#tokens.admin) return this.access(signal); // the answer has another token's role
     this.#access = access;
     this.#optional = access.admin_token !== 'required';
     this.#lockButton.hidden = access.admin_token === 'none';
@@ -130,7 +132,7 @@ export class Connection {
     const access = await this.access(signal);
     if (access.admin_token === 'none') return operates(access) ? 'open' : 'none'; // fitzd dev needs none
     if (this.#tokens.admin === '') return 'locked';
-    return access.role === undefined || operates(access) ? 'open' : 'role'; // a leader of release 0.2.0 names no role
+    return operates(access) ? 'open' : 'role';
   }
 
   /** Whether every request would be refused. */

@@ -1020,8 +1020,8 @@ function concat(parts) {
 }
 
 // ../../generated/typescript/src/base/operation.ts
-function needsOf(op, request2) {
-  return op.needs?.(request2) ?? 0n;
+function needsOf(op, request) {
+  return op.needs?.(request) ?? 0n;
 }
 function message(type, write, read2, open2 = false) {
   return { type, ...codec(write, read2, open2) };
@@ -2540,8 +2540,8 @@ var Call = class {
   late = false;
   /** It waits beyond the limits of the queue (W-57). */
   excess = false;
-  constructor(request2, settle) {
-    this.request = request2;
+  constructor(request, settle) {
+    this.request = request;
     this.settle = settle;
   }
 };
@@ -2638,11 +2638,11 @@ var Session = class {
   }
   // Requests.
   /** Sends a request and returns the value of its last reply, a refusal included. */
-  call(request2, signal) {
+  call(request, signal) {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(signal.reason);
       const { clock: clock2, limits: limits2 } = this.engine;
-      const call = new Call(request2, (error, reply) => {
+      const call = new Call(request, (error, reply) => {
         stopTimer();
         stopSignal();
         if (reply === void 0) reject(error);
@@ -2651,7 +2651,7 @@ var Session = class {
       const madeAt = clock2.now();
       if (madeAt >= this.#silentAt) this.look();
       const timeOut = () => this.#giveUp(call, call.excess ? overloaded() : failure("request.timeout", "no reply in time"));
-      const timeoutMs = (request2.waitMs ?? 0) + limits2.requestTimeoutMs;
+      const timeoutMs = (request.waitMs ?? 0) + limits2.requestTimeoutMs;
       let stopTimer = timeoutMs === Infinity ? () => {
       } : clock2.setTimer(timeoutMs, timeOut);
       call.extend = (ms) => {
@@ -2660,15 +2660,15 @@ var Session = class {
       };
       const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
       try {
-        if (request2.labelled !== void 0) return this.#send(call);
-        const { op, value } = request2;
-        const lane = op.priority || request2.priority ? this.#priority : this.#lane;
+        if (request.labelled !== void 0) return this.#send(call);
+        const { op, value } = request;
+        const lane = op.priority || request.priority ? this.#priority : this.#lane;
         call.lane = lane;
         if (this.over !== void 0 || lane.inFlight < limits2.inFlight) return this.#admit(call, lane);
         if (lane === this.#lane) {
           call.excess = this.engine.isFull(value.length);
           call.leave = this.engine.enqueue(value.length);
-          if (call.excess && request2.encode) request2.value = new Uint8Array();
+          if (call.excess && request.encode) request.value = new Uint8Array();
         }
         lane.line.add(call);
       } catch (error) {
@@ -2677,8 +2677,8 @@ var Session = class {
     });
   }
   /** Sends a request, or puts one in line without waiting for its answer. */
-  post(request2) {
-    if (this.over === void 0) this.#send(new Call(request2, () => {
+  post(request) {
+    if (this.over === void 0) this.#send(new Call(request, () => {
     }));
   }
   /** Sends a record without a label, which a success does not answer (W-53). */
@@ -2789,8 +2789,8 @@ var Session = class {
     this.#free(lane);
   }
   /** Makes room in the byte window for all that was written up to a request that the broker has answered (N-12). */
-  #confirm({ request: request2, bytesSent }) {
-    if (!request2.op.mayOvertake && !request2.barrier) this.engine.window?.received(this, bytesSent);
+  #confirm({ request, bytesSent }) {
+    if (!request.op.mayOvertake && !request.barrier) this.engine.window?.received(this, bytesSent);
   }
   #replied(label, type, value) {
     const call = this.#pending.get(label);
@@ -2798,12 +2798,12 @@ var Session = class {
       this.#counts.lateReplies++;
       return;
     }
-    const { request: request2 } = call;
-    if (request2.op.type !== type) throw violation("a reply to another request");
+    const { request } = call;
+    if (request.op.type !== type) throw violation("a reply to another request");
     this.#answered = Math.max(this.#answered, call.sent);
     this.#confirm(call);
     this.#vacate(call);
-    if (request2.queued?.(value)) {
+    if (request.queued?.(value)) {
       if (call.waiting) throw violation("a third reply");
       call.waiting = true;
       return;
@@ -2813,7 +2813,7 @@ var Session = class {
       this.#givenUp--;
       this.#counts.lateReplies++;
     }
-    request2.arrived?.(value, call.late);
+    request.arrived?.(value, call.late);
     if (!call.late) call.settle(void 0, value);
   }
   /**
@@ -2839,13 +2839,13 @@ var Session = class {
    * Carries out an operation in this session and no other. A reply that is neither a success nor a refusal ends the
    * session.
    */
-  async exchange(op, request2, signal, more = {}) {
+  async exchange(op, request, signal, more = {}) {
     try {
-      if (op.needs !== void 0) this.require(op.needs(request2));
-      const encoded = encode(op, request2);
-      const again = this.engine.isFull(encoded.length) ? () => encode(op, request2) : void 0;
+      if (op.needs !== void 0) this.require(op.needs(request));
+      const encoded = encode(op, request);
+      const again = this.engine.isFull(encoded.length) ? () => encode(op, request) : void 0;
       const value = await this.call(
-        { op, value: encoded, encode: again, waitMs: op.waitMs?.(request2) ?? 0, ...more },
+        { op, value: encoded, encode: again, waitMs: op.waitMs?.(request) ?? 0, ...more },
         signal
       );
       const refusal = decodeRefusal(value);
@@ -2858,7 +2858,7 @@ var Session = class {
         throw mistake;
       }
     } catch (error) {
-      throw named(op.name, op.subject(request2), error);
+      throw named(op.name, op.subject(request), error);
     }
   }
   /** Reports whether the broker has all of these capabilities. */
@@ -3076,10 +3076,10 @@ var Session = class {
     return { pending: this.#pending.size, givenUp: this.#givenUp, ...this.registrations.counts };
   }
 };
-function encode(op, request2) {
+function encode(op, request) {
   try {
-    op.check(op.subject(request2));
-    return op.request.encode(request2);
+    op.check(op.subject(request));
+    return op.request.encode(request);
   } catch (error) {
     throw invalid(error);
   }
@@ -3100,8 +3100,8 @@ function waitOf({ limits: limits2 }) {
 
 // ../../generated/typescript/src/core/engine.ts
 var failoverSessionMs = 1e3;
-function restOf(session, op, request2, ms) {
-  const after = (knownMs) => op.afterWaiting?.(request2, ms, knownMs) ?? request2;
+function restOf(session, op, request, ms) {
+  const after = (knownMs) => op.afterWaiting?.(request, ms, knownMs) ?? request;
   const rest = after(Math.floor(ms));
   return session.offers(needsOf(op, rest)) ? rest : after(0);
 }
@@ -3564,14 +3564,14 @@ var Engine = class {
    * Carries out an operation in whatever session there is. One that changes nothing is tried again when it fails for a
    * reason that passes (errors.md section 2). If it is a long poll, it outlasts any outage until its wait is over (Q-72).
    */
-  async exchange(op, request2, signal, more) {
-    const waitMs = (op.afterWaiting && op.waitMs?.(request2)) ?? 0;
+  async exchange(op, request, signal, more) {
+    const waitMs = (op.afterWaiting && op.waitMs?.(request)) ?? 0;
     const began = waitMs > 0 ? this.clock.now() : 0;
     const leftMs = () => waitMs > 0 ? Math.max(began + waitMs - this.clock.now(), 0) : 0;
     for (let attempt = 1, delayed = this.usable === void 0; ; delayed = true) {
       try {
-        const session = await this.ready(signal, () => encode(op, request2).length, leftMs());
-        const rest = delayed && waitMs > 0 ? restOf(session, op, request2, this.clock.now() - began) : request2;
+        const session = await this.ready(signal, () => encode(op, request).length, leftMs());
+        const rest = delayed && waitMs > 0 ? restOf(session, op, request, this.clock.now() - began) : request;
         return await session.exchange(op, rest, signal, more);
       } catch (error) {
         signal?.throwIfAborted();
@@ -4066,7 +4066,7 @@ var noticePublish = {
   domain: "notice",
   type: 500,
   readOnly: false,
-  subject: (request2) => request2.route,
+  subject: (request) => request.route,
   check: ($text) => void parseRoute(noticeRoutes, $text),
   request: /* @__PURE__ */ codec(writeNoticePublishRequest, readNoticePublishRequest)
 };
@@ -4075,9 +4075,9 @@ var noticeSubscribe = {
   domain: "notice",
   type: 501,
   readOnly: false,
-  subject: (request2) => request2.pattern,
+  subject: (request) => request.pattern,
   check: ($text) => void parseSelector(noticeRoutes, $text),
-  needs: (request2) => request2.noEcho !== void 0 ? Capability.noEcho : 0n,
+  needs: (request) => request.noEcho !== void 0 ? Capability.noEcho : 0n,
   request: /* @__PURE__ */ codec(writeNoticeSubscribeRequest, readNoticeSubscribeRequest),
   reply: /* @__PURE__ */ codec(writeNoticeSubscribeReply, readNoticeSubscribeReply)
 };
@@ -4611,7 +4611,7 @@ var leaseAcquire = {
   domain: "lease",
   type: 400,
   readOnly: false,
-  subject: (request2) => request2.route,
+  subject: (request) => request.route,
   check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseAcquireRequest, readLeaseAcquireRequest),
   reply: /* @__PURE__ */ codec(writeLeaseAcquireReply, readLeaseAcquireReply)
@@ -4624,7 +4624,7 @@ var leaseRenew = {
   priority: true,
   mayOvertake: true,
   delaysDrain: false,
-  subject: (request2) => request2.route,
+  subject: (request) => request.route,
   check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseRenewRequest, readLeaseRenewRequest),
   reply: /* @__PURE__ */ codec(writeLeaseRenewReply, readLeaseRenewReply)
@@ -4635,7 +4635,7 @@ var leaseRelease = {
   type: 402,
   readOnly: false,
   priority: true,
-  subject: (request2) => request2.route,
+  subject: (request) => request.route,
   check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseReleaseRequest, readLeaseReleaseRequest),
   reply: /* @__PURE__ */ codec(writeLeaseReleaseReply, readLeaseReleaseReply)
@@ -4645,7 +4645,7 @@ var leaseQuery = {
   domain: "lease",
   type: 403,
   readOnly: true,
-  subject: (request2) => request2.route,
+  subject: (request) => request.route,
   check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseQueryRequest, readLeaseQueryRequest),
   reply: /* @__PURE__ */ codec(writeLeaseQueryReply, readLeaseQueryReply)
@@ -4655,7 +4655,7 @@ var leaseSubscribe = {
   domain: "lease",
   type: 407,
   readOnly: false,
-  subject: (request2) => request2.selector,
+  subject: (request) => request.selector,
   check: ($text) => void parseSelector(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseSubscribeRequest, readLeaseSubscribeRequest),
   reply: /* @__PURE__ */ codec(writeLeaseSubscribeReply, readLeaseSubscribeReply)
@@ -4665,7 +4665,7 @@ var leaseUnsubscribe = {
   domain: "lease",
   type: 408,
   readOnly: false,
-  subject: (request2) => request2.selector,
+  subject: (request) => request.selector,
   check: ($text) => void parseSelector(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseUnsubscribeRequest, readLeaseUnsubscribeRequest),
   reply: /* @__PURE__ */ codec(writeLeaseUnsubscribeReply, readLeaseUnsubscribeReply)
@@ -4675,7 +4675,7 @@ var leaseList = {
   domain: "lease",
   type: 410,
   readOnly: true,
-  subject: (request2) => request2.selector,
+  subject: (request) => request.selector,
   check: ($text) => void parseSelector(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseListRequest, readLeaseListRequest),
   reply: /* @__PURE__ */ codec(writeLeaseListReply, readLeaseListReply)
@@ -5122,7 +5122,7 @@ function hasParted(session) {
 function ask2(session, terms, waitMs, inLine) {
   const { key: key2, ttlMs, signal } = terms;
   const { route, owner: ownerId } = key2;
-  const request2 = { route, ownerId, ttl: BigInt(ttlMs / 1e3), wait: waitMs / 1e3 };
+  const request = { route, ownerId, ttl: BigInt(ttlMs / 1e3), wait: waitMs / 1e3 };
   const queued = (value) => {
     const kind = grantOf(value)?.kind;
     if (kind !== LeaseGrantKind.queued && kind !== LeaseGrantKind.alreadyQueued) return false;
@@ -5136,7 +5136,7 @@ function ask2(session, terms, waitMs, inLine) {
     void release(session, key2, unwanted.fencingToken).catch(() => {
     });
   };
-  return session.exchange(leaseAcquire, request2, signal, { waitMs, queued, arrived });
+  return session.exchange(leaseAcquire, request, signal, { waitMs, queued, arrived });
 }
 function grantOf(value) {
   try {
@@ -5146,8 +5146,8 @@ function grantOf(value) {
   }
 }
 async function renew(session, { route, owner: ownerId }, fencingToken, ttlMs, signal) {
-  const request2 = { route, ownerId, fencingToken, ttl: BigInt(ttlMs / 1e3) };
-  return (await session.exchange(leaseRenew, request2, signal)).fencingToken;
+  const request = { route, ownerId, fencingToken, ttl: BigInt(ttlMs / 1e3) };
+  return (await session.exchange(leaseRenew, request, signal)).fencingToken;
 }
 async function release(session, key2, fencingToken) {
   const { engine } = session;
@@ -5226,8 +5226,8 @@ async function* leasePages(engine, via, selector, { pageSize, cursor: start, sig
   }
   for (let after = start; ; ) {
     const list = async () => {
-      const request2 = { selector, limit, ...after === void 0 ? {} : { cursor: after } };
-      const { items, next: next2, live } = await via.exchange(leaseList, request2, signal);
+      const request = { selector, limit, ...after === void 0 ? {} : { cursor: after } };
+      const { items, next: next2, live } = await via.exchange(leaseList, request, signal);
       if (next2 !== void 0) checkCursor(after, next2);
       const cursor = next2;
       return { items: items.map(leaseEntry), cursor, revision: safe(live?.revision ?? 0n) };
@@ -6528,14 +6528,14 @@ var NoticeSubscription = class extends EventSubscription {
 };
 
 // ../../generated/typescript/src/core/requests.ts
-function insist(session, op, request2, attempt = 0) {
+function insist(session, op, request, attempt = 0) {
   const { engine } = session;
   const arrived = (reply) => {
     const refusal = decodeRefusal(reply);
     if (refusal === void 0 || !isTransient(refused(op, refusal))) return;
-    engine.later(engine.delay(retryBackoff, attempt), () => insist(session, op, request2, attempt + 1));
+    engine.later(engine.delay(retryBackoff, attempt), () => insist(session, op, request, attempt + 1));
   };
-  session.post({ op, value: op.request.encode(request2), arrived });
+  session.post({ op, value: op.request.encode(request), arrived });
 }
 function whenLate(op, undo) {
   return (reply, late) => {
@@ -6762,12 +6762,12 @@ var Flow = class {
   get ready() {
     return this.size > 0 && (this.#sent[0]?.result !== void 0 || this.#session.over !== void 0);
   }
-  send(request2) {
+  send(request) {
     const { clock: clock2 } = this.#session.engine;
     const sentAt = clock2.now();
     const sent = {
-      request: request2,
-      arrived: this.#session.exchange(this.#op, request2, void 0, withoutTimeout).then(
+      request,
+      arrived: this.#session.exchange(this.#op, request, void 0, withoutTimeout).then(
         (reply) => {
           const window = clock2.now() - sentAt < slowMs ? this.#window + 1 : this.#window >> 1;
           this.#window = Math.min(Math.max(window, windowMin), attachmentWindowMax);
@@ -6807,7 +6807,7 @@ var Flow = class {
       if (clock2.now() >= until3) throw stalled(error);
       if (attempt > 0) await sleep(clock2, engine.delay(retryBackoff, attempt - 1), signal);
       this.#session = await link2.session(signal);
-      for (const { request: request2 } of this.#sent.splice(0)) this.send(request2);
+      for (const { request } of this.#sent.splice(0)) this.send(request);
     }
   }
 };
@@ -7375,7 +7375,6 @@ var queueConfigurePath = "/v1/queues/configure";
 var deadAddPath = "/v1/queues/dead/add";
 var deadDropPath = "/v1/queues/dead/drop";
 var deadRetryPath = "/v1/queues/dead/retry";
-var deadSearchPath = "/v1/queues/dead/search";
 var queueFailuresPath = "/v1/queues/failures";
 var queueFinishedPath = "/v1/queues/finished";
 var queueFlowPath = "/v1/queues/flow";
@@ -7520,7 +7519,9 @@ var Connection = class {
   /** Returns how this broker lets the page in. */
   async access(signal) {
     if (this.#access) return this.#access;
+    const token = this.#tokens.admin;
     const access = await this.get(pageAccessPath, {}, signal);
+    if (token !== this.#tokens.admin) return this.access(signal);
     this.#access = access;
     this.#optional = access.admin_token !== "required";
     this.#lockButton.hidden = access.admin_token === "none";
@@ -7553,7 +7554,7 @@ var Connection = class {
     const access = await this.access(signal);
     if (access.admin_token === "none") return operates(access) ? "open" : "none";
     if (this.#tokens.admin === "") return "locked";
-    return access.role === void 0 || operates(access) ? "open" : "role";
+    return operates(access) ? "open" : "role";
   }
   /** Whether every request would be refused. */
   get needsAdminToken() {
@@ -8802,7 +8803,7 @@ var ClientView = class extends View {
       State: `${session.state}, ${duration(session.age_seconds)} old`,
       SDK: sdkOf(session),
       Identity: session.identity || "anonymous",
-      Family: tenantText(this.#family),
+      Tenant: tenantText(this.#family),
       Address: session.address,
       Listener: `${session.listener} (${session.transport})`,
       Holds: holdsOf(session)
@@ -9250,7 +9251,7 @@ var FailureSection = class {
       if (job === this.#job) this.#draw(answer.failures);
     } catch (error) {
       signal.throwIfAborted();
-      if (job !== this.#job || error instanceof AdminError && error.code === "path.unknown") return;
+      if (job !== this.#job) return;
       this.#drawn = "";
       this.element.hidden = false;
       this.element.replaceChildren(element("p", { class: "note" }, `Its failures cannot be shown: ${explain(error)}.`));
@@ -9472,10 +9473,6 @@ var resume = {
   done: "Resumed %",
   effect: "Its jobs are delivered again, also if a worker has asked for the pause."
 };
-function request(change, query) {
-  const plain = (change === pause2 || change === resume) && !query.group && !query.duration_ms;
-  return plain ? [queueConfigurePath, { paused: String(change === pause2) }] : [change.path, query];
-}
 function report(change, subject, answer) {
   const { count: changed2, freed = 0 } = answer;
   if (change.uncounted) return `${phrase(change.done, subject)}.`;
@@ -9514,10 +9511,8 @@ var FlowActions = class {
     this.#changed = changed2;
   }
   async load(query, signal, timeline = false) {
-    const flow2 = await this.#connection.get(queueFlowPath, { ...query, values: timeline ? "true" : "" }, signal).catch((error) => {
-      const older = error instanceof AdminError && error.code === "path.unknown";
-      throw older ? new Error("the cluster's leader runs a release without flows") : error;
-    });
+    const values = timeline ? "true" : "";
+    const flow2 = await this.#connection.get(queueFlowPath, { ...query, values }, signal);
     const chosen = flow2.jobs.find(({ id }) => BigInt(id) === BigInt(query.id));
     if (chosen === void 0) throw new Error("the answer lacks the job");
     return { family: query.family, flow: flow2, chosen, step: query.step, timeline };
@@ -9730,33 +9725,29 @@ var JobSearch = class {
   invalidate() {
     this.#outdated = true;
   }
-  /**
-   * Brings the matches up to date. Dead is the queue's present number of dead letters. It returns false if the cluster's
-   * leader runs a release that cannot search these jobs.
-   */
+  /** Brings the matches up to date. Dead is the queue's present number of dead letters. */
   async update(query, signal, dead = 0) {
     this.#rows ||= query.state === "dead" ? firstDeadRows : firstRows2;
     const began = performance.now();
     const extending = this.#wantsMore(this.#pages);
     const again = this.#outdated || this.#pages.length === 0 || !extending && this.#due(query, dead);
-    if (!again && !extending) return true;
+    if (!again && !extending) return;
     this.#outdated = false;
     const pages = again ? [] : [...this.#pages];
     try {
       do {
         const limit = query.text ? "" : String(this.#rows - found(pages));
-        pages.push(await this.#page({ ...query, max_bytes: "", limit }, pages.at(-1)?.next ?? "", signal));
+        const page = { ...query, max_bytes: "", limit, cursor: pages.at(-1)?.next ?? "" };
+        pages.push(await this.#connection.get(queueSearchPath, page, signal));
       } while (this.#wantsMore(pages));
     } catch (error) {
       this.#outdated ||= again;
-      if (isUnknownPath(error)) return false;
       throw error;
     }
     signal.throwIfAborted();
     this.#pages = pages;
     this.#endedAt = performance.now();
     this.#tookMs = (again ? 0 : this.#tookMs) + this.#endedAt - began;
-    return true;
   }
   /** Returns some of the matches as the rows of a view, and says how far the search has looked. */
   loaded(query, items = this.matches) {
@@ -9789,26 +9780,9 @@ var JobSearch = class {
     const mayDiffer = query.state !== "dead" || dead !== this.#pages[0]?.total || age > freshMs;
     return mayDiffer && age > restFactor2 * this.#tookMs;
   }
-  /** A leader with an older release can still search dead letters. */
-  async #page(query, cursor, signal) {
-    try {
-      return await this.#connection.get(queueSearchPath, { ...query, cursor }, signal);
-    } catch (error) {
-      if (!isUnknownPath(error) || query.state !== "dead") throw error;
-      const older = { ...query, state: "", after: cursor || (query.after ?? "") };
-      return { ...await this.#connection.get(deadSearchPath, older, signal), finished: [] };
-    }
-  }
 };
-function unsearched(query, all) {
-  if (!searches(query)) return all;
-  return { ...all, summary: `${all.summary}. None were searched: the cluster's leader runs an older release.` };
-}
 function searches(query) {
   return Boolean(query.text) || query.state === "dead";
-}
-function isUnknownPath(error) {
-  return error instanceof AdminError && error.code === "path.unknown";
 }
 function sum2(pages, of) {
   return pages.reduce((total, page) => total + of(page), 0);
@@ -9924,8 +9898,8 @@ var FinishedView = class extends ContentView {
   }
   async load(listing, signal) {
     const [search, query] = [this.#search, { ...listing, state: "finished", text: this.get("search") }];
-    const searched = await search.update(query, signal);
-    return searched ? search.loaded(query) : unsearched(query, await super.load(listing, signal));
+    await search.update(query, signal);
+    return search.loaded(query);
   }
   wantMore() {
     super.wantMore();
@@ -10732,9 +10706,9 @@ function waitLines(waits, linkTo) {
 }
 
 // src/views/jobs.ts
-function activity({ state, awaited_step, waits, progress, last_error }) {
+function activity({ state, awaited_step, waits = [], progress, last_error }) {
   const step = state === "blocked" ? awaited_step : void 0;
-  const waiting = waitsCell(waits ?? (step ? [{ cause: "step" }] : []), step);
+  const waiting = waitsCell(waits, step);
   return [waiting || printable2(progress ?? ""), step || progress && !waiting ? "" : printable2(last_error)];
 }
 var jobs = (selection) => ({
@@ -10874,8 +10848,7 @@ var JobsView = class extends ContentView {
   async load(listing, signal) {
     const search = this.#search;
     const query = { ...listing, state: listing.state || "unfinished", text: this.get("search") };
-    const searched = await search.update(query, signal, this.#queue?.dead);
-    if (!searched) return unsearched(query, await super.load(listing, signal));
+    await search.update(query, signal, this.#queue?.dead);
     if (query.state !== "dead") return search.loaded(query);
     const [{ matches: matches2 }, cause] = [search, this.get("error")];
     const items = matches2.filter((job) => cause === "" || causeOf(job) === cause);
@@ -10920,10 +10893,7 @@ var JobsView = class extends ContentView {
     const [held, stopped, largest] = await Promise.all([
       list(queueGroupsPath, groupsShown, blocked),
       list(queueStoppedGroupsPath, stoppedShown, paused_groups || dead_held_groups),
-      list(queueLargestGroupsPath, largestShown, ready || delayed || blocked).catch((error) => {
-        if (error instanceof AdminError && error.code === "path.unknown") return none;
-        throw error;
-      })
+      list(queueLargestGroupsPath, largestShown, ready || delayed || blocked)
     ]);
     const linkTo = (id) => this.#linkTo(id, family);
     this.#control.showLargest(largest, policy?.group_max_waiting || void 0);
@@ -11088,9 +11058,8 @@ var JobsView = class extends ContentView {
       const question = { title: `${verb}?`, text, verb, destroys, field };
       if (!await confirm2(question)) return;
       const duration_ms = time.value.trim() && parseDuration("Duration", time.value.trim());
-      const [path, parameters] = request(change, { ...query, duration_ms });
       const { ids } = query;
-      const changed2 = change === retryMany && ids !== void 0 && ids !== "all" ? await this.#retryUnlessSuperseded({ ids, family, route }) : await this.connection.change(path, { ...parameters, family, route });
+      const changed2 = change === retryMany && ids !== void 0 && ids !== "all" ? await this.#retryUnlessSuperseded({ ids, family, route }) : await this.connection.change(change.path, { ...query, duration_ms, family, route });
       if (!change.uncounted && changed2.count > 0) this.#made = { change, route, ids };
       const waits = change === runNow ? await this.#stillWaits({ family, route, id: ids ?? "" }, signal) : "";
       const needsReading = waits !== "" || remarks(changed2).length > 0;
@@ -11794,8 +11763,7 @@ var OverviewView = class extends View {
   #showStatus({ program, version, uptime_seconds, sessions, queue: queue2, leases }) {
     setText(find2(".build", this.panel), `${program} ${version}, up for ${duration(uptime_seconds)}`);
     this.figure("Requests/s", count(Math.round(this.#traffic.requestsPerSecond)));
-    const quic = sessions.quic ?? 0;
-    this.figure("Clients", count(sessions.tcp + sessions.websocket + quic));
+    this.figure("Clients", count(sessions.tcp + sessions.websocket + sessions.quic));
     this.figure("Jobs ready", count(queue2.ready));
     this.figure("Jobs running", count(queue2.reserved));
     this.figure("Jobs suspended", count(countSuspended(queue2.suspended)));

@@ -234,12 +234,12 @@ test('an operator sees why jobs wait, pauses the queue and edits its limits', as
   await change(page, 'Resume', 'Resume the queue?');
   await eventually(why, /^concurrency /);
   const made = [
-    'concurrency=1&keep_finished_ms=86313600000',
-    'concurrency=1&keep_finished_ms=7200000',
-    'paused=true',
-    'paused=false',
+    'configure?concurrency=1&keep_finished_ms=86313600000&',
+    'configure?concurrency=1&keep_finished_ms=7200000&',
+    'pause?',
+    'resume?',
   ];
-  const urls = made.map((query) => `/v1/queues/configure?${query}&family=1&route=${mail}`);
+  const urls = made.map((request) => `/v1/queues/${request}family=1&route=${mail}`);
   assert.deepEqual(world.changes.splice(0), urls);
 });
 

@@ -6,24 +6,25 @@ import { Commit } from 'sdk/commit.js';
 import { queue } from 'sdk/queue.js';
 import { eventually, expectAccessibleTwice, figure, launch, rows, text } from './harness.js';
 import { change, mail, press, startOpen, unlock } from './operator.js';
+import { suspend } from './worker.js';
 
 const browser = await launch();
 after(() => browser.close());
 
 const packing = 'queue://acme/jobs/packing';
 const taking = { reservationMs: 3_600_000, waitMs: 60_000 };
-const suspended = { code: 'job.suspended' };
 const follow = (page: Page, name: string | RegExp) => page.getByRole('link', { name }).press('Enter');
 
 test('a dead letter leads to the one child of 1,000 that broke its flow, and a retry resumes it', async (t) => {
   const world = await startOpen(t);
-  const jobs = queue(await world.client());
+  const client = await world.client();
+  const jobs = queue(client);
   await jobs.send(mail, 'order');
-  const [order] = await jobs.receive(mail, taking);
-  assert.ok(order);
   const parcels = Array.from({ length: 1000 }, (_, i) => ({ body: '', priority: Number(i === 700) }));
-  await jobs.sendMany(packing, parcels, { parent: order.asParent('<b>pack') });
-  await assert.rejects(order.wait('<b>pack'), suspended);
+  await suspend(client, mail, async (flow) => {
+    await flow.send('<b>pack', (parent) => jobs.sendMany(packing, parcels, { parent }));
+    await flow.wait('<b>pack');
+  });
   await (await jobs.receive(packing, taking))[0]?.reject('<i>no box\u202e');
 
   const page = await world.open(browser, `#/jobs?route=${mail}&state=dead`);
@@ -49,11 +50,11 @@ test('a dead letter leads to the one child of 1,000 that broke its flow, and a r
 
 test('a suspended job says what it waits for, and takes one signal', async (t) => {
   const world = await startOpen(t);
-  const jobs = queue(await world.client());
+  const client = await world.client();
+  const jobs = queue(client);
   await jobs.send(mail, 'order');
   const step = 'ok?&id=2#\n';
-  const wait = async () => (await jobs.receive(mail, taking))[0]?.wait(step);
-  await assert.rejects(wait(), suspended);
+  await suspend(client, mail, (flow) => flow.wait(step));
   const page = await world.open(browser, `#/jobs?route=${mail}`);
   await eventually(text(page, '.holds-up'), /^1 suspended Waiting in their flows: 1 for a signal/);
   await unlock(page);
@@ -61,7 +62,12 @@ test('a suspended job says what it waits for, and takes one signal', async (t) =
   await press(page, 'Send signal');
   await page.getByRole('textbox', { name: 'Value' }).fill('"já"');
   await press(page, 'Signal job 1');
-  assert.equal(new TextDecoder().decode(await wait()), '"já"');
+  let signal: unknown;
+  await suspend(client, mail, async (flow) => {
+    signal = await flow.wait(step);
+    await flow.sleep('rest', 3_600_000);
+  });
+  assert.deepEqual(signal, { name: step, value: 'já' });
   await follow(page, /has a value/);
   await eventually(text(page, '#flow pre'), '"já"');
 

@@ -4,9 +4,10 @@ import { after, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { Client } from 'sdk/browser.js';
 import { QueueOutcome, queueFailStep, queueSettle, queueTake } from 'sdk/gen/queue.js';
-import { queue } from 'sdk/queue.js';
+import { type Flow, type QueueMessage, queue } from 'sdk/queue.js';
 import { eventually, expectAccessibleTwice, launch, rows, text } from './harness.js';
 import { change, mail, press, startOpen, unlock } from './operator.js';
+import { suspend } from './worker.js';
 
 const browser = await launch();
 after(() => browser.close());
@@ -19,6 +20,7 @@ const follow = (page: Page, name: string | RegExp) => page.getByRole('link', { n
 const search = (page: Page, view: string, wanted: string) => page.locator(`#${view} [name=search]`).fill(wanted);
 
 const markup = '<img src=x onerror=alert(1)>';
+const storedMarkup = JSON.stringify(markup);
 
 /** Fails the next job with causes and a trace, and has it wait for a time. */
 async function failNext(client: Client, route: string, reason: string, delayMs: number): Promise<void> {
@@ -29,6 +31,12 @@ async function failNext(client: Client, route: string, reason: string, delayMs: 
   const [causes, trace] = [`<b>refused\ndb:5432`, `at charge (pay.js:12)\n  at ${markup}\u202e`];
   const failure = { outcome: QueueOutcome.retry, delay: BigInt(delayMs), reason, causes, trace };
   await client.engine.exchange(queueSettle, { route, settlements: [{ messageId, token, sentAt, ...failure }] });
+}
+
+/** Sends two children in the step pay, and waits for them. */
+async function payTwice(client: Client, flow: Flow): Promise<void> {
+  await flow.send('pay', (parent) => queue(client).sendMany(payments, [{ body: 'a' }, { body: 'b' }], { parent }));
+  await flow.wait('pay');
 }
 
 const markupElements = (page: Page) =>
@@ -57,21 +65,6 @@ test('a search finds a job beyond the first page, and a finished one by its key'
   await expectAccessibleTwice(page);
 });
 
-test('a leader without the search still lists jobs, and searches dead letters', async (t) => {
-  const world = await startOpen(t);
-  const jobs = queue(await world.client());
-  await jobs.sendMany(mail, [{ body: 'a' }, { body: 'b' }]);
-  for (const job of await jobs.receive(mail, { ...taking, count: 2 })) await job.reject('no');
-  const page = await world.open(browser, `#/jobs?route=${mail}&search=b`);
-  const unknown = { status: 404, json: { error: { code: 'path.unknown', message: 'unknown' } } };
-  await page.route('**/v1/queues/search?*', (route) => route.fulfill(unknown));
-  await unlock(page);
-  await eventually(text(page, '#jobs .foot span'), /^2 shown\. None were searched/);
-  await press(page, /^Dead/);
-  await eventually(text(page, '#jobs .foot span'), '1 shown. Searched 2 of 2 dead letters.');
-  await page.unrouteAll({ behavior: 'wait' });
-});
-
 test('order 5217 is found among 300 suspended flows, and its failing child is repaired', async (t) => {
   const world = await startOpen(t);
   const client = await world.client({ serviceName: '<i>billing' });
@@ -80,14 +73,12 @@ test('order 5217 is found among 300 suspended flows, and its failing child is re
     orders,
     Array.from({ length: 300 }, (_, i) => ({ body: `{"order":${5000 + i}}` })),
   );
-  for (let suspended = 0; suspended < 300; ) {
-    for (const order of await jobs.receive(orders, { ...taking, count: 100 })) {
-      const delayMs = order.id === 218n ? 0 : hourMs;
-      await jobs.send(payments, 'charge', { parent: order.asParent('pay'), delayMs });
-      await assert.rejects(order.wait('pay'), { code: 'job.suspended' });
-      suspended++;
-    }
-  }
+  const charge = async (flow: Flow, order: QueueMessage): Promise<void> => {
+    const delayMs = order.id === 218n ? 0 : hourMs;
+    await flow.send('pay', (parent) => jobs.send(payments, 'charge', { parent, delayMs }));
+    await flow.wait('pay');
+  };
+  await suspend(client, orders, charge, 300);
   for (const delayMs of [0, 0, 0, 0, 0, hourMs]) await failNext(client, payments, '<i>charge failed', delayMs);
 
   const page = await world.open(browser, `#/jobs?route=${payments}&after=516`);
@@ -127,12 +118,12 @@ test('a timeline has each step with its value, each failed attempt and each chil
   const client = await world.client();
   const jobs = queue(client);
   await jobs.send(orders, 'order');
-  await jobs.setStep(orders, 1n, '<i>reserve', markup);
+  await jobs.setStep(orders, 1n, '<i>reserve', storedMarkup);
   await failNext(client, orders, '<i>no carrier', 0);
-  const [order] = await jobs.receive(orders, taking);
-  assert.ok(order);
-  await jobs.sendMany(payments, [{ body: 'a' }, { body: 'b' }], { parent: order.asParent('pay') });
-  await assert.rejects(order.wait('pay'), { code: 'job.suspended' });
+  await suspend(client, orders, async (flow) => {
+    await flow.step('<i>reserve', () => markup);
+    await payTwice(client, flow);
+  });
   await (await jobs.receive(payments, taking))[0]?.complete();
 
   const page = await world.open(browser, `#/jobs?route=${orders}`);
@@ -141,11 +132,11 @@ test('a timeline has each step with its value, each failed attempt and each chil
   const timeline = text(page, '.timeline');
   await eventually(
     timeline,
-    /Sent.*<i>reserve\s+<img src=x.*Failure in attempt 1\s+<i>no carrier\s+caused by <b>refused/s,
+    /Sent.*<i>reserve\s+"<img src=x.*Failure in attempt 1\s+<i>no carrier\s+caused by <b>refused/s,
   );
   await eventually(timeline, /reserve.*pay\s+1 of 2 done\s+completed job 2 in.*ready job 3 in/s);
   await follow(page, '<i>reserve');
-  await eventually(text(page, '#flow .viewer pre'), markup);
+  await eventually(text(page, '#flow .viewer pre'), storedMarkup);
   assert.equal(await markupElements(page), 0);
   await expectAccessibleTwice(page);
   await press(page, 'Picture');
@@ -190,13 +181,16 @@ test('a finished flow is found by its body, shows what it did, and runs again', 
   await jobs.configure(payments, { keepFinishedMs: hourMs });
   const next = async (route: string) => (await jobs.receive(route, taking))[0] ?? assert.fail('no job');
   await jobs.send(orders, '<i>order 5217');
-  await jobs.setStep(orders, 1n, 'reserve', markup);
+  await jobs.setStep(orders, 1n, 'reserve', storedMarkup);
   await failNext(client, orders, '<i>no carrier', 0);
-  const order = await next(orders);
-  await jobs.sendMany(payments, [{ body: 'a' }, { body: 'b' }], { parent: order.asParent('pay') });
-  await assert.rejects(order.wait('pay'), { code: 'job.suspended' });
+  const order = async (flow: Flow): Promise<void> => {
+    await flow.step('reserve', () => markup);
+    await payTwice(client, flow);
+    await flow.wait('approval');
+  };
+  await suspend(client, orders, order);
   for (const _ of 'ab') await (await next(payments)).complete();
-  await assert.rejects((await next(orders)).wait('approval'), { code: 'job.suspended' });
+  await suspend(client, orders, order);
   await jobs.setStep(orders, 1n, 'approval', '"yes"');
   await (await next(orders)).complete();
 
@@ -206,7 +200,7 @@ test('a finished flow is found by its body, shows what it did, and runs again', 
   await eventually(text(page, '#finished .viewer pre'), '<i>order 5217');
   await follow(page, 'Show the timeline');
   const timeline = text(page, '.timeline');
-  await eventually(timeline, /Sent.*reserve\s+<img src=x.*Failure in attempt 1\s+<i>no carrier.*Completed/s);
+  await eventually(timeline, /Sent.*reserve\s+"<img src=x.*Failure in attempt 1\s+<i>no carrier.*Completed/s);
   await eventually(timeline, /pay took.*2 of 2 done\s+completed job 2 in.*completed job 3 in.*approval.*"yes"/s);
   await eventually(text(page, '#flow details[open]'), /<b>refused.*at <img src=x/s);
   assert.equal(await markupElements(page), 0);

@@ -1,5 +1,4 @@
 // What an operator can do to a queue and its jobs, in the words of the question and of the report.
-import type { Query } from '../connection.js';
 import { count, counted, moment } from '../format.js';
 import * as admin from '../gen/admin.js';
 import { supersededMeans } from './states.js';
@@ -103,12 +102,6 @@ export const resume: Change = {
   done: 'Resumed %',
   effect: 'Its jobs are delivered again, also if a worker has asked for the pause.',
 };
-
-/** Returns the request for a change. A plain pause is a setting, which a leader of an older release knows too. */
-export function request(change: Change, query: Query): [path: string, query: Query] {
-  const plain = (change === pause || change === resume) && !query.group && !query.duration_ms;
-  return plain ? [admin.queueConfigurePath, { paused: String(change === pause) }] : [change.path, query];
-}
 
 /** Returns the message about a change that was made. */
 export function report(change: Change, subject: string, answer: admin.Answers['changed']): string {

@@ -75,7 +75,7 @@ export class ClientView extends View {
       State: `${session.state}, ${duration(session.age_seconds)} old`,
       SDK: sdkOf(session),
       Identity: session.identity || 'anonymous',
-      Family: tenantText(this.#family),
+      Tenant: tenantText(this.#family),
       Address: session.address,
       Listener: `${session.listener} (${session.transport})`,
       Holds: holdsOf(session),

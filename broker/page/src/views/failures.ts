@@ -1,6 +1,6 @@
 // A job's failed attempts, each with its worker, causes and stack trace.
 import { printableLines } from '../bytes.js';
-import { AdminError, type Connection } from '../connection.js';
+import type { Connection } from '../connection.js';
 import { element } from '../dom.js';
 import { explain, moment, printable } from '../format.js';
 import { type Answers, queueFailuresPath } from '../gen/admin.js';
@@ -75,7 +75,7 @@ export class FailureSection {
       if (job === this.#job) this.#draw(answer.failures);
     } catch (error) {
       signal.throwIfAborted();
-      if (job !== this.#job || (error instanceof AdminError && error.code === 'path.unknown')) return; // an older leader
+      if (job !== this.#job) return;
       this.#drawn = '';
       this.element.hidden = false;
       this.element.replaceChildren(element('p', { class: 'note' }, `Its failures cannot be shown: ${explain(error)}.`));

@@ -12,7 +12,7 @@ import { link } from '../view.js';
 import { FailureSection, hasFailed } from './failures.js';
 import { historyNeeds } from './flow_parts.js';
 import { FlowSection } from './flow_section.js';
-import { JobSearch, unsearched } from './search.js';
+import { JobSearch } from './search.js';
 import { stateBadge } from './states.js';
 
 type Job = Answers['queue_job'];
@@ -132,8 +132,8 @@ export class FinishedView extends ContentView<Job> {
 
   protected override async load(listing: Query, signal: AbortSignal): Promise<Loaded<Job>> {
     const [search, query] = [this.#search, { ...listing, state: 'finished', text: this.get('search') }];
-    const searched = await search.update(query, signal);
-    return searched ? search.loaded(query) : unsearched(query, await super.load(listing, signal));
+    await search.update(query, signal);
+    return search.loaded(query);
   }
 
   protected override wantMore(): void {

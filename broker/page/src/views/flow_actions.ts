@@ -1,6 +1,6 @@
 // What an operator asks about a flow, and does to it.
 import { confirm, type Question } from '../confirm.js';
-import { AdminError, type Connection } from '../connection.js';
+import type { Connection } from '../connection.js';
 import { button, element, toast } from '../dom.js';
 import { counted, explain, printable } from '../format.js';
 import * as admin from '../gen/admin.js';
@@ -24,12 +24,8 @@ export class FlowActions {
     signal: AbortSignal,
     timeline = false,
   ): Promise<Shown> {
-    const flow = await this.#connection
-      .get<admin.Answers['flow']>(admin.queueFlowPath, { ...query, values: timeline ? 'true' : '' }, signal)
-      .catch((error) => {
-        const older = error instanceof AdminError && error.code === 'path.unknown';
-        throw older ? new Error("the cluster's leader runs a release without flows") : error;
-      });
+    const values = timeline ? 'true' : '';
+    const flow = await this.#connection.get<admin.Answers['flow']>(admin.queueFlowPath, { ...query, values }, signal);
     const chosen = flow.jobs.find(({ id }) => BigInt(id) === BigInt(query.id));
     if (chosen === undefined) throw new Error('the answer lacks the job');
     return { family: query.family, flow, chosen, step: query.step, timeline };

@@ -20,7 +20,7 @@ import { byId, finishedDetail, optionFacts, outcome } from './finished.js';
 import { FlowSection } from './flow_section.js';
 import { editPolicy, parseDuration } from './policy.js';
 import { type Flow, flow, oldest } from './queues.js';
-import { JobSearch, unsearched } from './search.js';
+import { JobSearch } from './search.js';
 import { isFailing, jobBadge, supersededMeans } from './states.js';
 import { waitLines, waitsCell, waitsText } from './waits.js';
 
@@ -29,9 +29,9 @@ type Changed = admin.Answers['changed'];
 type Queue = admin.Answers['queue'];
 
 /** Returns what a job waits for or is doing, and the error of its last attempt unless it is past that. */
-function activity({ state, awaited_step, waits, progress, last_error }: Job): [doing: string, error: string] {
+function activity({ state, awaited_step, waits = [], progress, last_error }: Job): [doing: string, error: string] {
   const step = state === 'blocked' ? awaited_step : undefined;
-  const waiting = waitsCell(waits ?? (step ? [{ cause: 'step' }] : []), step);
+  const waiting = waitsCell(waits, step);
   return [waiting || printable(progress ?? ''), step || (progress && !waiting) ? '' : printable(last_error)];
 }
 
@@ -180,8 +180,7 @@ export class JobsView extends ContentView<Job> {
   protected override async load(listing: Query, signal: AbortSignal): Promise<Loaded<Job>> {
     const search = this.#search;
     const query = { ...listing, state: listing.state || 'unfinished', text: this.get('search') };
-    const searched = await search.update(query, signal, this.#queue?.dead);
-    if (!searched) return unsearched(query, await super.load(listing, signal));
+    await search.update(query, signal, this.#queue?.dead);
     if (query.state !== 'dead') return search.loaded(query);
     const [{ matches }, cause] = [search, this.get('error')];
     const items = matches.filter((job) => cause === '' || causeOf(job) === cause);
@@ -236,10 +235,7 @@ export class JobsView extends ContentView<Job> {
     const [held, stopped, largest] = await Promise.all([
       list<'held_groups'>(admin.queueGroupsPath, groupsShown, blocked),
       list<'stopped_groups'>(admin.queueStoppedGroupsPath, stoppedShown, paused_groups || dead_held_groups),
-      list<'largest_groups'>(admin.queueLargestGroupsPath, largestShown, ready || delayed || blocked).catch((error) => {
-        if (error instanceof AdminError && error.code === 'path.unknown') return none; // the leader runs an older release
-        throw error;
-      }),
+      list<'largest_groups'>(admin.queueLargestGroupsPath, largestShown, ready || delayed || blocked),
     ]);
     const linkTo = (id: string): string => this.#linkTo(id, family);
     this.#control.showLargest(largest, policy?.group_max_waiting || undefined);
@@ -420,12 +416,11 @@ export class JobsView extends ContentView<Job> {
       const question: Question = { title: `${verb}?`, text, verb, destroys, field };
       if (!(await confirm(question))) return;
       const duration_ms = time.value.trim() && parseDuration('Duration', time.value.trim());
-      const [path, parameters] = changes.request(change, { ...query, duration_ms });
       const { ids } = query;
       const changed =
         change === changes.retryMany && ids !== undefined && ids !== 'all'
           ? await this.#retryUnlessSuperseded({ ids, family, route })
-          : await this.connection.change(path, { ...parameters, family, route });
+          : await this.connection.change(change.path, { ...query, duration_ms, family, route });
       if (!change.uncounted && changed.count > 0) this.#made = { change, route, ids };
       const waits = change === changes.runNow ? await this.#stillWaits({ family, route, id: ids ?? '' }, signal) : '';
       const needsReading = waits !== '' || changes.remarks(changed).length > 0;

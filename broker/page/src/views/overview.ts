@@ -129,8 +129,7 @@ export class OverviewView extends View {
   #showStatus({ program, version, uptime_seconds, sessions, queue, leases }: Answers['status']): void {
     setText(find('.build', this.panel), `${program} ${version}, up for ${duration(uptime_seconds)}`);
     this.figure('Requests/s', count(Math.round(this.#traffic.requestsPerSecond)));
-    const quic = sessions.quic ?? 0; // a leader of an older release does not report it
-    this.figure('Clients', count(sessions.tcp + sessions.websocket + quic));
+    this.figure('Clients', count(sessions.tcp + sessions.websocket + sessions.quic));
     this.figure('Jobs ready', count(queue.ready));
     this.figure('Jobs running', count(queue.reserved));
     this.figure('Jobs suspended', count(countSuspended(queue.suspended)));

@@ -1,8 +1,8 @@
 // The list of a queue's jobs, or a search through them. The broker examines one page for each request.
-import { AdminError, type Connection, type Query, rowsMax } from '../connection.js';
+import { type Connection, type Query, rowsMax } from '../connection.js';
 import type { Loaded } from '../content.js';
 import { count, counted } from '../format.js';
-import { type Answers, deadSearchPath, queueSearchPath } from '../gen/admin.js';
+import { type Answers, queueSearchPath } from '../gen/admin.js';
 
 type Page = Answers['queue_search'];
 
@@ -51,33 +51,29 @@ export class JobSearch<T> {
     this.#outdated = true;
   }
 
-  /**
-   * Brings the matches up to date. Dead is the queue's present number of dead letters. It returns false if the cluster's
-   * leader runs a release that cannot search these jobs.
-   */
-  async update(query: Query, signal: AbortSignal, dead = 0): Promise<boolean> {
+  /** Brings the matches up to date. Dead is the queue's present number of dead letters. */
+  async update(query: Query, signal: AbortSignal, dead = 0): Promise<void> {
     this.#rows ||= query.state === 'dead' ? firstDeadRows : firstRows;
     const began = performance.now();
     const extending = this.#wantsMore(this.#pages);
     const again = this.#outdated || this.#pages.length === 0 || (!extending && this.#due(query, dead));
-    if (!again && !extending) return true;
+    if (!again && !extending) return;
     this.#outdated = false;
     const pages = again ? [] : [...this.#pages];
     try {
       do {
         const limit = query.text ? '' : String(this.#rows - found(pages));
-        pages.push(await this.#page({ ...query, max_bytes: '', limit }, pages.at(-1)?.next ?? '', signal));
+        const page = { ...query, max_bytes: '', limit, cursor: pages.at(-1)?.next ?? '' };
+        pages.push(await this.#connection.get<Page>(queueSearchPath, page, signal));
       } while (this.#wantsMore(pages));
     } catch (error) {
       this.#outdated ||= again;
-      if (isUnknownPath(error)) return false;
       throw error;
     }
     signal.throwIfAborted();
     this.#pages = pages;
     this.#endedAt = performance.now();
     this.#tookMs = (again ? 0 : this.#tookMs) + this.#endedAt - began;
-    return true;
   }
 
   /** Returns some of the matches as the rows of a view, and says how far the search has looked. */
@@ -113,31 +109,10 @@ export class JobSearch<T> {
     const mayDiffer = query.state !== 'dead' || dead !== this.#pages[0]?.total || age > freshMs;
     return mayDiffer && age > restFactor * this.#tookMs;
   }
-
-  /** A leader with an older release can still search dead letters. */
-  async #page(query: Query, cursor: string, signal: AbortSignal): Promise<Page> {
-    try {
-      return await this.#connection.get<Page>(queueSearchPath, { ...query, cursor }, signal);
-    } catch (error) {
-      if (!isUnknownPath(error) || query.state !== 'dead') throw error;
-      const older = { ...query, state: '', after: cursor || (query.after ?? '') };
-      return { ...(await this.#connection.get<Answers['dead_search']>(deadSearchPath, older, signal)), finished: [] };
-    }
-  }
-}
-
-/** Marks a plain listing that stands in for a search. */
-export function unsearched<T>(query: Query, all: Loaded<T>): Loaded<T> {
-  if (!searches(query)) return all;
-  return { ...all, summary: `${all.summary}. None were searched: the cluster's leader runs an older release.` };
 }
 
 function searches(query: Query): boolean {
   return Boolean(query.text) || query.state === 'dead';
-}
-
-function isUnknownPath(error: unknown): boolean {
-  return error instanceof AdminError && error.code === 'path.unknown';
 }
 
 function sum(pages: readonly Page[], of: (page: Page) => number): number {

@@ -1,0 +1,27 @@
+// A worker that runs flows, and stops before their jobs are ready again.
+import assert from 'node:assert/strict';
+import type { Client } from 'sdk/browser.js';
+import { type Flow, type QueueMessage, queue } from 'sdk/queue.js';
+
+/** Runs the flows of the next jobs, one after the other, and expects each to suspend its job. */
+export async function suspend(
+  client: Client,
+  route: string,
+  body: (flow: Flow, job: QueueMessage) => Promise<unknown>,
+  count = 1,
+): Promise<void> {
+  const runs: Promise<unknown>[] = [];
+  let allStarted = (): void => {};
+  const started = new Promise<void>((resolve) => {
+    allStarted = resolve;
+  });
+  const handle = async (job: QueueMessage): Promise<void> => {
+    const run = job.flow((flow) => body(flow, job));
+    if (runs.push(run) === count) allStarted();
+    await run;
+  };
+  const worker = await queue(client).consume(route, handle, { concurrency: 1 });
+  await started;
+  for (const run of runs) await assert.rejects(run, { code: 'job.suspended' });
+  await worker.drain();
+}
