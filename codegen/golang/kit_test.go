@@ -77,7 +77,6 @@ func TestOnlyOwnHandlersAreGuardedAndGetACopyOfTheRequest(t *testing.T) {
 	}
 }
 
-// A name that compiled with release 0.3.0 must keep its method.
 func TestHandlerMethodsAvoidOnlyThoseThatTheBrokerCalls(t *testing.T) {
 	d := &descriptor.Domain{Handler: "broker/own"}
 	for name, want := range map[string]string{

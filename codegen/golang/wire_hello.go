@@ -16,11 +16,13 @@ func (g printer) helloCapabilities(r *descriptor.Record) {
 		return
 	}
 	upper, field := g.upperHalf(r)
-	all := jen.Id("m").Dot("Capabilities").Op("&").Qual("math", "MaxUint32")
-	set := []jen.Code{jen.Id("m").Dot("Capabilities").Op("=").Id("all").Op("&").Qual("math", "MaxUint32")}
-	if field != nil {
-		all.Op("|").Id("Capabilities").Call(upper).Op("<<").Lit(32)
-		set = append(set, upper.Clone().Op("=").Add(g.goType(field, false)).Call(jen.Id("all").Op(">>").Lit(32)))
+	if field == nil {
+		return // it is no hello
+	}
+	all := jen.Id("m").Dot("Capabilities").Op("&").Qual("math", "MaxUint32").Op("|").Id("Capabilities").Call(upper).Op("<<").Lit(32)
+	set := []jen.Code{
+		jen.Id("m").Dot("Capabilities").Op("=").Id("all").Op("&").Qual("math", "MaxUint32"),
+		upper.Clone().Op("=").Add(g.goType(field, false)).Call(jen.Id("all").Op(">>").Lit(32)),
 	}
 	for _, typ := range []string{g.typeName(r), g.typeName(r) + "View"} {
 		g.f.Add(doc("AllCapabilities returns the 64 bits of the hello."))
@@ -32,7 +34,7 @@ func (g printer) helloCapabilities(r *descriptor.Record) {
 	g.f.Line()
 }
 
-// upperHalf returns the field with the bits 32 to 63, and its expression in the hello m. The specs of releases lack it.
+// upperHalf returns the field with the bits 32 to 63, and its expression in the hello m. Other messages have none.
 func (g printer) upperHalf(hello *descriptor.Record) (*jen.Statement, *descriptor.Field) {
 	for _, f := range hello.Fields {
 		if f.Name == upperCapabilities {

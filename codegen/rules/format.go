@@ -11,15 +11,9 @@ import (
 // Format is the newest format of the specification language. The first rule that is added after a release raises it.
 const Format = 3
 
-// introducedIn is the format of each rule that format 1 lacks.
-var introducedIn = map[string]int{
-	"BOUND_SHARE": 2,
-	"SPEC_FORMAT": 2,
-
-	"INVARIANT_REVIEW": 3,
-	"OPERATION_TRAITS": 3,
-	"LATER_FIELD":      3,
-}
+// introducedIn is the format of each rule that the last release lacks, by the rule's ID. Every other rule binds all
+// formats.
+var introducedIn = map[string]int{}
 
 var formatRules = []Rule{
 	{"SPEC_FORMAT", "The generator knows the specification's format.", formatKnown},
@@ -33,7 +27,7 @@ func formatKnown(c *checker) {
 }
 
 // Binding reports whether a specification must keep a rule. A rule that is newer than its format only warns, so that a
-// specification which one release accepted works with every later one.
+// specification which the last release accepted works with this one.
 func (r Rule) Binding(spec *model.Spec) bool { return introducedIn[r.ID] <= max(spec.Format, 1) }
 
 // Warnings returns the findings that Check leaves out because their rules are newer than the specification's format.

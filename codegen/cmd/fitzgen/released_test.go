@@ -1,10 +1,8 @@
 package main
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/fitzwire/fitz/codegen/load"
@@ -62,28 +60,5 @@ func TestProjectHasTheNewestFormat(t *testing.T) {
 	}
 	if spec.Format != rules.Format {
 		t.Errorf("the format is %d, want %d", spec.Format, rules.Format)
-	}
-}
-
-func TestNewerRuleWarnsUntilTheFormatIsRaised(t *testing.T) {
-	list, err := releases.Read(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	index := filepath.Join(treeOf(t, list[0].Commit), "spec/fitz.yaml")
-	var out, log bytes.Buffer
-	code := run([]string{"breaking", "--spec", index, "--against", filepath.Dir(index)}, &out, &log)
-	if code != exitOK || out.Len() > 0 || !strings.Contains(log.String(), "BOUND_SHARE: warning: one family can use all of") {
-		t.Errorf("format 1: exit code %d\n%s%s", code, &out, &log)
-	}
-	text, err := os.ReadFile(index)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(index, append(text, "format: 2\n"...), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	if out := fitzgen(t, exitFindings, "check", "--spec", index); !strings.Contains(out, "BOUND_SHARE: one family") {
-		t.Errorf("format 2:\n%s", out)
 	}
 }
