@@ -6,6 +6,8 @@ import (
 	"unicode"
 
 	"github.com/dave/jennifer/jen"
+
+	"github.com/fitzwire/fitz/codegen/internal/wrap"
 )
 
 // docWidth is the width to which comments are wrapped, "// " included.
@@ -23,7 +25,9 @@ func doc(paragraphs ...string) jen.Code {
 		if len(lines) > 0 {
 			lines = append(lines, "//")
 		}
-		lines = append(lines, wrap(words)...)
+		for _, line := range wrap.Words(words, docWidth-len("// ")) {
+			lines = append(lines, "// "+line)
+		}
 	}
 	return jen.Comment(strings.Join(lines, "\n"))
 }
@@ -40,20 +44,6 @@ func commentText(text string) string {
 		}
 		return r
 	}, text)
-}
-
-// wrap joins words to comment lines.
-func wrap(words []string) []string {
-	var lines []string
-	line := "//"
-	for _, word := range words {
-		if len(line)+1+len(word) > docWidth && line != "//" {
-			lines = append(lines, line)
-			line = "//"
-		}
-		line += " " + word
-	}
-	return append(lines, line)
 }
 
 // clauses is the list of rule ids as a comment shows it.

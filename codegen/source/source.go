@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/internal/wrap"
 )
 
 // Width is the most columns of a line that can be wrapped.
@@ -41,16 +42,7 @@ func (i Imports) Add(module, name string) string {
 func Wrap(beside int, paragraphs ...string) []string {
 	var lines []string
 	for _, p := range paragraphs {
-		line := ""
-		for word := range strings.FieldsSeq(p) {
-			if line != "" && beside+len(line)+1+len(word) > Width {
-				lines, line = append(lines, line), ""
-			}
-			line = strings.TrimSpace(line + " " + word)
-		}
-		if line != "" {
-			lines = append(lines, line)
-		}
+		lines = append(lines, wrap.Words(strings.Fields(p), Width-beside)...)
 	}
 	return lines
 }

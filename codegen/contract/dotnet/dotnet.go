@@ -10,6 +10,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/contract"
 	"github.com/fitzwire/fitz/codegen/contract/internal/lines"
+	"github.com/fitzwire/fitz/codegen/internal/wrap"
 )
 
 // The fixed parts of a file. Each starts with an empty line. In them, as in the generator's own
@@ -88,7 +89,7 @@ func (f *file) code(format string, args ...any) { f.P(f.resolve(format), args...
 
 // summary adds a doc comment with the paragraphs as plain text, unless they are all empty.
 func (f *file) summary(indent string, paragraphs ...string) {
-	text := lines.Wrap(strings.Join(paragraphs, "\n\n"), width-len(indent+"/// "), escapeXML)
+	text := wrap.Text(lines.Legible(strings.Join(paragraphs, "\n\n")), width-len(indent+"/// "), escapeXML)
 	switch {
 	case len(text) == 0:
 	case len(text) == 1 && len(indent+"/// <summary></summary>"+text[0]) <= width:

@@ -7,6 +7,8 @@ import (
 	"unicode"
 
 	"github.com/dave/jennifer/jen"
+
+	"github.com/fitzwire/fitz/codegen/internal/wrap"
 )
 
 const commentWidth = 100
@@ -16,20 +18,15 @@ var directive = regexp.MustCompile(`^(\+build|go:|lint:)`)
 
 // comment returns paragraphs of any text as line comments. It omits empty paragraphs.
 func comment(paragraphs ...string) string {
-	var lines []string
-	for line := range strings.Lines(strings.Map(printable, strings.Join(paragraphs, "\n\n"))) {
-		wrapped := wrap(line)
-		if len(wrapped) == 0 && len(lines) > 0 && lines[len(lines)-1] != "//" {
-			lines = append(lines, "//")
+	text := strings.Map(printable, strings.Join(paragraphs, "\n\n"))
+	lines := wrap.Text(text, commentWidth-len("// "), wrap.Verbatim) // gofmt would turn indentation into a block
+	for i, line := range lines {
+		if directive.MatchString(line) {
+			line = strconv.Quote(line)
 		}
-		for _, text := range wrapped {
-			if directive.MatchString(text) {
-				text = strconv.Quote(text)
-			}
-			lines = append(lines, "// "+text)
-		}
+		lines[i] = strings.TrimSpace("// " + line)
 	}
-	return strings.TrimSuffix(strings.Join(lines, "\n"), "\n//")
+	return strings.Join(lines, "\n")
 }
 
 // printable replaces invisible characters, some of which Go rejects even in a comment.
@@ -38,18 +35,6 @@ func printable(r rune) rune {
 		return r
 	}
 	return ' '
-}
-
-// wrap breaks a line between words. It drops the indentation, which gofmt would turn into a block.
-func wrap(line string) (lines []string) {
-	for word := range strings.FieldsSeq(line) {
-		if last := len(lines) - 1; last >= 0 && len("// ")+len(lines[last])+len(" ")+len(word) <= commentWidth {
-			lines[last] += " " + word
-		} else {
-			lines = append(lines, word)
-		}
-	}
-	return lines
 }
 
 // article matches the start of a description such as "A mail to send".

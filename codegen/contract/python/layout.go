@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/contract/internal/script"
+	"github.com/fitzwire/fitz/codegen/internal/wrap"
 )
 
 // The formatter leaves the file unchanged at its default line length and at any greater one. A list
@@ -45,7 +46,7 @@ func quote(text string) string { return script.Quote(text, `"`, `'`, astral) }
 // docstring returns the lines of a docstring with these paragraphs, or none if they are empty.
 func docstring(indent string, paragraphs ...string) []string {
 	const quotes = `"""`
-	lines := script.Wrap(strings.Join(paragraphs, "\n\n"), width-len(indent)-2*len(quotes), func(word string) string {
+	lines := wrap.Text(strings.Join(paragraphs, "\n\n"), width-len(indent)-2*len(quotes), func(word string) string {
 		return script.Visible(strings.ReplaceAll(strings.ReplaceAll(word, `\`, `\\`), `""`, `\"\"`), astral)
 	})
 	if len(lines) == 0 {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/contract"
 	"github.com/fitzwire/fitz/codegen/contract/internal/lines"
+	"github.com/fitzwire/fitz/codegen/internal/wrap"
 )
 
 // The fixed parts of a module. Each starts with an empty line.
@@ -92,12 +93,12 @@ func (f *file) lineIf(needed bool, line string) {
 // comment adds a doc comment: the description as plain text, then paragraphs of Markdown.
 func (f *file) comment(marker, description string, markdown ...string) {
 	room := width - len(marker) - 1
-	text := lines.Wrap(description, room, plainWord)
+	text := wrap.Text(lines.Legible(description), room, plainWord)
 	for _, paragraph := range markdown {
 		if len(text) > 0 {
 			text = append(text, "")
 		}
-		text = append(text, lines.Wrap(paragraph, room, func(word string) string { return word })...)
+		text = append(text, wrap.Text(lines.Legible(paragraph), room, wrap.Verbatim)...)
 	}
 	for _, line := range text {
 		f.P("%s", strings.TrimRight(marker+" "+line, " "))

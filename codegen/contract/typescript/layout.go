@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/contract/internal/script"
+	"github.com/fitzwire/fitz/codegen/internal/wrap"
 )
 
 // The file is laid out as Biome does with the SDK's settings. The formatter is told to skip the rare
@@ -33,7 +34,7 @@ func documented(indent, code string, paragraphs ...string) string {
 
 // comment returns a doc comment with its line break, or nothing if the paragraphs are empty.
 func comment(indent string, paragraphs ...string) string {
-	lines := script.Wrap(strings.Join(paragraphs, "\n\n"), width-len(indent)-len("/**  */"), escapeWord)
+	lines := wrap.Text(strings.Join(paragraphs, "\n\n"), width-len(indent)-len("/**  */"), escapeWord)
 	switch len(lines) {
 	case 0:
 		return ""

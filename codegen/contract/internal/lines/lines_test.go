@@ -1,21 +1,14 @@
 package lines
 
-import (
-	"slices"
-	"strings"
-	"testing"
-)
+import "testing"
 
-func TestWrap(t *testing.T) {
-	for text, want := range map[string][]string{
-		" \n\t":                      nil,
-		"one two three four":         {"ONE TWO", "THREE", "FOUR"},
-		"a incomprehensible b":       {"A", "INCOMPREHENSIBLE", "B"},
-		"\na\r\nb\n\n\nc\n\n":        {"A", "B", "", "C"},
-		"a\u2028b\u0085c\rd\x00\x1b": {"A B C D"},
-		"a\u202eb\u200dc":            {"A B\u200dC"},
+func TestLegibleKeepsOnlyLineBreaksAndJoiners(t *testing.T) {
+	for text, want := range map[string]string{
+		"a\r\nb":                     "a \nb",
+		"a\u2028b\u0085c\rd\x00\x1b": "a b c d  ",
+		"a\u202eb\u200dc":            "a b\u200dc",
 	} {
-		if got := Wrap(text, 9, strings.ToUpper); !slices.Equal(got, want) {
+		if got := Legible(text); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}

@@ -21,30 +21,6 @@ func Escape(name, taken string, lists ...[]string) string {
 	return name
 }
 
-// Wrap breaks a description into lines of at most width bytes, except for longer words. It keeps
-// line breaks, and one blank line between paragraphs. Each word passes through escape.
-func Wrap(description string, width int, escape func(word string) string) []string {
-	var lines []string
-	for given := range strings.Lines(strings.TrimSpace(description)) {
-		line := ""
-		for word := range strings.FieldsSeq(given) {
-			word = escape(word)
-			switch {
-			case line == "":
-				line = word
-			case len(line)+1+len(word) > width:
-				lines, line = append(lines, line), word
-			default:
-				line += " " + word
-			}
-		}
-		if line != "" || lines[len(lines)-1] != "" {
-			lines = append(lines, line)
-		}
-	}
-	return lines
-}
-
 // Visible replaces each character that an editor would not show, or would take for a line break, by
 // an escape sequence. The format astral is for those beyond U+FFFF.
 func Visible(text, astral string) string {
