@@ -51,8 +51,7 @@ func (f *Field) Extended() []Holder {
 func (f *Field) holder(r *Record, form *Form) Holder {
 	h := Holder{Record: r, Form: form}
 	for _, carried := range f.Carried() {
-		// Before format 3, two variants may have fields of one name that need different capabilities.
-		if own := named(r.Later, carried.Name); own != nil && own.Needs == f.Needs {
+		if own := named(r.Later, carried.Name); own != nil {
 			h.Has = append(h.Has, own)
 		} else {
 			h.Lacks = append(h.Lacks, carried)
