@@ -149,7 +149,7 @@ test('an ending that its stream cannot take needs attention', async (t) => {
   await jobs.send(mail, 'job');
   await jobs.cancel(mail, 1n);
   const page = await world.open(browser);
-  await eventually(text(page, '.health'), /1 ending of "queue:..acme.jobs.mail" of family 1 could not be appended/);
+  await eventually(text(page, '.health'), /1 ending of "queue:..acme.jobs.mail" of tenant 1 could not be appended/);
   await page.evaluate((hash) => location.assign(hash), `#/jobs?route=${mail}`);
   await eventually(text(page, '.holds-up'), /^ending gaps Its stream lacks 1 ending.*streams_per_family_max/);
 });
