@@ -17,6 +17,7 @@ from raw import RawSession
 
 from fitzwire import Client, Receiver, Transport, connect
 from fitzwire._base.codec import encode_record
+from fitzwire._core.transport import dial
 from fitzwire._gen.lease import (
     LEASE_ACQUIRE,
     LEASE_CHANGED,
@@ -25,10 +26,11 @@ from fitzwire._gen.lease import (
     LeaseChangeHeld,
     LeaseItem,
 )
-from fitzwire.testing import ManualClock, TestBroker
+from fitzwire.testing import ManualClock
 
 ROUNDS = 9
 ITEMS = 100_000
+BATCH = 100
 REQUEST = LeaseAcquireRequest(route="lease://acme/renderers/42", owner_id="worker-7", ttl=30, wait=5)
 
 
@@ -137,25 +139,24 @@ async def network() -> None:
     await echoing.wait()
 
 
-async def view() -> None:
+async def view(port: int) -> None:
     clock = ManualClock()  # nothing is due meanwhile
-    broker = TestBroker(clock)
     receivers: list[Receiver] = []
 
-    async def dial(address: Any, receiver: Receiver, options: Any) -> Transport:
+    async def tap(address: Any, receiver: Receiver, options: Any) -> Transport:
         receivers.append(receiver)
-        return await broker.dial(address, receiver, options)
+        return await dial(address, receiver, options)
 
     def hand(values: Iterable[bytes]) -> None:
         for value in values:
             receivers[0].received(encode_record(LEASE_CHANGED.type, value))
 
-    async with connect(broker.url, dial=dial, clock=clock) as client:
-        holder = await RawSession.open(broker.dial_direct)
-        for number in range(ITEMS):
-            await holder.request(
-                LEASE_ACQUIRE, LeaseAcquireRequest(route=f"lease://a/b/{number}", owner_id="w", ttl=3600)
-            )
+    async with connect(f"tcp://127.0.0.1:{port}", dial=tap, clock=clock) as client:
+        holder = await RawSession.open(dial, port)
+        for first in range(0, ITEMS, BATCH):
+            routes = (f"lease://a/b/{number}" for number in range(first, first + BATCH))
+            requests = (LeaseAcquireRequest(route=route, owner_id="w", ttl=3600) for route in routes)
+            await asyncio.gather(*(holder.request(LEASE_ACQUIRE, request) for request in requests))
         async with client.lease.observe("lease://a/b/*") as observer:
             await observer.ready()
             count = 1000
@@ -189,12 +190,15 @@ async def view() -> None:
                 await anext(subscription)
 
         await compare("receive a change", count, receive, "codec by hand", read)
+        holder.transport.close()
 
 
 async def main() -> None:
     await codec()
     await network()
-    await view()
+    # Its time stands still, so it ends no silent session.
+    with fitzd("fitzd-test", f"--limit=leases_per_session_max={ITEMS}") as addresses:
+        await view(int(addresses["tcp"].rpartition(":")[2]))
 
 
 asyncio.run(main())

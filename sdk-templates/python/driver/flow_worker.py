@@ -1,4 +1,3 @@
-# pyright: reportDeprecated=false
 """The workers of conformance/flows, whose package comment describes their programs."""
 
 from __future__ import annotations
@@ -40,10 +39,8 @@ def caught(error: Exception) -> str:
     return f"caught {error.step}: {why}"
 
 
-def received(name: str, signal: FlowSignal[str] | bytes | None) -> str:
-    if signal is None:
-        return f"{name} timed out"
-    return f"{name}={signal.decode()}" if isinstance(signal, bytes) else f"{signal.name}={signal.value}"
+def received(name: str, signal: FlowSignal[str] | None) -> str:
+    return f"{name} timed out" if signal is None else f"{signal.name}={signal.value}"
 
 
 def batches_of(op: Op) -> list[list[QueueEntry]]:
@@ -98,8 +95,6 @@ class AsyncRun:
                     continue
             return value_of(await asking)
 
-        if op.get("old"):
-            return self.trace.append(f"{name}={(await self.job.step(name, function)).decode()}")
         try:
             async with asyncio.timeout(seconds(op, "cancel_after_ms")):
                 value = await self.flow.step(name, function, str, attempts=op.get("attempts"), timeout=seconds(op))
@@ -139,12 +134,10 @@ class AsyncRun:
         self.trace += [f"won {branches.index(winner)}", *winner.result()]
 
     async def op_sleep(self, op: Op) -> None:
-        await (self.job if op.get("old") else self.flow).sleep(op["name"], seconds(op) or 0)
+        await self.flow.sleep(op["name"], seconds(op) or 0)
 
     async def op_wait(self, op: Op) -> None:
-        name, timeout = op["name"], seconds(op)
-        waiting = self.job.wait(name, timeout) if op.get("old") else self.flow.wait(name, timeout, type=str)
-        self.trace.append(received(name, await waiting))
+        self.trace.append(received(op["name"], await self.flow.wait(op["name"], seconds(op), type=str)))
 
     async def op_first(self, op: Op) -> None:
         self.trace.append(received("first", await self.flow.first(op["names"], seconds(op), type=str)))
@@ -200,10 +193,7 @@ class BlockingRun:
             self.run(op.get("body", []))
             return value_of(ask_blocking(self.world, question, None if op.get("stubborn") else self.scope))
 
-        if op.get("old"):
-            value = self.job.step(name, function).decode()
-        else:
-            value = self.flow.step(name, function, str, attempts=op.get("attempts"), timeout=seconds(op))
+        value = self.flow.step(name, function, str, attempts=op.get("attempts"), timeout=seconds(op))
         self.trace.append(f"{name}={value}")
 
     def op_try(self, op: Op) -> None:
@@ -226,12 +216,10 @@ class BlockingRun:
         self.trace += [entry for one in branches for entry in one.result()]
 
     def op_sleep(self, op: Op) -> None:
-        (self.job if op.get("old") else self.flow).sleep(op["name"], seconds(op) or 0)
+        self.flow.sleep(op["name"], seconds(op) or 0)
 
     def op_wait(self, op: Op) -> None:
-        name, timeout = op["name"], seconds(op)
-        signal = self.job.wait(name, timeout) if op.get("old") else self.flow.wait(name, timeout, type=str)
-        self.trace.append(received(name, signal))
+        self.trace.append(received(op["name"], self.flow.wait(op["name"], seconds(op), type=str)))
 
     def op_first(self, op: Op) -> None:
         self.trace.append(received("first", self.flow.first(op["names"], seconds(op), type=str)))

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from fitzd import build, fitzd
+from network import BROKER
 from secured import Secured, secured_broker
 
 collect_ignore = ["test_django.py"]  # it needs Django, and ./task test:django runs it
@@ -25,6 +26,10 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 def pytest_configure(config: pytest.Config) -> None:
     if "FITZ_SCHEDULES" in os.environ:  # a test may take hours
         config.pluginmanager.unregister(name="faulthandler")
+
+
+def pytest_unconfigure() -> None:
+    BROKER.stop()
 
 
 @pytest.fixture(scope="session")

@@ -8,22 +8,23 @@ from typing import Any, TypeVar
 
 from fitzwire import Address, Dial, Options, Transport
 from fitzwire._base.codec import Refusal, encode_record, split_records
+from fitzwire._base.failures import number_of
 from fitzwire._base.operation import Message, Operation
 from fitzwire._gen.bounds import RECORDS_PER_FRAME_MAX
 from fitzwire._gen.lease import LEASE_CHANGED, LeaseChanged
 from fitzwire._gen.session import (
-    CANCEL,
     CLIENT_HELLO,
     CONNECT,
     CORRELATE,
     CORRELATED,
     SERVER_HELLO,
-    Cancel,
+    SUB_ENDED,
     Capability,
     ClientHello,
     Connect,
     Correlate,
     ServerHello,
+    SubEnded,
     decode_refusal,
 )
 
@@ -69,9 +70,6 @@ class RawSession:
         self.send(op, request, reply.set_result)
         return await reply
 
-    def cancel(self, label: int) -> None:
-        self.transport.send(record(CANCEL, Cancel(correlation_id=label)))
-
     def received(self, message: bytes) -> None:
         label = 0
         for one in split_records(message, RECORDS_PER_FRAME_MAX):
@@ -92,3 +90,9 @@ class RawSession:
 
 def record(message: Message[T], value: T) -> bytes:
     return encode_record(message.type, message.encode(value))
+
+
+def sub_ended(domain: int, id: int) -> bytes:
+    """Returns the message with which a broker ends the registration of a client that does not read (W-68)."""
+    code = number_of("sub.slow_consumer")
+    return record(SUB_ENDED, SubEnded(domain=domain, subscription_id=id, code=code, dropped=0, reason=""))

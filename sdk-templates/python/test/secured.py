@@ -5,15 +5,12 @@ from __future__ import annotations
 import base64
 import hmac
 import json
-import socket
 from collections.abc import Generator
 from contextlib import contextmanager
-from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
-from typing import TextIO
 
-from fitzd import fitzd
+from control import Controlled, controlled
 
 SECRET = "s" * 32
 EVERYTHING = [f"{scheme}://**#*" for scheme in ("queue", "kv", "notice", "lease", "rpc", "stream")]
@@ -21,19 +18,14 @@ LIFE = 4
 """The seconds for which a short JWT is valid."""
 
 
-@dataclass
-class Secured:
-    addresses: dict[str, str]
-    control: TextIO
-
+class Secured(Controlled):
     @property
     def url(self) -> str:
         return f"fitz://{self.addresses['tcp']}"
 
     def advance(self, seconds: int) -> int:
         """Moves the broker's clock, and returns its Unix time."""
-        print(json.dumps({"do": "advance", "ms": seconds * 1000}), file=self.control, flush=True)
-        return int(datetime.fromisoformat(json.loads(self.control.readline())["ok"]["wall"]).timestamp())
+        return int(datetime.fromisoformat(self.command("advance", ms=seconds * 1000)["wall"]).timestamp())
 
     def short_jwt(self, later: int = 0) -> str:
         """Returns a JWT as it would be issued so many seconds from now."""
@@ -47,10 +39,8 @@ class Secured:
 @contextmanager
 def secured_broker(folder: Path) -> Generator[Secured]:
     (secret := folder / "secret").write_text(SECRET)
-    with fitzd("fitzd-test", f"--hmac-secret-file={secret}", "--auth=token", "--family=a=1") as addresses:
-        host, port = addresses["control"].rsplit(":", 1)
-        with socket.create_connection((host, int(port))) as connection, connection.makefile("rw") as control:
-            yield Secured(addresses, control)
+    with controlled(f"--hmac-secret-file={secret}", "--auth=token", "--family=a=1") as broker:
+        yield Secured(broker.addresses, broker.control)
 
 
 def jwt(*grants: str, **claims: object) -> str:

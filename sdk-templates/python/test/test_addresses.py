@@ -17,12 +17,14 @@ from typing import Any
 from urllib.parse import quote, urlsplit
 
 import pytest
+from faults import Faults
 from fitzd import ROOT
+from network import Network
 
 from fitzwire import Address, ConfigError, ConnectionRefused, connect, sync
 from fitzwire._core.address import Target, resolve_addresses
 from fitzwire._core.pin import key_of
-from fitzwire.testing import BrokerProcess, ManualClock, TestBroker
+from fitzwire.testing import BrokerProcess, ManualClock
 
 PIN = f"sha256:{'aB' * 32}@"
 LEASE = "lease://a/b/c"
@@ -56,7 +58,7 @@ def path() -> Iterator[Path]:
 )
 async def test_a_bad_address_names_its_cause(url: str, cause: str) -> None:
     with pytest.raises(ConfigError, match=cause):
-        await connect(url, dial=TestBroker().dial)
+        await connect(url, dial=Faults().dial)
 
 
 @pytest.mark.asyncio
@@ -107,7 +109,7 @@ async def test_the_backoff_starts_over_after_a_failover_but_not_in_a_crash_loop(
     fault: str, lasts: float, delays: list[float]
 ) -> None:
     clock = ManualClock()
-    broker = TestBroker(clock)
+    broker = Network(clock)
     async with connect(broker.url, dial=broker.dial, clock=clock, random=lambda: 0) as client:
         for delay in delays:
             await clock.pass_time(lasts)

@@ -8,10 +8,11 @@ from collections.abc import Awaitable, Callable
 from typing import Any, Literal
 
 import pytest
+from network import Network
 
 from fitzwire import Client, Lease, LeaseLost, StaleHandleError, connect
 from fitzwire._base.clock import Scope
-from fitzwire.testing import ManualClock, TestBroker, settle
+from fitzwire.testing import ManualClock, settle
 
 ROUTE = "lease://a/b/c"
 
@@ -19,7 +20,7 @@ ROUTE = "lease://a/b/c"
 class World:
     def __init__(self) -> None:
         self.clock = ManualClock()
-        self.broker = TestBroker(self.clock)
+        self.broker = Network(self.clock)
         self.client: Client
 
     async def hold(self, body: Callable[[], Awaitable[Any]], on_lost: Literal["cancel", "signal"] = "cancel") -> Any:

@@ -8,10 +8,11 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 import pytest
+from network import Network
 
 from fitzwire import Client, FitzError, connect
 from fitzwire._gen.bounds import SDK_IN_FLIGHT_MAX, SDK_PUBLISH_WINDOW_BYTES
-from fitzwire.testing import ManualClock, TestBroker, settle
+from fitzwire.testing import ManualClock, settle
 
 pytestmark = pytest.mark.asyncio
 
@@ -20,9 +21,9 @@ FITTING = SDK_PUBLISH_WINDOW_BYTES // len(BODY) + 1
 
 
 @asynccontextmanager
-async def stalled(clock: ManualClock, **options: Any) -> AsyncGenerator[tuple[Client, TestBroker]]:
-    """A client whose link carries nothing. The in-memory broker answers each write with an error once it does."""
-    broker = TestBroker(clock)
+async def stalled(clock: ManualClock, **options: Any) -> AsyncGenerator[tuple[Client, Network]]:
+    """A client whose link carries nothing."""
+    broker = Network(clock)
     async with connect(broker.url, dial=broker.dial, clock=clock, **options) as client:
         broker.black_hole(True)
         yield client, broker
@@ -46,7 +47,7 @@ async def test_a_full_request_window_of_large_writes_waits_without_overload_and_
         drain = asyncio.create_task(client.drain())
         await settle()
         broker.black_hole(False)
-        assert [error.from_broker for error in await failures(puts)] == [True] * SDK_IN_FLIGHT_MAX
+        await asyncio.gather(*puts)
         await drain
 
 
@@ -71,5 +72,5 @@ async def test_a_write_that_waits_for_the_window_is_sent_in_the_next_session() -
         broker.cut()
         broker.black_hole(False)
         await clock.pass_time(1)
-        *lost, resent = await failures(puts)
-        assert {error.code for error in lost} == {"conn.lost"} and resent.from_broker
+        lost = await failures(puts)
+        assert [error.code for error in lost] == ["conn.lost"] * FITTING and puts[-1].exception() is None

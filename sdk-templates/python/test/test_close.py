@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 import pytest
+from network import Network
 
 from fitzwire import (
     Client,
@@ -22,7 +23,7 @@ from fitzwire import (
     Transport,
     connect,
 )
-from fitzwire.testing import ManualClock, TestBroker, settle
+from fitzwire.testing import ManualClock, settle
 
 TTL = 60
 
@@ -32,7 +33,7 @@ class World:
 
     def __init__(self) -> None:
         self.clock = ManualClock()
-        self.broker = TestBroker(ManualClock())
+        self.broker = Network(ManualClock())
         self.connections = 0
 
     async def dial(self, address: Any, receiver: Receiver, options: Any) -> Transport:
@@ -298,7 +299,7 @@ class Late(Clock):
 
 @pytest.mark.asyncio
 async def test_what_is_over_says_so_although_no_timer_comes() -> None:
-    clock, broker = Late(), TestBroker(ManualClock())
+    clock, broker = Late(), Network(ManualClock())
     client = await connect(broker.url, dial=broker.dial, clock=clock)
     lease = await client.lease.acquire("lease://a/b/1", ttl=10)
     observer = client.lease.observe("lease://**")

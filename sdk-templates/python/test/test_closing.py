@@ -15,7 +15,7 @@ import fitzwire
 import fitzwire.sync
 from fitzwire import Client, QueueMessage
 from fitzwire._gen.queue import QUEUE_CLOSING
-from fitzwire._gen.session import Capability, Goaway
+from fitzwire._gen.session import Goaway
 from fitzwire.testing import settle
 
 
@@ -55,14 +55,12 @@ async def test_a_client_that_has_only_consumed_sends_no_closing(broker: dict[str
 
 
 @pytest.mark.asyncio
-@pytest.mark.parametrize("obstacle", ["older broker", "goaway", "lost"])
-async def test_closing_needs_a_session_that_stays_and_the_capability(broker: dict[str, str], obstacle: str) -> None:
+@pytest.mark.parametrize("obstacle", ["goaway", "lost"])
+async def test_closing_needs_a_session_that_stays(broker: dict[str, str], obstacle: str) -> None:
     async with faulty(broker) as (client, faults):
         await client.queue.receive(route("queue"))
         session: Any = client._engine.latest  # pyright: ignore[reportPrivateUsage]
-        if obstacle == "older broker":
-            session.capabilities &= ~int(Capability.ORDERLY_CLOSE)
-        elif obstacle == "goaway":
+        if obstacle == "goaway":
             session.leaving.set_result(Goaway(code=0, grace_ms=1000, reason=""))
         else:
             faults.tap.close()

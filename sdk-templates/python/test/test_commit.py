@@ -16,18 +16,15 @@ from test_durable import cancelled_everywhere, connected, route, settled
 from fitzwire import (
     Commit,
     ConfigError,
-    FitzError,
     Hooks,
     KvVersionConflict,
     LeaseFenced,
     OperationInfo,
     QueueEntry,
     StreamEntry,
-    connect,
     sync,
 )
 from fitzwire._kv.entry import ttl_ms
-from fitzwire.testing import TestBroker
 
 KEYS = "kv://a/b/c"
 WRONG: Any = object()
@@ -144,21 +141,3 @@ def test_the_blocking_client_sets_fences_and_commits_in_a_handler(broker: dict[s
         entry = client.kv.get_entry(keys, "job")
         assert entry is not None and (entry.value, entry.version, entry.expires_at) == (b"tea", written, None)
         assert list(client.queue.peek(jobs)) == []
-
-
-@pytest.mark.asyncio
-async def test_the_in_memory_broker_says_that_it_does_not_serve_them() -> None:
-    broker = TestBroker()
-    async with connect(broker.url, dial=broker.dial) as client:
-        with pytest.raises(FitzError) as released:
-            await client.stream.info("stream://a/b/c")
-        calls = [
-            client.kv.put(KEYS, "k", "v"),
-            client.stream.append("stream://a/b/c"),
-            anext(aiter(client.stream.follow("stream://a/b/c"))),
-            client.commit(Commit().delete(KEYS, "k")),
-        ]
-        for call in calls:
-            with pytest.raises(FitzError) as caught:
-                await call
-            assert caught.value.text == released.value.text

@@ -5,13 +5,14 @@ import os
 from typing import Any
 
 import pytest
+from network import Network
 from schedule import Chance, run_seeds
 
 from fitzwire import Client, FitzError, Receiver, Transport, connect
 from fitzwire._base.clock import sleep
 from fitzwire._gen.bounds import RECORDS_PER_FRAME_MAX
 from fitzwire._gen.session import CORRELATED
-from fitzwire.testing import ManualClock, TestBroker, split_records
+from fitzwire.testing import ManualClock, split_records
 
 CALLERS = 1000
 REQUESTS = int(os.environ.get("FITZ_REQUESTS", "3000"))
@@ -59,7 +60,7 @@ async def call(client: Client, chance: Chance, route: str) -> None:
 
 
 async def run(clock: ManualClock, chance: Chance) -> None:
-    broker = TestBroker(clock)
+    broker = Network(clock)
 
     async def dial(address: Any, receiver: Receiver, options: Any) -> Transport:
         return await broker.dial(address, Shuffling(receiver, clock, chance), options)

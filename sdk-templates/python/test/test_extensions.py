@@ -8,9 +8,11 @@ from typing import Any
 
 import pytest
 from faults import faulty
+from network import Network
 
 from fitzwire import FitzError, NoticeGap, QueueEntry, connect
 from fitzwire._base.codec import Codec, CodecError, Reader, Writer, encode_record, split_records
+from fitzwire._base.operation import needing
 from fitzwire._client import engine_of
 from fitzwire._core.session import Session, record
 from fitzwire._core.subscription import RestoredSubscription, pushes, subscribe_as
@@ -26,7 +28,11 @@ from fitzwire._gen.queue import (
 )
 from fitzwire._gen.routes import NOTICE_ROUTES
 from fitzwire._gen.session import CANCEL, CLIENT_HELLO, SERVER_HELLO, Capability
-from fitzwire.testing import ManualClock, TestBroker, settle
+from fitzwire._queue.outbox_batches import OUTBOX
+from fitzwire.testing import ManualClock, settle
+
+LATER = 1 << 47
+"""A capability that a later spec adds, and that the broker lacks."""
 
 I32 = Codec(write=Writer.i32, read=Reader.i32)
 I64 = Codec(write=Writer.i64, read=Reader.i64)
@@ -73,35 +79,48 @@ async def test_the_upper_half_of_the_capabilities_travels_in_both_hellos(
         first, *rest = split_records(message, 99)
         if first.type == SERVER_HELLO.type:
             hello: Any = SERVER_HELLO.decode(first.value)
-            hello.lifecycle.more_capabilities = 1 << 15
+            hello.lifecycle.more_capabilities |= 1 << 15
             message = record(SERVER_HELLO, hello) + b"".join(encode_record(one.type, one.value) for one in rest)
         received(session, message)
 
     monkeypatch.setattr(Session, "received", announce_more)
-    monkeypatch.setattr("fitzwire._core.session.ASKED", 1 << 47 | Capability.CORRELATION | Capability.LIFECYCLE)
+    monkeypatch.setattr("fitzwire._core.session.ASKED", LATER | Capability.CORRELATION | Capability.LIFECYCLE)
     async with faulty(broker) as (client, faults):
         [hello] = map(CLIENT_HELLO.decode, faults.tap.values(CLIENT_HELLO.type))
         assert (hello.capabilities, hello.more_capabilities) == (0x10001, 1 << 15)
-        assert engine_of(client).offers(1 << 47) and not engine_of(client).offers(1 << 46)
+        assert engine_of(client).offers(LATER) and not engine_of(client).offers(1 << 46)
 
 
 @pytest.mark.asyncio
-async def test_an_outbox_rejects_a_message_that_the_broker_lacks_a_capability_for(broker: dict[str, str]) -> None:
+async def test_a_request_that_needs_a_later_capability_is_not_sent(broker: dict[str, str]) -> None:
+    request = QueueEnqueueRequest(route="queue://extensions/later/jobs", body=b"")
+    async with faulty(broker) as (client, faults):
+        with pytest.raises(FitzError, match=r"conn\.unsupported: the broker lacks the capability"):
+            await engine_of(client).ask(needing(QUEUE_ENQUEUE, LATER), request)
+        assert faults.tap.values(QUEUE_ENQUEUE.type) == []
+
+
+@pytest.mark.asyncio
+async def test_an_outbox_rejects_a_message_that_the_broker_lacks_a_capability_for(
+    broker: dict[str, str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("fitzwire._queue.outbox_batches.OUTBOX", needing(OUTBOX, LATER))
     async with faulty(broker) as (client, faults):
         outbox = client.queue.outbox("queue://extensions/outbox/jobs")
-        (await engine_of(client).ready()).capabilities &= ~int(Capability.JOBS)
-        with pytest.raises(FitzError, match=r"conn\.unsupported: the broker lacks the capability jobs"):
+        with pytest.raises(FitzError, match=r"conn\.unsupported: the broker lacks the capability"):
             await outbox.put_entry(QueueEntry("job"))
         assert (await outbox.drain()).unsent == 0 and faults.tap.values(QUEUE_ENQUEUE_BATCH.type) == []
 
 
 @pytest.mark.asyncio
-async def test_a_batch_is_not_uploaded_to_a_broker_that_lacks_a_capability_for_it(broker: dict[str, str]) -> None:
+async def test_a_batch_is_not_uploaded_to_a_broker_that_lacks_a_capability_for_it(
+    broker: dict[str, str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("fitzwire._transfer.packing.QUEUE_ENQUEUE_BATCH", needing(QUEUE_ENQUEUE_BATCH, LATER))
     entries = [QueueEntry(bytes(size)) for size in [100_000, *[1000] * 100]]  # too large even without the first body
     async with faulty(broker) as (client, faults):
-        (await engine_of(client).ready()).capabilities &= ~int(Capability.JOBS)
         main, sent = faults.tap, len(faults.tap.sent)
-        with pytest.raises(FitzError, match=r"conn\.unsupported: the broker lacks the capability jobs"):
+        with pytest.raises(FitzError, match=r"conn\.unsupported: the broker lacks the capability"):
             await client.queue.send_many("queue://extensions/batch/jobs", entries)
         assert faults.tap is main and len(main.sent) == sent
 
@@ -136,7 +155,7 @@ async def test_a_long_poll_outlasts_the_request_timeout_and_is_cancelled_in_the_
 async def test_a_subscription_of_any_type_is_restored_after_a_gap() -> None:
     sizes = pushes(NOTICE_FEED, NOTICE_NOTIFY, NOTICE_ROUTES, lambda push: (push.subscription_id, len(push.body)))
     clock = ManualClock()
-    broker = TestBroker(clock)
+    broker = Network(clock)
     async with (
         connect(broker.url, dial=broker.dial, clock=clock) as client,
         await subscribe_as(RestoredSubscription[int], engine_of(client), sizes, "notice://a/b/*", 8) as items,

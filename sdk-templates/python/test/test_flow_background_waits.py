@@ -11,8 +11,9 @@ from contextlib import asynccontextmanager
 import anyio
 import pytest
 from faults import Faults
+from flow_runs import scoped
 from test_flow_interruptions import errors
-from test_flow_scope import Site, finish_blocking, hang, scoped, site  # noqa: F401  # pyright: ignore[reportUnusedImport]
+from test_flow_scope import Site, finish_blocking, hang, site  # noqa: F401  # pyright: ignore[reportUnusedImport]
 
 from fitzwire import Flow, QueueMessage, sync
 from fitzwire._gen import defaults

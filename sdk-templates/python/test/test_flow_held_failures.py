@@ -12,6 +12,7 @@ from functools import partial
 
 import anyio.to_thread
 import pytest
+from flow_runs import running, scoped
 from test_durable import route
 from test_flow_interruptions import errors
 from test_flow_scope import (  # noqa: F401
@@ -21,10 +22,8 @@ from test_flow_scope import (  # noqa: F401
     decline,
     finish_blocking,
     hang,
-    scoped,
     site,  # pyright: ignore[reportUnusedImport]
 )
-from test_flows import running
 
 from fitzwire import Flow, QueueMessage, QueueParent, StepFailed, sync
 from fitzwire._gen import defaults

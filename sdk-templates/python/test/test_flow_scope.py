@@ -9,7 +9,7 @@ import operator
 import pickle
 import threading
 import weakref
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass
@@ -20,9 +20,9 @@ from typing import Any
 import pytest
 import pytest_asyncio
 from faults import Faults, faulty
+from flow_runs import running, scoped
 from test_durable import route
 from test_flow_interruptions import Reject, errors, outcomes, reject  # noqa: F401  # pyright: ignore[reportUnusedImport]
-from test_flows import running
 
 import fitzwire
 from fitzwire import Client, FinalError, FitzError, Flow, QueueJobRecord, QueueMessage, StepFailed, sync, typed
@@ -31,8 +31,6 @@ from fitzwire._gen.queue import QUEUE_FAIL_STEP, QUEUE_SET_STEP, QueueOutcome
 from fitzwire.testing import run_flow, settle
 from fitzwire.testing import sync as blocking_kit
 from fitzwire.typed import sync as blocking
-
-Body = Callable[[Flow, QueueMessage], Awaitable[object]]
 
 
 @dataclass
@@ -51,14 +49,6 @@ def decline() -> None:
 
 async def hang() -> None:
     await asyncio.Event().wait()
-
-
-def scoped(body: Body) -> fitzwire.QueueHandler:
-    async def handle(job: QueueMessage) -> None:
-        async with job.flow() as flow:
-            await body(flow, job)
-
-    return handle
 
 
 @dataclass

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 import pytest
+from network import Network
 from schedule import Chance, schedules
 from websockets.utils import accept_key
 
@@ -13,7 +14,7 @@ from fitzwire import Address, Client, FitzError, ProtocolError, Receiver, Transp
 from fitzwire._base.clock import sleep
 from fitzwire._core.transport import Tcp, WebSocket
 from fitzwire._gen.bounds import SDK_QUEUE_BYTES_MAX
-from fitzwire.testing import ManualClock, TestBroker
+from fitzwire.testing import ManualClock
 
 
 class Changing:
@@ -69,7 +70,7 @@ async def use(client: Client, clock: ManualClock, chance: Chance, wanted: Callab
 
 
 async def attack(clock: ManualClock, chance: Chance) -> None:
-    broker, over = TestBroker(clock), False
+    broker, over = Network(clock), False
 
     def wanted() -> bool:
         return not over

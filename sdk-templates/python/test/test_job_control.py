@@ -12,7 +12,7 @@ from faults import faulty
 from fitzd import fitzd
 from test_durable import connected, route
 
-from fitzwire import Client, Commit, ConfigError, FitzError, OutboxCounts, QueueEntry, QueueMessage, connect, sync
+from fitzwire import Commit, ConfigError, FitzError, OutboxCounts, QueueEntry, QueueMessage, sync
 from fitzwire._gen.bounds import (
     QUEUE_DELAY_SECS_MAX,
     QUEUE_PROGRESS_BYTES_MAX,
@@ -21,16 +21,9 @@ from fitzwire._gen.bounds import (
 )
 from fitzwire._gen.commit import COMMIT_APPLY
 from fitzwire._gen.queue import QUEUE_ENQUEUE, QUEUE_ENQUEUE_BATCH, QUEUE_SETTLE, QUEUE_WAIT, QueueOutcome
-from fitzwire._gen.session import Capability
-from fitzwire.testing import TestBroker, settle
+from fitzwire.testing import settle
 
 HOUR = timedelta(hours=1)
-
-
-def lose_job_control(client: Client) -> None:
-    """Makes the current session look like one with a broker of an earlier release."""
-    session: Any = client._engine.latest  # pyright: ignore[reportPrivateUsage]
-    session.capabilities &= ~int(Capability.JOB_CONTROL)
 
 
 @pytest.mark.asyncio
@@ -69,17 +62,6 @@ async def test_every_way_of_sending_an_entry_keeps_its_milliseconds(broker: dict
         sent += [one.parts[0] for one in faults.tap.requests(COMMIT_APPLY)]
     times = [(one.delay, one.delay_fraction, one.expires_after, one.expires_after_fraction) for one in sent]
     assert times == [(600, 250, 600, 500)] * 4
-
-
-@pytest.mark.asyncio
-async def test_a_new_option_fails_clearly_without_the_capability() -> None:
-    broker = TestBroker()
-    async with connect(broker.url, dial=broker.dial) as client:
-        for options in list[dict[str, Any]]([{"delay": 0.5}, {"group": "a"}]):
-            with pytest.raises(FitzError, match=r"conn\.unsupported: the broker lacks the capability job_control"):
-                await client.queue.send(route("queue"), "", **options)
-        with pytest.raises(FitzError, match=r"queue\.submit .*lacks the capability job_control"):
-            await client.queue.submit(route("queue"), "")
 
 
 @pytest.mark.asyncio
@@ -165,46 +147,6 @@ async def test_a_result_must_fit_the_brokers_frames() -> None:
             message.set_result(largest)
             await message.complete()
             assert (await client.queue.get(queue, message.id)).result == largest
-
-
-@pytest.mark.asyncio
-async def test_jobs_still_complete_when_the_broker_has_lost_the_capability(broker: dict[str, str]) -> None:
-    queue, begun, finish = route("queue"), asyncio.Queue[QueueMessage](), asyncio.Event()
-
-    async def handle(message: QueueMessage) -> None:
-        message.set_result("done")
-        begun.put_nowait(message)
-        await finish.wait()
-
-    async with faulty(broker) as (client, faults):
-        await client.queue.send_many(queue, [QueueEntry("")] * 2)
-        [received] = await client.queue.receive(queue)
-        async with client.queue.consume(queue, handle):
-            message = await begun.get()
-            lose_job_control(client)
-            finish.set()
-            with pytest.raises(FitzError, match=r"conn\.unsupported"):
-                message.set_result("other")
-        await received.commit(Commit())
-        assert [one async for one in client.queue.peek(queue)] == []
-        assert [one.settlements[0].result for one in faults.tap.requests(QUEUE_SETTLE)] == [None]
-        assert "result dropped" in str((await faults.events["fitz.queue.request_failed"].get()).error)
-
-
-@pytest.mark.asyncio
-async def test_a_commit_drops_its_token_for_a_new_session_without_the_capability(broker: dict[str, str]) -> None:
-    queue = route("queue")
-    async with faulty(broker) as (client, faults):
-        await client.queue.send(queue, "")
-        [message] = await client.queue.receive(queue)
-        faults.tap.close()
-        await faults.events["fitz.connection_lost"].get()
-        client._engine.moved.next.add_done_callback(lambda _: lose_job_control(client))  # pyright: ignore[reportPrivateUsage]
-        committing = asyncio.create_task(message.commit(Commit()))
-        await settle()
-        faults.clock.advance(0.25)
-        await committing
-        assert [one.parts[0].token for one in faults.tap.requests(COMMIT_APPLY)] == [None]
 
 
 @pytest.mark.asyncio

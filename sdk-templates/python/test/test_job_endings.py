@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import suppress
-from typing import Any
 
 import pytest
 from faults import faulty
@@ -13,7 +12,6 @@ from test_durable import route
 from fitzwire import FitzError, QueueEntry, QueueMessage, connect, sync, typed
 from fitzwire._gen.bounds import QUEUE_VALUE_BYTES_MAX
 from fitzwire._gen.queue import QUEUE_ENQUEUE, QUEUE_ENQUEUE_BATCH, QUEUE_SETTLE
-from fitzwire._gen.session import Capability
 from fitzwire.typed import sync as blocking
 
 TOO_LARGE = bytes(QUEUE_VALUE_BYTES_MAX + 1)
@@ -48,19 +46,16 @@ def test_a_blocking_worker_retries_what_it_cannot_decode(broker: dict[str, str])
 
 
 @pytest.mark.asyncio
-async def test_the_typed_keep_is_a_default_unless_the_broker_knows_none(broker: dict[str, str]) -> None:
+async def test_the_typed_keep_is_a_default(broker: dict[str, str]) -> None:
     async with faulty(broker) as (client, faults):
         numbers = typed.Queue(client, route("queue"), int, int)
-        for _ in range(2):
-            await numbers.send(1)
-            await numbers.send_many([2, QueueEntry("3", keep_finished=0)])
-            session: Any = client._engine.latest  # pyright: ignore[reportPrivateUsage]
-            session.capabilities &= ~int(Capability.JOB_ENDINGS)
+        await numbers.send(1)
+        await numbers.send_many([2, QueueEntry("3", keep_finished=0)])
         sent = [(one.keep_finished, one.default_keep_finished) for one in faults.tap.requests(QUEUE_ENQUEUE)]
-        assert sent == [(None, DAY_MS), (DAY_MS, None)]
+        assert sent == [(None, DAY_MS)]
         entries = [one for batch in faults.tap.requests(QUEUE_ENQUEUE_BATCH) for one in batch.entries]
         sent = [(one.keep_finished, one.default_keep_finished) for one in entries]
-        assert sent == [(None, DAY_MS), (0, None), (DAY_MS, None), (0, None)]
+        assert sent == [(None, DAY_MS), (0, None)]
 
 
 @pytest.mark.asyncio

@@ -9,17 +9,10 @@ import pytest
 from faults import Faults, faulty
 from test_durable import connected, route
 
-from fitzwire import Client, Commit, ConfigError, FitzError, KvChange, SubscriptionLost, sync
+from fitzwire import Commit, ConfigError, FitzError, KvChange, SubscriptionLost, sync
 from fitzwire._client import engine_of
-from fitzwire._gen.kv import KV_CHANGES, KV_EXTEND, KV_HOLD, KV_RELEASE, KV_SCAN
-from fitzwire._gen.session import Capability
+from fitzwire._gen.kv import KV_EXTEND, KV_HOLD, KV_RELEASE, KV_SCAN
 from fitzwire.testing import settle
-
-
-def lose(client: Client, capability: Capability) -> None:
-    """Makes the current session look like one with a broker of an earlier release."""
-    session: Any = engine_of(client).latest
-    session.capabilities &= ~int(capability)
 
 
 async def hang(*_: object) -> Any:
@@ -31,18 +24,16 @@ def cut(faults: Faults) -> None:
 
 
 @pytest.mark.asyncio
-async def test_a_watch_fetches_large_values_and_rereads_only_without_the_capability(broker: dict[str, str]) -> None:
+async def test_a_watch_fetches_large_values_and_scans_only_once(broker: dict[str, str]) -> None:
     keys, large = route("kv"), bytes(100_000)
     async with faulty(broker) as (client, faults):
         tap, changes = faults.tap, client.kv.watch_prefix(keys, "a")
         assert await anext(changes) == []
         await client.commit(Commit().put(keys, "a1", "small").put(keys, "a2", large))
         assert await anext(changes) == [KvChange(b"a1", b"small"), KvChange(b"a2", large)]
-        assert len(tap.requests(KV_SCAN)) == 1
-        lose(client, Capability.KV_CONTROL)
         await client.kv.delete(keys, "a1")
         assert await anext(changes) == [KvChange(b"a1", b"", deleted=True)]
-        assert (len(tap.requests(KV_SCAN)), len(tap.requests(KV_CHANGES))) == (2, 2)
+        assert len(tap.requests(KV_SCAN)) == 1
         await changes.aclose()
 
 
@@ -151,7 +142,7 @@ async def test_a_block_is_told_of_a_lost_key(broker: dict[str, str]) -> None:
 
 
 @pytest.mark.asyncio
-async def test_invalid_arguments_and_an_old_broker_are_named(broker: dict[str, str]) -> None:
+async def test_invalid_arguments_are_named(broker: dict[str, str]) -> None:
     keys = route("kv")
     async with faulty(broker) as (client, faults):
         sent = len(faults.tap.sent)
@@ -163,14 +154,7 @@ async def test_invalid_arguments_and_an_old_broker_are_named(broker: dict[str, s
             await client.kv.hold(keys, "k", bytes(70_000), 9)
         with pytest.raises(ConfigError, match="part 0: amount"):
             Commit().increment(keys, "k", 1 << 63)
-        lose(client, Capability.KV_CONTROL)
-        for call in (client.kv.hold(keys, "k", "", 9), client.kv.get_many(keys, []), client.kv.increment(keys, "k", 1)):
-            with pytest.raises(FitzError, match="lacks the capability kv_control"):
-                await call
         assert len(faults.tap.sent) == sent
-        with pytest.raises(FitzError, match="lacks the capability kv_control"):
-            async with client.kv.update(keys) as tx:
-                await tx.put_with_ttl("k", "v", 1)
 
 
 def test_the_blocking_client_counts_reads_and_holds(broker: dict[str, str]) -> None:

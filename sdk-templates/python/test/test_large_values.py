@@ -13,10 +13,10 @@ import pytest_asyncio
 from celery_rig import token_broker
 from faults import Faults, faulty
 from fitzd import fitzd
+from flow_runs import running, scoped
 from secured import jwt
 from test_durable import route
-from test_flow_scope import Site, hang, scoped
-from test_flows import running
+from test_flow_scope import Site, hang
 
 from fitzwire import Client, Commit, FitzError, Flow, QueueEntry, QueueMessage, connect, sync, typed
 from fitzwire._base.codec import Refusal
@@ -27,7 +27,6 @@ from fitzwire._gen.bounds import QUEUE_RESULT_BYTES_MAX, QUEUE_VALUE_BYTES_MAX
 from fitzwire._gen.commit import COMMIT_APPLY
 from fitzwire._gen.defaults import FLOW_ABANDONED_GRACE, QUEUE_FETCH_PAUSE, RETRY_ATTEMPTS
 from fitzwire._gen.queue import QUEUE_SET_STEP, QUEUE_SIGNAL
-from fitzwire._gen.session import Capability
 from fitzwire._transfer import values
 from fitzwire.testing import run_flow, settle
 from fitzwire.testing import sync as blocking_kit
@@ -253,20 +252,6 @@ async def test_large_signals_and_results_of_children_reach_a_flow(client: Client
     assert record.state == "completed" and seen == [["a" * 20_000, "b" * 20_000]] * 2 + [LARGE] * 2
 
 
-@pytest.mark.asyncio
-async def test_the_deprecated_calls_take_large_values(client: Client) -> None:
-    calls = list[None]()
-
-    async def handle(job: QueueMessage) -> None:
-        draft = await job.step("draft", lambda: calls.append(None) or LARGE)
-        job.set_result(draft + (await job.wait("review") or b""))
-
-    async with running(client, handle) as run:
-        assert await run.suspended_at() == "review"
-        await run.signal("review", LARGE)
-        assert ((await run.finished()).result, len(calls)) == (BYTES * 2, 1)
-
-
 def test_a_blocking_flow_takes_large_values(broker: dict[str, str]) -> None:
     calls = list[None]()
 
@@ -320,7 +305,7 @@ async def test_a_rejected_upload_is_repeated_without_its_step(
 
 
 @pytest.mark.asyncio
-@pytest.mark.parametrize("call", ["step", "wait", "results", "deprecated"])
+@pytest.mark.parametrize("call", ["step", "wait", "results"])
 @pytest.mark.parametrize("code", ["attachment.backend_error", "attachment.corrupt"])
 async def test_a_failed_fetch_is_no_failure_of_the_step(client: Client, wire: Wire, call: str, code: str) -> None:
     jobs, children, seen, ended = route("queue"), route("queue"), list[str](), asyncio.Event()
@@ -339,7 +324,7 @@ async def test_a_failed_fetch_is_no_failure_of_the_step(client: Client, wire: Wi
 
     async def handle(job: QueueMessage) -> None:
         try:
-            await (job.step("a", hang) if call == "deprecated" else scoped(body)(job))
+            await scoped(body)(job)
         finally:
             ended.set()
 
@@ -358,7 +343,7 @@ async def test_a_failed_fetch_is_no_failure_of_the_step(client: Client, wire: Wi
 
 @pytest.mark.asyncio
 @pytest.mark.parametrize("what", ["step", "result"])
-@pytest.mark.parametrize("cause", ["queue_value_bytes_max", "queue_result_bytes_max", "attachment.unauthorized"])
+@pytest.mark.parametrize("cause", ["queue_value_bytes_max", "attachment.unauthorized"])
 async def test_a_value_that_no_try_can_store_makes_a_dead_letter(
     client: Client, wire: Wire, what: str, cause: str
 ) -> None:
@@ -369,9 +354,6 @@ async def test_a_value_that_no_try_can_store_makes_a_dead_letter(
             await flow.step("a", lambda: value, type=bytes)
         job.set_result(value)
 
-    if cause == "queue_result_bytes_max":
-        session: Any = client._engine.latest  # pyright: ignore[reportPrivateUsage]
-        session.capabilities &= ~int(Capability.JOB_HISTORY)
     wire.reject(ATTACHMENT_CREATE, "attachment.unauthorized")
     record = await finish(client, scoped(body))
     assert (record.state, record.attempts) == ("dead", 1) and cause in record.last_error
@@ -450,14 +432,3 @@ async def test_the_first_upload_of_a_result_outlasts_a_cancellation(
         assert record.attempts == 1 and "attachment.backend_error" in record.last_error
     else:
         assert (record.state, record.result) == ("completed", BYTES)
-
-
-@pytest.mark.asyncio
-async def test_a_result_for_a_broker_that_has_been_replaced_makes_a_dead_letter(client: Client, wire: Wire) -> None:
-    async def downgrade() -> None:
-        session: Any = client._engine.latest  # pyright: ignore[reportPrivateUsage]
-        session.capabilities &= ~int(Capability.JOB_HISTORY)
-
-    wire.before_upload = downgrade
-    record = await finish(client, completing("return"))
-    assert record.state == "dead" and "queue_result_bytes_max" in record.last_error

@@ -6,11 +6,12 @@ from contextlib import suppress
 from datetime import datetime
 from typing import Any
 
+from network import Network
 from schedule import Chance, schedules
 
 from fitzwire import Client, Clock, FitzError, Lease, Receiver, Transport, connect
 from fitzwire._base.clock import sleep
-from fitzwire.testing import ManualClock, TestBroker
+from fitzwire.testing import ManualClock
 
 ROUTE = "lease://a/b/c"
 
@@ -83,7 +84,7 @@ class World:
         self.clock = ManualClock()
         self.process = Process(self.clock)
         self.slowest = 0.05
-        self.broker = TestBroker(self.clock, lambda: chance.random() * self.slowest)
+        self.broker = Network(self.clock, lambda: chance.random() * self.slowest)
         self.handles: dict[Lease, bool] = {}  # of the client, until it has seen their end, and whether they look held
         self.tokens: set[tuple[str, int]] = set()
         self.rival: Lease | None = None

@@ -7,11 +7,12 @@ import sys
 from collections.abc import Awaitable, Callable
 
 import pytest
+from network import Network
 
 from fitzwire import Client, connect
-from fitzwire.testing import ManualClock, TestBroker, settle
+from fitzwire.testing import ManualClock, settle
 
-ROUTE = "lease://a/b/1"
+ROUTE = "lease://memory/b/1"
 
 
 async def acquire(client: Client) -> None:
@@ -32,13 +33,13 @@ async def give_up(client: Client) -> None:
 
 
 async def subscribe(client: Client) -> None:
-    async with client.lease.subscribe("lease://a/b/*") as subscription:
+    async with client.lease.subscribe("lease://memory/b/*") as subscription:
         await acquire(client)
         await anext(subscription)
 
 
 async def observe(client: Client) -> None:
-    async with client.lease.observe("lease://a/b/*") as observer:
+    async with client.lease.observe("lease://memory/b/*") as observer:
         await observer.ready()
         async for _ in observer.changes():
             break
@@ -64,10 +65,11 @@ async def keeps_its_size(clock: ManualClock, use: Callable[[], Awaitable[object]
 @pytest.mark.parametrize(
     ("use", "times"), [(acquire, 20_000), (hold, 2_000), (give_up, 2_000), (subscribe, 2_000), (observe, 2_000)]
 )
-async def test_what_is_over_leaves_nothing_in_memory(use: Callable[[Client], Awaitable[None]], times: int) -> None:
+async def test_what_is_over_leaves_nothing_in_memory(
+    broker: dict[str, str], use: Callable[[Client], Awaitable[None]], times: int
+) -> None:
     clock = ManualClock()
-    broker = TestBroker(clock)
-    async with connect(broker.url, dial=broker.dial, clock=clock) as client:
+    async with connect(broker["tcp"], clock=clock) as client:
         await keeps_its_size(clock, lambda: use(client), times)
 
 
@@ -75,7 +77,7 @@ async def test_what_is_over_leaves_nothing_in_memory(use: Callable[[Client], Awa
 async def test_what_lasts_does_not_grow(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.CRITICAL, "fitzwire")  # it would be kept
     clock = ManualClock()
-    broker = TestBroker(clock)
+    broker = Network(clock)
 
     async def reconnect() -> None:
         broker.cut()
@@ -84,7 +86,7 @@ async def test_what_lasts_does_not_grow(caplog: pytest.LogCaptureFixture) -> Non
 
     async with connect(broker.url, dial=broker.dial, clock=clock) as client:
         lease = await client.lease.acquire(ROUTE, ttl=60)
-        observer = client.lease.observe("lease://a/b/*")
+        observer = client.lease.observe("lease://memory/b/*")
         await keeps_its_size(clock, lambda: lease.extend(60), 2_000)
         await keeps_its_size(clock, lambda: clock.pass_time(20), 2_000)  # renewals, heartbeats, listings
         await keeps_its_size(clock, observer.refresh, 2_000)

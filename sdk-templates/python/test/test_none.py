@@ -24,7 +24,7 @@ from fitzwire._gen.queue import QUEUE_ENQUEUE
 
 MODULES: list[Any] = [fitzwire, fitzwire.sync, fitzwire.typed, fitzwire.typed.sync, fitzwire.testing]
 
-# In 0.3.0 None switches the renewal off, and programs keep working.
+# For this option, None switches the renewal off.
 NONE_IS_FALSE = "auto_renew"
 
 
@@ -52,7 +52,7 @@ def nones(function: Any) -> dict[str, Any]:
 
 def test_every_option_is_annotated_with_none() -> None:
     testing = fitzwire.testing
-    functions: list[Any] = [fitzwire.QueuePolicy, testing.BrokerProcess, testing.TestBroker]
+    functions: list[Any] = [fitzwire.QueuePolicy, testing.BrokerProcess]
     for value in (getattr(module, name) for module in MODULES for name in module.__all__):
         if inspect.isclass(value) and value is not fitzwire.Opening and value is not fitzwire.connect:  # coroutines
             functions += [function for _, function in methods_of(value)]

@@ -5,10 +5,13 @@ from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
 
 import pytest
+from network import Network
+from raw import sub_ended
 
 from fitzwire import Client, FitzError, Notice, NoticeEvent, NoticeGap, NoticeSubscription, SubscriptionLost, connect
+from fitzwire._client import engine_of
 from fitzwire._gen.bounds import SDK_PUBLISH_WINDOW_BYTES
-from fitzwire.testing import ManualClock, TestBroker, settle
+from fitzwire.testing import ManualClock, settle
 
 pytestmark = pytest.mark.asyncio
 
@@ -16,10 +19,10 @@ ROUTE = "notice://a/b"
 
 
 @asynccontextmanager
-async def world() -> AsyncGenerator[tuple[ManualClock, TestBroker, Client, Client]]:
+async def world() -> AsyncGenerator[tuple[ManualClock, Network, Client, Client]]:
     """A client that faults reach and one that they do not, which leave no timer and no task."""
     clock, tasks = ManualClock(), asyncio.all_tasks()
-    broker = TestBroker(clock)
+    broker = Network(clock)
     client = await connect(broker.url, dial=broker.dial, clock=clock)
     other = await connect(broker.url, dial=broker.dial_direct, clock=clock)
     try:
@@ -117,7 +120,9 @@ async def test_a_cancelled_read_takes_nothing_and_a_dropped_subscription_ends() 
 async def test_close_ends_a_publish_that_waits_and_a_subscription_that_is_being_restored() -> None:
     async with world() as (_, broker, client, _):
         subscription = await client.notice.subscribe(ROUTE)
-        broker.end_subscriptions()
+        session = await engine_of(client).ready()
+        [(domain, id)] = session.registrations._by_id  # pyright: ignore[reportPrivateUsage]
+        session.received(sub_ended(domain, id))
         assert await anext(subscription) == NoticeGap("subscription_ended", 0)
         broker.cut()
         waiting = asyncio.create_task(client.notice.publish(ROUTE, b""))

@@ -6,7 +6,8 @@ from contextlib import suppress
 from datetime import datetime
 from typing import Any, TypeAlias
 
-from raw import RawSession
+from network import Network
+from raw import RawSession, sub_ended
 from schedule import Chance, schedules
 
 from fitzwire import (
@@ -27,9 +28,10 @@ from fitzwire import (
     connect,
 )
 from fitzwire._base.clock import sleep
-from fitzwire._gen.bounds import HEARTBEAT_MS
+from fitzwire._gen.bounds import HEARTBEAT_MS, RECORDS_PER_FRAME_MAX
 from fitzwire._gen.lease import LEASE_CHANGED, LEASE_SUBSCRIBE, LeaseChanged, LeaseChangeHeld, LeaseSubscribeRequest
-from fitzwire.testing import ManualClock, TestBroker, split_records
+from fitzwire._gen.registry import LEASE_DOMAIN
+from fitzwire.testing import ManualClock, encode_record, split_records
 
 SELECTOR = "lease://a/b/*"
 
@@ -48,7 +50,7 @@ def holders(leases: Iterable[LeaseEntry]) -> Holders:
 class History:
     """What was held after each change, seen by a session that no fault reaches, for each lifetime of the broker."""
 
-    def __init__(self, broker: TestBroker, clock: ManualClock) -> None:
+    def __init__(self, broker: Network, clock: ManualClock) -> None:
         self._broker = broker
         self._clock = clock
         self.lifetimes: dict[str, list[Holders]] = {}  # by revision
@@ -163,15 +165,19 @@ class Judge:
 
 
 class Damaging:
-    """Damages some of the changes on their way, so that they cannot be read."""
+    """Damages some of the changes on their way, so that they cannot be read, and ends the registration of others."""
 
     def __init__(self, receiver: Receiver, chance: Chance) -> None:
         self._receiver = receiver
         self._chance = chance
 
     def received(self, message: bytes) -> None:
-        if split_records(message, 2)[0].type == LEASE_CHANGED.type and self._chance.one(50):
+        records = split_records(message, RECORDS_PER_FRAME_MAX)
+        if records[0].type == LEASE_CHANGED.type and self._chance.one(50):
             message = message[: 5 + 16] + b"\x07" + message[5 + 17 :]  # neither held nor released
+        elif records[-1].type == LEASE_CHANGED.type and self._chance.one(50):
+            rest = b"".join(encode_record(one.type, one.value) for one in records[:-1])
+            message = rest + sub_ended(LEASE_DOMAIN, LEASE_CHANGED.decode(records[-1].value).subscription_id)
         self._receiver.received(message)
 
     def closed(self, cause: Exception | None) -> None:
@@ -197,26 +203,25 @@ async def change(client: Client, clock: ManualClock, chance: Chance) -> None:
         await asyncio.gather(*holding)
 
 
-def fault(broker: TestBroker, chance: Chance) -> None:
-    match chance.below(6):
+def fault(broker: Network, chance: Chance) -> None:
+    match chance.below(5):
         case 0:
             broker.cut()
         case 1:
             broker.restart()
         case 2:
-            broker.end_subscriptions()
-        case 3:
             broker.black_hole(True)
         case _:
             broker.black_hole(False)
 
 
 async def observe(clock: ManualClock, chance: Chance) -> int:
-    broker = TestBroker(clock, lambda: chance.random() * (3 if chance.one(20) else 0.05))
+    broker = Network(clock, lambda: chance.random() * (3 if chance.one(20) else 0.05))
 
     async def dial(address: Any, receiver: Receiver, options: Any) -> Transport:
         return await broker.dial(address, Damaging(receiver, chance), options)
 
+    broker.restart()  # the history begins at revision 0
     history = History(broker, clock)
     await history.watch()
     client = await connect(broker.url, dial=dial, clock=clock, random=chance.random)

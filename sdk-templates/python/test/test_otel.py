@@ -196,11 +196,13 @@ async def test_one_trace_runs_through_a_flow_whose_suspension_is_no_error(broker
     orders, packing, ended = route("queue"), route("queue"), asyncio.Queue[None]()
 
     async def order(m: fitzwire.QueueMessage) -> None:
-        await m.step("charge", lambda: "paid")
-        await client.queue.send_many(packing, [fitzwire.QueueEntry("")], parent=m.as_parent("batch"))
-        await client.commit(fitzwire.Commit().send(packing, fitzwire.QueueEntry(""), parent=m.as_parent("commit")))
+        entry = fitzwire.QueueEntry("")
         try:
-            await m.wait("commit")
+            async with m.flow() as flow:
+                await flow.step("charge", lambda: "paid")
+                await flow.send("batch", lambda parent: client.queue.send_many(packing, [entry], parent=parent))
+                await flow.send("commit", lambda p: client.commit(fitzwire.Commit().send(packing, entry, parent=p)))
+                await flow.wait("commit")
         finally:
             ended.put_nowait(None)
 

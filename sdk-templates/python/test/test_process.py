@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import re
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -11,8 +10,7 @@ import pytest
 
 import fitzwire
 from fitzwire._core.options import Options
-from fitzwire.testing import BrokerProcess, TestBroker
-from fitzwire.testing._broker import CAPABILITIES
+from fitzwire.testing import BrokerProcess
 
 JOBS = "queue://a/b/c"
 
@@ -37,32 +35,6 @@ async def test_the_broker_ignores_variables_and_is_gone_after_stop(
     with pytest.raises(fitzwire.FitzError) as raised:
         await fitzwire.connect(broker.url)
     assert raised.value.code == "conn.refused"
-
-
-def test_the_in_memory_broker_gains_no_capability() -> None:
-    """So the tests against it fail as soon as the SDK requires a later one."""
-    assert CAPABILITIES == 0x3000B
-
-
-@pytest.mark.asyncio
-async def test_an_operation_that_the_in_memory_broker_lacks_says_so() -> None:
-    broker = TestBroker()
-    async with fitzwire.connect(broker.url, dial=broker.dial) as client:
-        lease = await client.lease.acquire("lease://a/b/c", ttl=60)
-        for call in client.queue.send(JOBS, "tea"), client.queue.receive(JOBS), client.kv.get("kv://a/b/c", "key"):
-            with pytest.raises(fitzwire.FitzError, match=r"does not implement this operation.*BrokerProcess") as raised:
-                await call
-            assert raised.value.retry == "never"
-        assert lease.state == "held"
-
-
-@pytest.mark.asyncio
-async def test_an_oversized_body_names_its_size_and_limit() -> None:
-    broker = TestBroker()
-    want = "body: 70000 bytes, but at most 65482 bytes fit (queue_body_max is 65495, shared with route)"
-    async with fitzwire.connect(broker.url, dial=broker.dial) as client:
-        with pytest.raises(fitzwire.ConfigError, match=re.escape(want)):
-            await client.queue.send(JOBS, bytes(70000))
 
 
 @pytest.mark.asyncio

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from faults import faulty
 from fitzd import fitzd
+from network import Network
 from test_bulk import stalled
 from test_durable import connected, route
 from test_queue import PARENT, TRACE, Propagating
@@ -16,7 +17,7 @@ from fitzwire import Client, Commit, FitzError, OutboxCounts, OutboxInDoubt, Que
 from fitzwire._gen.bounds import QUEUE_BATCH_MAX, SDK_PUBLISH_WINDOW_BYTES
 from fitzwire._gen.defaults import IN_FLIGHT, QUEUE
 from fitzwire._gen.queue import QUEUE_ENQUEUE
-from fitzwire.testing import ManualClock, TestBroker
+from fitzwire.testing import ManualClock
 
 pytestmark = pytest.mark.asyncio
 
@@ -105,7 +106,7 @@ async def test_sends_beyond_the_queue_wait_in_order_unless_the_program_set_its_l
 
 async def test_publishes_beyond_the_queue_wait_in_order() -> None:
     sent = [b"%1000d" % number for number in range(SDK_PUBLISH_WINDOW_BYTES // 1000 + QUEUE + 50)]
-    broker = TestBroker(clock := ManualClock())
+    broker = Network(clock := ManualClock())
     async with (
         connect(broker.url, dial=broker.dial, clock=clock) as client,
         client.notice.subscribe("notice://a/b/c", buffer=len(sent)) as notices,

@@ -30,9 +30,8 @@ from fitzwire import (
     sync,
 )
 from fitzwire._gen.bounds import QUEUE_BODY_MAX, QUEUE_HEADERS_MAX, QUEUE_REASON_BYTES_MAX
-from fitzwire._gen.session import Capability
 from fitzwire._queue.message import delay_ms
-from fitzwire.testing import ManualClock, TestBroker
+from fitzwire.testing import ManualClock
 
 FAILING_WORKER = r"""
 import asyncio, logging, sys, fitzwire
@@ -236,18 +235,6 @@ async def test_cancelling_every_task_uses_no_attempt_but_cancelling_a_handler_do
                 task.cancel()
     async with connected(broker) as client:
         assert [(one.state, one.attempts) async for one in client.queue.peek(queue)] == [expected]
-
-
-@pytest.mark.asyncio
-async def test_a_broker_without_jobs_is_not_sent_a_take(monkeypatch: pytest.MonkeyPatch) -> None:
-    broker = TestBroker()
-    async with connect(broker.url, dial=broker.dial) as client:
-        session: Any = client._engine.latest  # pyright: ignore[reportPrivateUsage]
-        monkeypatch.setattr(session, "capabilities", session.capabilities & ~int(Capability.JOBS))
-        with pytest.raises(
-            FitzError, match=r"queue\.receive .*conn\.unsupported: the broker lacks the capability jobs"
-        ):
-            await client.queue.receive(route("queue"))
 
 
 def test_delays_are_rounded_up_to_milliseconds() -> None:

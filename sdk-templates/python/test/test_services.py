@@ -7,6 +7,7 @@ import gc
 import weakref
 
 import pytest
+from network import Network
 
 from fitzwire import FitzError, RpcRequest, connect
 from fitzwire._client import SERVICES, engine_of
@@ -14,7 +15,7 @@ from fitzwire._core.engine import Engine
 from fitzwire._core.service import Service
 from fitzwire._core.session import Session
 from fitzwire._lease.handle import Leases
-from fitzwire.testing import ManualClock, TestBroker, settle
+from fitzwire.testing import ManualClock, settle
 
 pytestmark = pytest.mark.asyncio
 
@@ -43,7 +44,7 @@ def probe_after_the_first_service(monkeypatch: pytest.MonkeyPatch) -> None:
 
 async def test_a_service_hears_of_each_session_once_and_after_its_leases_are_lost() -> None:
     clock = ManualClock()
-    broker = TestBroker(clock)
+    broker = Network(clock)
     async with connect(broker.url, dial=broker.dial, clock=clock) as client:
         for interrupt in broker.cut, broker.restart:
             await client.lease.acquire("lease://a/b/c", ttl=60)
@@ -54,7 +55,7 @@ async def test_a_service_hears_of_each_session_once_and_after_its_leases_are_los
 
 
 async def test_a_drain_waits_for_a_busy_service() -> None:
-    broker = TestBroker(ManualClock())
+    broker = Network(ManualClock())
     client = await connect(broker.url, dial=broker.dial, clock=ManualClock())
     probe, session = engine_of(client).state(Probe), await engine_of(client).ready()
     probe.working = True
@@ -71,7 +72,7 @@ async def test_no_service_keeps_a_session_that_has_ended() -> None:
         return request.body
 
     clock = ManualClock()
-    broker = TestBroker(clock)
+    broker = Network(clock)
     async with connect(broker.url, dial=broker.dial, clock=clock) as client, client.rpc.serve("rpc://a/b/c", echo):
         assert await client.rpc.call("rpc://a/b/c", "body") == b"body"
         await client.lease.acquire("lease://a/b/c", ttl=60)

@@ -10,14 +10,10 @@ from typing import Any
 import pytest
 from faults import faulty
 from test_durable import route
-from test_kv_control import lose
 
 from fitzwire import (
-    Commit,
     ConfigError,
-    FitzError,
     Hooks,
-    QueueEntry,
     QueueMessage,
     RpcRequest,
     StreamEntry,
@@ -26,8 +22,6 @@ from fitzwire import (
 )
 from fitzwire._core.session import Session
 from fitzwire._gen.bounds import STREAM_BATCH_BYTES_MAX, STREAM_HEADERS_MAX
-from fitzwire._gen.commit import CommitPartAppend
-from fitzwire._gen.session import Capability
 from fitzwire._gen.stream import STREAM_CREATE_CONSUMER
 
 TRACE = {"trace": "1"}
@@ -75,22 +69,6 @@ async def test_the_hook_yields_to_the_size_of_a_commit_and_of_a_frame(
 
 
 @pytest.mark.asyncio
-async def test_an_old_broker_gets_no_injected_headers_and_fails_own_ones(broker: dict[str, str]) -> None:
-    log, jobs, service = route("stream"), route("queue"), route("rpc")
-    async with connect(f"tcp://{broker['tcp']}", hooks=Tracing()) as client, client.rpc.serve(service, echo_headers):
-        lose(client, Capability.STREAM_CONTROL | Capability.CALL_HEADERS)
-        await client.stream.append(log, StreamEntry(""))
-        await client.commit(Commit().append(log, StreamEntry("")).send(jobs, QueueEntry("")))
-        assert [one.headers async for one in client.stream.read(log)] == [{}, {}]
-        assert [one.headers for one in await client.queue.receive(jobs)] == [TRACE]
-        assert (await client.rpc.call(service, "")).startswith(b"{} ")
-        with pytest.raises(FitzError, match="lacks the capability stream_control"):
-            await client.stream.append(log, StreamEntry("", headers={"a": "b"}))
-        with pytest.raises(FitzError, match="lacks the capability call_headers"):
-            await client.rpc.call(service, "", headers={"a": "b"})
-
-
-@pytest.mark.asyncio
 async def test_a_trace_passes_through_a_call_and_gives_it_no_budget(broker: dict[str, str]) -> None:
     hooks, service = Tracing(), route("rpc")
     async with connect(f"tcp://{broker['tcp']}", hooks=hooks) as client, client.rpc.serve(service, echo_headers):
@@ -121,10 +99,6 @@ def test_the_blocking_client_consumes_a_stream(broker: dict[str, str]) -> None:
         assert (message.headers["a"], message.headers["fitz-offset"]) == ("b", "1")
 
 
-def test_entries_stay_hashable_and_earlier_pickles_have_no_headers() -> None:
+def test_entries_stay_hashable_and_can_be_pickled() -> None:
     entry = StreamEntry(b"body", headers={"a": "b"})
     assert {pickle.loads(pickle.dumps(entry))} == {entry}
-    values: dict[str, Any] = {"route": "stream://a/b/c", "body": b"", "metadata": b"", "discriminator": ""}
-    loaded: Any = CommitPartAppend.__new__(CommitPartAppend)
-    loaded.__setstate__((None, values))
-    assert loaded == CommitPartAppend(**values)

@@ -24,8 +24,6 @@ from fitzwire import (
     typed,
 )
 from fitzwire._gen.bounds import QUEUE_TRACE_BYTES_MAX
-from fitzwire._gen.queue import QUEUE_SETTLE
-from fitzwire._gen.session import Capability
 from fitzwire.typed import sync as blocking
 
 
@@ -118,21 +116,6 @@ async def test_with_traces_off_a_failure_has_only_its_reason(broker: dict[str, s
 
 
 @pytest.mark.asyncio
-async def test_an_earlier_release_gets_no_trace(broker: dict[str, str]) -> None:
-    async def handle(_: QueueMessage) -> None:
-        session: Any = client._engine.latest  # pyright: ignore[reportPrivateUsage]
-        session.capabilities &= ~int(Capability.JOB_HISTORY)
-        raise OSError("top") from OSError("inner")
-
-    async with faulty(broker) as (client, faults):
-        job = await client.queue.send(queue := route("queue"), "", max_attempts=1)
-        async with client.queue.consume(queue, handle):
-            assert (await client.queue.wait(queue, job, 60)).state == "dead"
-        [settlement] = faults.tap.requests(QUEUE_SETTLE)[0].settlements
-    assert (settlement.causes, settlement.trace) == (None, None)
-
-
-@pytest.mark.asyncio
 @pytest.mark.parametrize("refunds", [False, True])
 async def test_the_trace_of_a_failed_step_shows_its_function(broker: dict[str, str], refunds: bool) -> None:
     async def handle(message: QueueMessage) -> None:
@@ -148,7 +131,7 @@ async def test_the_trace_of_a_failed_step_shows_its_function(broker: dict[str, s
 
 
 @pytest.mark.asyncio
-@pytest.mark.parametrize("case", ["usual", "traces off", "earlier release", "smallest frame"])
+@pytest.mark.parametrize("case", ["usual", "traces off", "smallest frame"])
 async def test_a_caught_step_failure_has_its_causes_and_trace(broker: dict[str, str], case: str) -> None:
     def charge() -> None:
         try:
@@ -158,17 +141,13 @@ async def test_a_caught_step_failure_has_its_causes_and_trace(broker: dict[str, 
 
     async def handle(message: QueueMessage) -> None:
         async with message.flow() as flow:
-            if case == "earlier release":
-                session.capabilities &= ~int(Capability.JOB_HISTORY)
             with suppress(StepFailed):
                 await flow.step("charge", charge)
-        session.capabilities |= int(Capability.JOB_HISTORY)
         failures.put_nowait(await client.queue.failures(message.route, message.id))
 
     failures = asyncio.Queue[Any]()
     with fitzd("fitzd", "--limit=frame_recv_max=4644") if case == "smallest frame" else nullcontext(broker) as used:
         async with connect(f"tcp://{used['tcp']}") as client:
-            session: Any = client._engine.latest  # pyright: ignore[reportPrivateUsage]
             await client.queue.send(queue := route("queue"), "")
             async with client.queue.consume(queue, handle, traces=case != "traces off"):
                 [failure] = await asyncio.wait_for(failures.get(), 60)

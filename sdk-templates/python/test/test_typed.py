@@ -9,7 +9,6 @@ from typing import Any, get_type_hints
 
 import pytest
 from test_durable import route
-from test_job_control import lose_job_control
 
 import fitzwire
 import fitzwire.sync
@@ -114,23 +113,6 @@ async def test_a_cancelled_handler_that_returns_nothing_makes_no_dead_letter(bro
         await consumer.aclose()
         await consumer.wait()
         assert (await orders.get(id)).state == "ready"
-
-
-@pytest.mark.asyncio
-async def test_a_job_is_completed_if_the_broker_keeps_no_results(
-    broker: dict[str, str], caplog: pytest.LogCaptureFixture
-) -> None:
-    async def bill(order: Order, _: QueueMessage) -> Receipt:
-        return Receipt(order.item)
-
-    async with connect(broker) as sender, connect(broker) as worker:
-        orders = typed.Queue(sender, route("queue"), Order, Receipt)
-        id = await orders.send(Order("tea", 1))
-        lose_job_control(worker)
-        async with typed.Queue(worker, orders.route, Order, Receipt).consume(bill):
-            job = await orders.wait(id, 30)
-    assert (job.state, job.result) == ("completed", None)
-    assert "lacks the capability job_control" in caplog.text
 
 
 @pytest.mark.asyncio

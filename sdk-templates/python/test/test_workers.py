@@ -13,7 +13,7 @@ from faults import faulty
 from test_durable import connected, route
 
 import fitzwire.sync
-from fitzwire import Client, Commit, FitzError, QueueEntry, QueueMessage, connect
+from fitzwire import Client, Commit, FitzError, QueueEntry, QueueMessage
 from fitzwire._gen.defaults import QUEUE_TIMEOUT_GRACE
 from fitzwire._gen.queue import QUEUE_KEEP, QUEUE_SETTLE
 from fitzwire._gen.session import SESSION_METADATA
@@ -21,7 +21,7 @@ from fitzwire._queue.message import reservations
 from fitzwire._queue.receive import release
 from fitzwire._signals import SLOW_DRAIN
 from fitzwire.sync._queue import threaded
-from fitzwire.testing import TestBroker, settle
+from fitzwire.testing import settle
 
 pytestmark = pytest.mark.asyncio
 
@@ -320,9 +320,6 @@ async def test_every_session_gets_the_service_name(broker: dict[str, str]) -> No
         await faults.reconnect()
         [value] = faults.tap.values(SESSION_METADATA.type)
         assert (SESSION_METADATA.decode(value).service_name, await jobs(client, route("queue"))) == ("mailer", [])
-    in_memory = TestBroker()
-    async with connect(in_memory.url, dial=in_memory.dial, service_name="mailer") as client:
-        assert ((await client.lease.query(route("lease"))).held, client.status.sessions) == (False, 1)
     for name in " ", "a\nb", "é" * 65:
         with pytest.raises(FitzError, match="service_name must have"):
             await connected(broker, service_name=name).__aenter__()

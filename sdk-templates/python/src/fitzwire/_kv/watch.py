@@ -1,29 +1,22 @@
-"""Watches the keys of a prefix: by their changes (K-37), or on an older broker by rereading them (K-34)."""
+"""Watches the keys of a prefix by their changes (K-37)."""
 
 from __future__ import annotations
 
 from collections.abc import AsyncGenerator
 from dataclasses import dataclass
-from typing import Final
 
 from .._base.error import FitzError
 from .._base.failures import failure, is_closed, is_unsent, naming, subscription_lost
 from .._core.engine import Engine
 from .._core.method import SECOND_MS
-from .._core.registration import Source
 from .._core.session import check
-from .._core.subscription import decoders, subscribe
 from .._core.window import Data, bytes_of
 from .._durable.transaction import transacting
 from .._gen import kv as wire
 from .._gen.bounds import KV_WAIT_MS_MAX, OBS_VIEW_ITEMS_MAX
-from .._gen.routes import KV_ROUTES
-from .._gen.session import Capability
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import body_of, payloads_of
 from .transaction import KV_VIEW, KvPair, KvTransaction, begin
-
-HINTS: Final = Source(wire.KV_FEED, decoders(wire.KV_NOTIFY, KV_ROUTES))
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,18 +38,11 @@ async def watch_prefix(engine: Engine, route: str, prefix: Data) -> AsyncGenerat
         view = View(engine, route, bytes_of(prefix or b"", "prefix"))
         engine.check_open()
     started = False
-    while engine.offers(Capability.KV_CONTROL):  # a reconnect can lead to an older broker
+    while True:
         changes = await view.follow()
         if changes is not None and (changes or not started):
             started = True
             yield changes
-    async with await subscribe(engine, HINTS, route, merged=True) as hints:
-        while True:
-            changes = await engine.persist(KV_VIEW, route, view.reload)
-            if changes or not started:
-                started = True
-                yield changes
-            await anext(hints)
 
 
 class View:
@@ -77,7 +63,7 @@ class View:
             reply = await engine.persist(wire.KV_CHANGES, route, self._poll)
             if reply is None:
                 return None
-            changes = await engine.persist(KV_VIEW, route, self.reload if reply.reset else lambda: self._apply(reply))
+            changes = await engine.persist(KV_VIEW, route, self._reload if reply.reset else lambda: self._apply(reply))
         except FitzError as error:
             if is_closed(error):
                 raise subscription_lost(route, "client_closed", 0) from engine.expired or error
@@ -86,18 +72,15 @@ class View:
         return changes
 
     async def _poll(self) -> wire.KvChangesReply | None:
-        """Sends CHANGES. Returns None if the session has ended before that, or cannot take it."""
+        """Sends CHANGES. Returns None if the session has ended before that."""
         engine, op = self._engine, wire.KV_CHANGES
         request = wire.KvChangesRequest(
-            route=self._route, prefix=self._prefix, cursor=self._cursor, wait=KV_WAIT_MS_MAX
+            route=self._route, prefix=self._prefix, cursor=self._cursor, wait=KV_WAIT_MS_MAX, paged=True
         )
         timeout = KV_WAIT_MS_MAX / SECOND_MS + engine.request_timeout
         try:
             with engine.operating(op, self._route):
                 session = await engine.ready()
-                if not session.capabilities & Capability.KV_CONTROL:
-                    return None
-                request.paged = True if session.capabilities & Capability.KV_UPDATES else None
                 return await session.exchange(op, request, timeout, parks=True)
         except FitzError as error:
             if is_unsent(error):
@@ -131,7 +114,7 @@ class View:
             check_count(len(self._pairs))
         return changes
 
-    async def reload(self) -> list[KvChange]:
+    async def _reload(self) -> list[KvChange]:
         """Scans the prefix, and returns the differences."""
         found: dict[bytes, KvPair] = {}
         with naming(KV_VIEW, self._route), transacting(self._engine, KV_VIEW, self._route) as transaction:
