@@ -15,7 +15,7 @@ from commands import ARGUMENTS, COMMANDS, HELLO
 from failure import Failure, describe
 from timing import Time
 
-from fitzwire import (
+from fitzwire import Client, (
     QueueMessage,
 )
 
@@ -29,6 +29,8 @@ class Driver:
     """How scoped forms end whose bodies run, by handle."""
     messages: dict[int, QueueMessage] = field(default_factory=dict[int, QueueMessage])
     """The latest delivery of each id."""
+    receivers: dict[int, Client] = field(default_factory=dict[int, Client])
+    """The client of each of those deliveries."""
     running: dict[int, asyncio.Task[None]] = field(default_factory=dict[int, "asyncio.Task[None]"])
     _counts: Counter[str] = field(default_factory=Counter[str])  # events of each handle
 

@@ -206,6 +206,7 @@ async def queue_send(call: Call) -> Result:
 
 def keep_message(call: Call, message: QueueMessage) -> Result:
     call.driver.messages[message.id] = message
+    call.driver.receivers[message.id] = call.client
     return {
         "message": str(message.id),
         "route": message.route,

@@ -1,66 +1,50 @@
-# pyright: reportDeprecated=false
-"""The commands for the steps of a job."""
+"""The commands for the steps of a job, from the plain requests that a program with `receive` uses."""
 
 from __future__ import annotations
-
-import asyncio
-from collections.abc import Awaitable
 
 from call import Call, Result
 from commands import body_of, command
 from durable import message_of
 
-from fitzwire import JobSuspended
-
-
-class StepFailed(Exception):
-    """What a step's function raises when the runner asks for it."""
+from fitzwire import QueueAwaitedStep, QueueClient, QueueParent
 
 
 def name_of(call: Call) -> str:
     return call.args.get("name") or ""
 
 
+def queue_of(call: Call) -> QueueClient:
+    """Returns the client that has received the command's message."""
+    return call.driver.receivers[message_of(call).id].queue
+
+
 @command("queue.step")
 async def queue_step(call: Call) -> Result:
-    ran = False
-
-    async def run() -> bytes:
-        nonlocal ran
-        ran = True
-        if delay_ms := int(call.args.get("delay_ms") or 0):
-            passed = asyncio.Event()
-            call.driver.time.clock.call_later(delay_ms / 1000, passed.set)
-            await passed.wait()
-        if call.args.get("fail"):
-            raise StepFailed
-        return body_of(call.args)
-
-    try:
-        value = await message_of(call).step(name_of(call), run)
-    except StepFailed:
+    message, queue, name = message_of(call), queue_of(call), name_of(call)
+    for step in [step async for step in queue.steps(message.route, message.id, name=name)]:
+        if step.state == "done" and not step.timed_out and not step.jobs:
+            return {"bytes": step.value.hex(), "ran": False}
+    if call.args.get("fail"):
         return {"ran": True, "failed": True}
-    return {"bytes": value.hex(), "ran": ran}
+    stored = await queue.set_step(message.route, message.id, name, body_of(call.args))
+    return {"bytes": stored.value.hex(), "ran": True}
 
 
-async def state_of(waiting: Awaitable[bytes | None], without_value: str) -> Result:
-    try:
-        value = await waiting
-    except JobSuspended, asyncio.CancelledError:
-        if (task := asyncio.current_task()) is not None and task.cancelling():  # by the runner
-            raise
-        return {"state": "suspended"}
-    return {"state": without_value} if value is None else {"state": "done", "bytes": value.hex()}
+async def await_step(call: Call, timeout: float | None) -> QueueAwaitedStep:
+    message, queue = message_of(call), queue_of(call)
+    return await queue.await_step(message.route, message.id, message.reservation_token, name_of(call), timeout=timeout)
 
 
 @command("queue.wait_step")
 async def queue_wait_step(call: Call) -> Result:
-    return await state_of(message_of(call).wait(name_of(call), **call.given("timeout_ms")), "timed_out")
+    step = await await_step(call, call.given("timeout_ms").get("timeout"))
+    return {"state": "done", "bytes": step.value.hex()} if step.state == "done" else {"state": step.state}
 
 
 @command("queue.sleep")
 async def queue_sleep(call: Call) -> Result:
-    return await state_of(message_of(call).sleep(name_of(call), int(call.args.get("delay_ms") or 0) / 1000), "done")
+    step = await await_step(call, int(call.args.get("delay_ms") or 0) / 1000)
+    return {"state": "suspended" if step.state == "suspended" else "done"}
 
 
 @command("queue.results")
@@ -80,5 +64,6 @@ async def queue_results(call: Call) -> Result:
 
 @command("queue.send_child")
 async def queue_send_child(call: Call) -> Result:
-    parent, options = message_of(call).as_parent(name_of(call)), call.given("route", "allow_failure")
+    message, options = message_of(call), call.given("route", "allow_failure")
+    parent = QueueParent(route=message.route, id=message.id, step=name_of(call))
     return {"message": str(await call.client.queue.send(body=body_of(call.args), parent=parent, **options))}

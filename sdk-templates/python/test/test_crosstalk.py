@@ -16,6 +16,8 @@ from fitzwire.testing import ManualClock, split_records
 
 CALLERS = 1000
 REQUESTS = int(os.environ.get("FITZ_REQUESTS", "3000"))
+STEP = 0.005
+"""Delays are multiples of it, so that the broker gets many requests at each instant."""
 
 
 class Shuffling:
@@ -33,7 +35,7 @@ class Shuffling:
             return self._receiver.received(message)
         label = CORRELATED.decode(first.value).id
         now = self._clock.now()
-        arrival = max(now + self._chance.random() * 0.02, self._arrivals.get(label, 0))
+        arrival = max(now + self._chance.below(5) * STEP, self._arrivals.get(label, 0))
         self._arrivals[label] = arrival
         self._clock.call_later(arrival - now, lambda: self._receiver.received(message))
 
@@ -76,7 +78,7 @@ async def run(clock: ManualClock, chance: Chance) -> None:
             left -= 1
             # A route of its own, because a release that is given up goes on for a while.
             calling = asyncio.ensure_future(call(client, chance, f"lease://a/free/{left}"))
-            stop = clock.call_later(chance.random() * 0.04, calling.cancel) if chance.one(10) else lambda: None
+            stop = clock.call_later(chance.below(9) * STEP, calling.cancel) if chance.one(10) else lambda: None
             await asyncio.wait([calling])
             if calling.cancelled():
                 cancelled += 1

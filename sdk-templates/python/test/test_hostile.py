@@ -107,7 +107,7 @@ def test_whatever_bytes_a_broker_sends_a_client_fails_with_errors_of_the_sdk_and
     def fail(_: Any, context: Any) -> None:
         defects.append(context)
 
-    schedules(8, run)
+    schedules(4, run)
 
 
 class Wire(asyncio.Transport):

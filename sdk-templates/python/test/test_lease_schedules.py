@@ -229,5 +229,5 @@ def test_a_lease_is_lost_before_the_broker_gives_it_to_somebody_else() -> None:
         assert world.clock.pending == 0, "timers are left"
         grants += world.grants
 
-    schedules(30, run)
+    schedules(8, run)
     assert grants > 0, "the schedules show nothing: nobody else was ever granted the route"

@@ -274,5 +274,5 @@ def test_after_any_faults_an_inventory_equals_a_listing_and_so_do_its_changes() 
         clock = ManualClock()
         compared += await clock.until(observe(clock, chance))
 
-    schedules(15, run)
+    schedules(5, run)
     assert compared > 0

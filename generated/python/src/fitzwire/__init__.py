@@ -2,7 +2,6 @@
 
 """Client of the Fitz broker: leases, notices, calls, KV, queues, streams and schedules."""
 
-from . import _moved
 from ._base.clock import Clock, Seconds
 from ._base.error import FitzError, LeaseLost, SubscriptionLost
 from ._base.opening import Opening
@@ -170,5 +169,3 @@ __all__ = [
 ]
 __all__ += _errors.__all__
 __all__ += _methods.__all__
-
-_moved.install()

@@ -29,11 +29,6 @@ WARNINGS: Final[dict[EventName, str]] = {
     "fitz.queue.stalled": "queue consumer stalled; raising its reservation",
     "fitz.queue.stuck": "queue consumer is stuck: every handler is overdue (count {count})",
     "fitz.queue.consumer_failed": "queue consumer stopped: {error}",
-    "fitz.queue.step_repeated": "step name is used twice; the second use returns the first result: {error}",
-    "fitz.queue.step_after_failure": (
-        "step begins after another failed; a retry runs the failed step again, "
-        "so return its failure as a value: {error}"
-    ),
     "fitz.queue.step_overdue": "{error}",
     "fitz.queue.step_unreached": "flow has skipped a stored step: {error}",
     "fitz.token.refresh_failed": "the token was not refreshed, so the broker will end the session: {error}",

@@ -32,7 +32,6 @@ from .._gen.kv import KV_WRITE
 from .._gen.lease import LEASE_RENEW
 from .._gen.queue import QUEUE_ENQUEUE
 from .._gen.queue_methods import QueueEntry, QueueParent, encode_queue_entry
-from .._gen.session import Capability
 from .._kv.entry import check_sizes, condition, ttl_ms, value_item
 from .._transfer.attachment import Attachment, check_attachment
 from .._transfer.bodies import SMALL_BODY, Item, RequestDraft, may_need_files, upload_large_bodies
@@ -180,7 +179,7 @@ class Commit:
         parent: QueueParent | None = None,
         allow_failure: bool | None = False,
     ) -> Self:
-        """Stores a queue message. The result is its ID. The options need the broker's capability flows.
+        """Stores a queue message. The result is its ID.
 
         after: The indexes of earlier sends, counting all parts from 0. The job is delivered once those have completed,
         and reads their results as its step "after".
@@ -294,11 +293,6 @@ def draft_of(drafts: tuple[Draft, ...], request: wire.CommitApplyRequest) -> Req
     return RequestDraft(items=items, file=wire.CommitFile, build=build, check=check_request, blame=blame)
 
 
-def without_token(part: wire.CommitPart) -> wire.CommitPart:
-    """Returns a part for a broker that takes no reservation token with a completion (Q-75)."""
-    return replace(part, token=None) if isinstance(part, wire.CommitPartComplete) else part
-
-
 def result_of(part: wire.CommitPart, result: int) -> int:
     """Returns the result of a part. An increment's is in two's complement on the wire."""
     return result - 2 * SIGN_BIT if result >= SIGN_BIT and isinstance(part, wire.CommitPartIncrement) else result
@@ -309,8 +303,6 @@ async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFen
     parts = tuple(draft.part for draft in drafts)
 
     async def send(session: Session, request: wire.CommitApplyRequest) -> list[int]:
-        if not session.capabilities & Capability.JOB_CONTROL:  # it may have replaced a session that had it
-            request = replace(request, parts=tuple(map(without_token, request.parts)))
         verdict = (await session.exchange(COMMIT, request)).verdict
         if isinstance(verdict, wire.CommitVerdictCommitted) and len(verdict.results) == len(parts):
             engine.state(Writes).count += 1
@@ -329,7 +321,7 @@ async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFen
                 return await exchange(await upload_large_bodies(engine, draft_of(drafts, request)))
             return await exchange(request)
         except FitzError as error:
-            if not may_pack(engine, error):
+            if not may_pack(error):
                 raise
             packed = await pack(engine, draft_of(drafts, request), error)
         return await exchange(packed)

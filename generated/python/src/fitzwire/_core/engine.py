@@ -474,8 +474,6 @@ class Engine:
                     waited = self.clock.now() - began
                     parks_for = max(wait - waited, 0)
                     sent = shortened(request, parks_for, waited)
-                    if op.needs(sent) & ~int(session.capabilities):  # an older broker
-                        sent = shortened(request, parks_for, 0)
                 return await session.exchange(op, sent, parks_for + self.request_timeout, parks=wait > 0)
             except FitzError as error:
                 resent = True

@@ -53,7 +53,7 @@ class Notice:
     backlog: QueueBacklog | None = None
     """Of a hint of a queue."""
     due: datetime | None = None
-    """The minute for which a schedule fired. Other notices, and occurrences from a 0.1.0 broker, have none."""
+    """The minute for which a schedule fired. Other notices have none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,10 +71,9 @@ NoticeEvent: TypeAlias = Notice | NoticeGap
 
 
 async def subscribe(
-    engine: Engine, source: Source[NoticeEvent], pattern: str, buffer: int = SUBSCRIPTION_BUFFER, merged: bool = False
+    engine: Engine, source: Source[NoticeEvent], pattern: str, buffer: int = SUBSCRIPTION_BUFFER
 ) -> NoticeSubscription:
-    """Merged: one unread item stands for all behind it, because the reader only wants to know when to read again."""
-    return await subscribe_as(NoticeSubscription, engine, source, pattern, buffer, merged)
+    return await subscribe_as(NoticeSubscription, engine, source, pattern, buffer)
 
 
 async def subscribe_as(
@@ -83,13 +82,12 @@ async def subscribe_as(
     source: Source[T | NoticeGap],
     pattern: str,
     buffer: int,
-    merged: bool = False,
 ) -> S:
     """Is `subscribe` for any kind of RestoredSubscription."""
     with engine.operating(source.feed.subscribe, pattern):
         check(source.feed.subscribe, pattern)
         check_number("buffer", buffer, 1, BUFFER_MAX)
-        keeper = Keeper[T](engine, source, pattern, buffer, merged)
+        keeper = Keeper[T](engine, source, pattern, buffer)
         while True:
             try:
                 await keeper.register(await engine.ready())
@@ -156,12 +154,11 @@ class NoticeSubscription(RestoredSubscription[Notice]):
 class Keeper(Generic[T]):
     """Keeps a registration for a subscription (N-15), to which it has no reference, so that a dropped one ends."""
 
-    def __init__(self, engine: Engine, source: Source[T | NoticeGap], pattern: str, buffer: int, merged: bool) -> None:
+    def __init__(self, engine: Engine, source: Source[T | NoticeGap], pattern: str, buffer: int) -> None:
         self.items: Channel[T | NoticeGap] = Channel(engine.check_process, buffer, gap_for, self._stop)
         self._engine = engine
         self._source = source
         self._pattern = pattern
-        self._merged = merged
         self._leave: Callable[[], object] = lambda: None  # the latest registration
         self._since = 0.0  # when that was made
         self._attempts = 0  # to make it again
@@ -174,15 +171,11 @@ class Keeper(Generic[T]):
         def began() -> None:
             self._since = self._engine.clock.now()
             if gap is not None:
-                self._offer(gap)
+                self.items.offer(gap)
 
-        watcher = Watcher(self._source, self._offer, self._ended, lambda: self.items.unread, began)
+        watcher = Watcher(self._source, self.items.offer, self._ended, lambda: self.items.unread, began)
         self._leave = lambda: session.registrations.unwatch(self._pattern, watcher)
         await session.registrations.watch(self._pattern, watcher)
-
-    def _offer(self, item: T | NoticeGap) -> None:
-        if not (self._merged and self.items.unread):
-            self.items.offer(item)
 
     def _ended(self, lost: SubscriptionLost) -> None:
         if not self._engine.life.done():

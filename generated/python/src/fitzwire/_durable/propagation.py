@@ -14,7 +14,6 @@ from .._core.method import encode_pairs
 from .._gen.bounds import ATTACHMENT_LIST_BYTES, STREAM_HEADERS_BYTES_MAX, STREAM_HEADERS_MAX
 from .._gen.commit import CommitApplyRequest, CommitHeader, CommitPart, CommitPartAppend, CommitPartSend
 from .._gen.queue import QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueHeader
-from .._gen.session import Capability
 from .._gen.stream import StreamAppendBatchRequest, StreamHeader
 from .._transfer.bodies import SMALL_BODY
 from .headers import merged, within
@@ -24,14 +23,11 @@ T = TypeVar("T")
 Q = TypeVar("Q")
 
 
-def takes_headers(request: object, records: bool) -> bool:
-    """Whether a request stores queue messages, or stream records if the broker takes headers for them."""
+def takes_headers(request: object) -> bool:
+    """Whether a request stores queue messages or stream records."""
     if isinstance(request, CommitApplyRequest):
-        kinds = (CommitPartSend, CommitPartAppend) if records else CommitPartSend
-        return any(isinstance(part, kinds) for part in request.parts)
-    if isinstance(request, StreamAppendBatchRequest):
-        return records
-    return isinstance(request, QueueEnqueueRequest | QueueEnqueueBatchRequest)
+        return any(isinstance(part, CommitPartSend | CommitPartAppend) for part in request.parts)
+    return isinstance(request, QueueEnqueueRequest | QueueEnqueueBatchRequest | StreamAppendBatchRequest)
 
 
 def injected(inject: Callable[[dict[str, str]], None]) -> list[QueueHeader]:
@@ -43,14 +39,11 @@ def injected(inject: Callable[[dict[str, str]], None]) -> list[QueueHeader]:
     return [QueueHeader(key=key, value=value) for key, value in encode_pairs("headers", headers)]
 
 
-def with_headers(request: Any, added: list[QueueHeader], records: bool = False) -> Any:
-    """Returns a copy of a request, or of one entry, in which every message has the headers that it lacked.
-
-    records says whether the appends of a commit get them too.
-    """
+def with_headers(request: Any, added: list[QueueHeader]) -> Any:
+    """Returns a copy of a request, or of one entry, in which every message has the headers that it lacked."""
 
     def extended(part: CommitPart) -> CommitPart:
-        if isinstance(part, CommitPartAppend) and records:
+        if isinstance(part, CommitPartAppend):
             return record_with_headers(part.route, part, added)
         return with_headers(part, added) if isinstance(part, CommitPartSend) else part
 
@@ -77,13 +70,12 @@ def record_with_headers(route: str, record: Any, added: list[QueueHeader]) -> An
 
 async def traced(engine: Engine, request: Q, send: Callable[[Q], Awaitable[T]]) -> T:
     """Sends a request with the headers of the `inject` hook in its items, or without them if they do not fit."""
-    records = engine.offers(Capability.STREAM_CONTROL)
-    if engine.inject is not None and takes_headers(request, records) and (added := call_hook(injected, engine.inject)):
+    if engine.inject is not None and takes_headers(request) and (added := call_hook(injected, engine.inject)):
         try:
-            return await send(with_headers(request, added, records))
+            return await send(with_headers(request, added))
         except FitzError as error:
-            # With these nothing was stored: the headers do not fit, or the broker does not know headers.
-            unfit = error.code in ("config.invalid", "conn.unsupported", "stream.record_too_large")
+            # With these nothing was stored: the headers do not fit.
+            unfit = error.code in ("config.invalid", "stream.record_too_large")
             if not unfit or error.outcome != "rejected":
                 raise
     return await send(request)

@@ -67,7 +67,7 @@ async def ask_sending(engine: Engine, op: Operation[Q, A], request: Q, attachmen
                 return await exchange(op, await upload_large_bodies(engine, draft_of(op, request, attachment)))
             return await exchange(op, request)
         except FitzError as error:
-            if not isinstance(request, QueueEnqueueBatchRequest) or not may_pack(engine, error):
+            if not isinstance(request, QueueEnqueueBatchRequest) or not may_pack(error):
                 raise
             packed = await pack(engine, cast("RequestDraft[Any]", draft_of(op, request, attachment)), error)
         return await exchange(op, packed)

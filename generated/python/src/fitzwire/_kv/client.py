@@ -5,26 +5,31 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, Iterable
 from contextlib import asynccontextmanager
 from datetime import timedelta
+from typing import Final
 
 from .._base.clock import Seconds
 from .._base.failures import naming
 from .._base.inherited import listing_inherited
 from .._base.opening import Opening
 from .._core.options import check_number
-from .._core.subscription import NoticeSubscription, subscribe
+from .._core.registration import Source
+from .._core.subscription import NoticeSubscription, decoders, subscribe
 from .._core.tenure import OnLost
 from .._core.window import Data
 from .._durable.transaction import transacting
 from .._gen import kv as wire
 from .._gen.defaults import SUBSCRIPTION_BUFFER
 from .._gen.kv_methods import KvMethods
+from .._gen.routes import KV_ROUTES
 from .._transfer.attachment import Attachment
 from .entry import WRITES, KvEntry, read_key, write_key
 from .held import HeldKey
 from .hold import hold
 from .many import read_keys
 from .transaction import KV_UPDATE, KV_VIEW, KvPair, KvTransaction, begin
-from .watch import HINTS, KvChange, watch_prefix
+from .watch import KvChange, watch_prefix
+
+HINTS: Final = Source(wire.KV_FEED, decoders(wire.KV_NOTIFY, KV_ROUTES))
 
 
 @listing_inherited
@@ -174,8 +179,7 @@ class KvClient(KvMethods):
         reconnects and restarts, until an error, a cancelled read, or until the generator is closed or dropped.
 
         It keeps the prefix in memory, at most obs_view_items_max keys, and receives only what has changed. It rereads
-        the whole prefix after a broker restart or a deleted range, and for every commit if the broker lacks the
-        capability kv_control.
+        the whole prefix after a broker restart or a deleted range.
         """
         return watch_prefix(self._engine, route, prefix)
 

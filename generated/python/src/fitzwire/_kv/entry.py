@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from typing import Final, TypeVar
 
 from .._base.clock import Seconds
-from .._base.operation import OneWay, needing
+from .._base.operation import OneWay
 from .._core.engine import Engine
 from .._core.method import SECOND_MS, decode_instant, encode_rounded_ms
 from .._core.options import check_number, size_of
@@ -18,7 +18,6 @@ from .._core.window import Data, bytes_of
 from .._durable.writing import write
 from .._gen import kv as wire
 from .._gen.bounds import KV_KEY_BYTES_MAX, KV_TTL_MS_MAX, KV_VALUE_BYTES_MAX
-from .._gen.session import Capability
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import Item, Payloads, RequestDraft, body_of, may_need_files, payloads_of, upload_large_bodies
 
@@ -31,8 +30,6 @@ WRITES: Final = {
     wire.KvVerb.INSERT: replace(wire.KV_WRITE, name="kv.insert"),
     wire.KvVerb.REMOVE: replace(wire.KV_WRITE, name="kv.delete"),
 }
-# An older broker would ignore the holder, and make the key permanent.
-SET_HELD: Final = needing(WRITES[wire.KvVerb.PUT], Capability.KV_UPDATES)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -118,7 +115,7 @@ async def write_key(
     holder: str | None = None,
 ) -> int:
     """Sends WRITE, and returns the key's new version."""
-    op = WRITES[verb] if holder is None else SET_HELD
+    op = WRITES[verb]
     with engine.operating(op, route):
         request = wire.KvWriteRequest(
             route=route,

@@ -225,8 +225,7 @@ class HeldKey(TenureHandle[FitzError]):
     async def set_value(self, value: Data) -> None:
         """Changes the key's value and keeps the hold. It returns once that is durable, and has the outcomes of `put`.
 
-        It raises `kv.hold_lost` if the key was lost, `handle.stale` if it was released, and `conn.unsupported` if the
-        broker lacks the capability kv_updates.
+        It raises `kv.hold_lost` if the key was lost, and `handle.stale` if it was released.
         """
         await self._hold.set_value(value)
 

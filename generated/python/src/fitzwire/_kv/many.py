@@ -16,7 +16,6 @@ from .._core.window import Data, bytes_of
 from .._durable.transaction import Transaction
 from .._gen import kv as wire
 from .._gen.bounds import KV_SCAN_PAGE_MAX
-from .._gen.session import Capability
 from .._transfer.bodies import payloads_of
 from .entry import KvEntry, check_sizes, entry_of
 from .transaction import begin
@@ -34,7 +33,6 @@ async def read_keys(engine: Engine, route: str, keys: Iterable[Data]) -> list[Kv
         check_type("keys", keys, Iterable)
         named = [wire.KvNamedKey(key=bytes_of(key, "key")) for key in encode_items("keys", keys)]
         check_sizes(route, max((one.key for one in named), key=len, default=b""), b"")
-        engine.require(Capability.KV_CONTROL)
         request = request_from(engine, route, named, 0, None)
         if len(request.keys) == len(named):
             reply = checked(request, await engine.exchange(op, request))
@@ -43,7 +41,6 @@ async def read_keys(engine: Engine, route: str, keys: Iterable[Data]) -> list[Kv
         transaction = Transaction(engine, op, route)
         try:
             tx = await begin(transaction, wire.KvTxMode.READ_ONLY)
-            transaction.session.require_all(Capability.KV_CONTROL)
             entries: list[KvEntry | None] = []
             while len(entries) < len(named):
                 request = request_from(engine, route, named, len(entries), tx)

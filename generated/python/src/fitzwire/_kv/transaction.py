@@ -84,13 +84,7 @@ class KvTransaction:
     async def put_with_ttl(self, key: Data, value: Data, ttl: Seconds | timedelta) -> None:
         """Is `put` for a key that expires ttl after the commit. It is rounded up to milliseconds, and zero is none."""
         with self._tx.writing():
-            await self._put(key, value, None, self._ttl_ms(ttl))
-
-    def _ttl_ms(self, ttl: Seconds | timedelta) -> int | None:
-        milliseconds = ttl_ms(ttl)
-        if milliseconds is not None:
-            self._tx.session.require_all(Capability.KV_CONTROL)
-        return milliseconds
+            await self._put(key, value, None, ttl_ms(ttl))
 
     async def _put(self, key: Data, value: Data, attachment: Attachment | None, ttl: int | None = None) -> None:
         key, value = bytes_of(key, "key"), bytes_of(value, "value")
@@ -105,7 +99,7 @@ class KvTransaction:
         """Is `insert` with the time to live of `put_with_ttl`."""
         with self._tx.writing():
             key, value = bytes_of(key, "key"), bytes_of(value, "value")
-            request = wire.KvInsertRequest(tx=self._id, route=self._route, key=key, value=value, ttl=self._ttl_ms(ttl))
+            request = wire.KvInsertRequest(tx=self._id, route=self._route, key=key, value=value, ttl=ttl_ms(ttl))
             await self._tx.ask(wire.KV_INSERT, request, partial(upload_large_value, self._engine, wire.KV_INSERT, None))
 
     async def delete(self, key: Data) -> None:

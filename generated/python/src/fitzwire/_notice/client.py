@@ -60,8 +60,7 @@ class NoticeClient(NoticeMethods):
         When more than the buffer holds stay unread, the oldest are dropped. After a reconnect the subscription comes
         back by itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
 
-        With `no_echo` the broker leaves out the notices that this client publishes, also after a reconnect. The
-        subscription then fails with `conn.unsupported` on a broker that lacks the capability no_echo.
+        With `no_echo` the broker leaves out the notices that this client publishes, also after a reconnect.
         """
         buffer = SUBSCRIPTION_BUFFER if buffer is None else buffer
         return Opening(subscribe(self._engine, NO_ECHO if no_echo else NOTICES, pattern, buffer))

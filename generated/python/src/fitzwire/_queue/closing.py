@@ -10,7 +10,6 @@ from .._base.clock import Seconds, first
 from .._core.service import Service
 from .._core.session import Session, encode
 from .._gen.queue import QUEUE_CLOSING, QueueClosingRequest
-from .._gen.session import Capability
 
 
 class Closing(Service):
@@ -21,12 +20,7 @@ class Closing(Service):
 
     async def announce(self, session: Session, late: Seconds) -> None:
         """Sends CLOSING, and waits for any reply until an instant. After a failure the reservations just expire."""
-        if (
-            self.needed
-            and session.alive()
-            and not session.leaving.done()
-            and self.engine.offers(Capability.ORDERLY_CLOSE)
-        ):
+        if self.needed and session.alive() and not session.leaving.done():
             clock, answered = self.engine.clock, asyncio.get_running_loop().create_future()
             # It is posted, because it must not wait for a slot behind requests that the close is about to abandon.
             session.post(QUEUE_CLOSING, encode(QUEUE_CLOSING, QueueClosingRequest()), answered.set_result)

@@ -16,7 +16,7 @@ from .._base.awaiting import not_async
 from .._base.background import in_background
 from .._base.clock import TICK, Seconds
 from .._base.error import FitzError
-from .._base.failures import code_of, failure, invalid
+from .._base.failures import failure
 from .._base.logging import describe
 from .._base.telemetry import FitzEvent
 from .._commit.client import Draft
@@ -55,7 +55,6 @@ class Job:
     _abandoned = False  # the consumer no longer waits for the handler's result
     _chose = False  # the handler has given the message an outcome
     _suspended = False  # a wait has ended the delivery, so the end of the handler is not reported
-    _cancelled_wait = False  # the handler has cancelled a wait in flight, which has failed the attempt
     _interruption_handled = False  # the interruption of a step has been reported, and the job snoozed
 
     def __init__(self, consumer: Consumer, message: Reserved, now: Seconds, context: Context) -> None:
@@ -94,16 +93,9 @@ class Job:
                 consumer.fail(mistake := not_async(consumer.handler))
                 consumer.close()
                 raise mistake
-            try:
-                await running
-            except Exception:
-                if self._message.flow is not None and not self.cancelled:
-                    await self._message.flow.finish_steps()
-                raise
-            if self._message.flow is not None:
-                if self._message.interruption is not None and not self.cancelled:
-                    await self._message.flow.finish_steps()
-                await self._message.flow.join_waits()
+            await running
+            if self._message.scope is not None:
+                await self._message.scope.requests.join_waits()
         except BaseException as error:
             if done is not None and self._suspended:
                 done(None)
@@ -311,6 +303,7 @@ class Job:
 
     def suspend(self) -> None:
         """Cancels the handler of a job that waits in the broker (Q-151)."""
+        self._message.outcome = QueueOutcome.RELEASE  # the broker has ended the reservation, so nothing is sent
         self._chose = self._suspended = True
         self.renewal.stop()
         self.cancel()
@@ -320,21 +313,6 @@ class Job:
         self._chose = True
         if self._message.outcome is None and self._message.interruption is None:
             self._deliver(self._message.settlement(QueueOutcome.RELEASE))
-
-    def fail_cancelled_wait(self, name: str) -> None:
-        """Retries the job of a handler that has cancelled a wait. After a release it would do so again at once."""
-        if self._message.outcome is not None or self._message.interruption is not None:
-            return
-        reason = f'the handler cancelled its wait for step "{name}"; use the wait\'s timeout instead'
-
-        def report(answered: asyncio.Future[None]) -> None:
-            if code_of(answered.exception()) != "handle.stale":  # or the wait has suspended the job after all
-                self._report(invalid(reason))
-
-        answered: asyncio.Future[None] = self._consumer.loop.create_future()
-        answered.add_done_callback(report)
-        self._chose = self._cancelled_wait = True
-        self._deliver(self._message.settlement(QueueOutcome.RETRY, reason), answered)
 
     def _return_interrupted(self) -> None:
         """Settles a job after an interrupted step or a rejected call, whatever its handler's result (Q-155, Q-176)."""
@@ -411,7 +389,7 @@ class Job:
         """Retries the message of a handler that has failed, timed out or stalled, and releases a cancelled one's."""
         if self._message.interruption is not None:
             return self._return_interrupted()
-        if self._suspended or (self._cancelled_wait and follows_from_cancellation(error)):
+        if self._suspended:
             return
         if self._fetching:
             return self._fail_fetch(error)
@@ -501,9 +479,3 @@ class Job:
         if self._renewal is not None:
             self._renewal.stop()
         self._consumer.outcomes.add(Outcome(self._message, settlement, answered, unconfirmed))
-
-
-def follows_from_cancellation(error: BaseException | None) -> bool:
-    """Whether a handler's error only repeats that it has cancelled a wait, or that the delivery has ended with that."""
-    cause = error.__cause__ if isinstance(error, TimeoutError) else error  # as from `asyncio.wait_for`
-    return isinstance(cause, asyncio.CancelledError) or code_of(error) == "handle.stale"

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, cast
 
 from .._base.clock import Seconds
 from .._base.codec import fit_text
-from .._base.deprecation import deprecated
 from .._base.error import FitzError, changed
 from .._base.failures import code_of, failure, invalid, is_transient, is_unsent, naming
 from .._commit.client import COMMIT, Commit, Draft, apply, contents
@@ -28,15 +27,13 @@ from .._gen.bounds import (
     QUEUE_WORKER_PAUSE_MS_MAX,
 )
 from .._gen.commit import CommitFence, CommitPartComplete, CommitValueFile
-from .._gen.defaults import QUEUE_FETCH_PAUSE, QUEUE_UNDECODABLE_ATTEMPTS
+from .._gen.defaults import QUEUE_FETCH_PAUSE
 from .._gen.queue import QueueOutcome, QueueSettlement
-from .._gen.queue_methods import QueueMethods, QueueParent, QueueStepJob
-from .._gen.session import Capability
+from .._gen.queue_methods import QueueMethods, QueueStepJob
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import NO_PAYLOADS, Payloads, fetch_body
 from .._transfer.values import is_failed_fetch, is_large, send_value
 from .diagnosis import Diagnosis
-from .flow import StepFunction, StepRequests
 from .large_result import LargeResult
 from .scope.flow import Flow, FlowBlock
 from .scope.run import Run, open_run
@@ -60,9 +57,9 @@ class Term:
     """When the client treats it as expired."""
 
 
-@dataclass(eq=False, slots=True)
+@dataclass(eq=False, repr=False, slots=True)
 class Reserved:
-    """A message that a session has reserved."""
+    """A message that a session has reserved. It has no repr of its fields, which include the reservation token."""
 
     session: Session
     route: str
@@ -76,10 +73,9 @@ class Reserved:
     large_result: LargeResult | None = None
     """It takes the place of `result`."""
     result_error: FitzError | None = None
-    """Why `set_result` last could not take a result, or `step` a value."""
+    """Why a result or a large value last could not be stored."""
     given_up: bool = False
     """Whether a later session releases it."""
-    flow: StepRequests | None = None
     scope: Run | None = None
     interruption: FitzError | None = None
     """Why the handler can no longer choose the outcome, which is a snooze after an interrupted step (Q-155)."""
@@ -199,7 +195,7 @@ class Reserved:
                 )
                 await session.exchange(wire.QUEUE_PROGRESS, request)
         except FitzError as error:
-            passes = is_transient(error) or is_unsent(error) or error.code == "conn.unsupported"
+            passes = is_transient(error) or is_unsent(error)
             if report is None or not valid or not passes:
                 raise
             report(error)
@@ -237,7 +233,7 @@ class Reserved:
             route=self.route,
             message_id=one.message_id,
             sent_at=one.sent_at,
-            token=one.token if engine.offers(Capability.JOB_CONTROL) else None,
+            token=one.token,
             result=self.result if file is None else None,
             result_file=None if file is None else CommitValueFile(id=file.id, size=file.size),
         )
@@ -255,7 +251,7 @@ class Reserved:
         with self.session.engine.operating(wire.QUEUE_SETTLE, self.route):
             if settlement.reason is not None:
                 size = SETTLEMENT_BYTES + UNDECODABLE_BYTES + len(settlement.reason.encode())
-                fit_diagnosis(self.session, settlement, settle_room(self.session, self.route) - size)
+                fit_diagnosis(settlement, settle_room(self.session, self.route) - size)
             request = wire.QueueSettleRequest(route=self.route, settlements=(settlement,))
             try:
                 reply = await self.session.exchange(wire.QUEUE_SETTLE, request)
@@ -300,15 +296,23 @@ class QueueMessage:
         self.last_error: str = delivery.last_error or ""
         """Why the previous attempt failed. It is empty if none has."""
         self.group: str = delivery.group or ""
-        """The job's group. It is empty if the job has none, or if the broker lacks the capability job_steering."""
+        """The job's group. It is empty if the job has none."""
         self.unique: str = delivery.unique or ""
-        """The job's unique key. It is empty in the same cases as `group`."""
+        """The job's unique key. It is empty if the job has none."""
         self.priority: int = delivery.priority or 0
-        """The job's priority. It is 0 if the broker lacks the capability job_steering."""
+        """The job's priority."""
         self.attachment: Attachment | None = reserved.payloads.attachment
         """The payload that the message was sent with. Read it with `Client.download`."""
         self._reserved = reserved
         self._job = consumed
+
+    @property
+    def reservation_token(self) -> int:
+        """Identifies this delivery's reservation for `QueueClient.await_step`.
+
+        A program that uses `receive` calls that method. A handler uses `flow` instead.
+        """
+        return self._reserved.delivery.token
 
     async def extend(self, reservation: Seconds | timedelta) -> None:
         """Lets the reservation expire after so many whole seconds from now on, which may be sooner than before.
@@ -325,20 +329,18 @@ class QueueMessage:
         """Sets the result for the job's record, which `QueueClient.get` and `QueueClient.wait` return.
 
         It sends nothing: the last result is stored when the message is completed or committed, and is discarded with
-        any other outcome. It fails with `config.invalid` above 16 MiB (queue_value_bytes_max), with `handle.stale`
-        once the delivery has an outcome, and with `conn.unsupported` if the broker lacks the capability job_control.
-        If the first or the last of these errors escapes a handler, its job becomes a dead letter, because a retry would
-        repeat the work and fail again.
+        any other outcome. It fails with `handle.stale` once the delivery has an outcome, and with `config.invalid`
+        above 16 MiB (queue_value_bytes_max). If the latter escapes a handler, its job becomes a dead letter, because a
+        retry would repeat the work and fail again.
 
-        A result above 16 KiB (queue_result_bytes_max) is uploaded before the completion, and is too large for a broker
-        without the capability job_history. If storage has no room for it, the record says `result_dropped`. A commit
-        cannot drop it: in a handler it waits for room, and elsewhere it fails with `attachment.full`.
+        A result above 16 KiB (queue_result_bytes_max) is uploaded before the completion. If storage has no room for it,
+        the record says `result_dropped`. A commit cannot drop it: in a handler it waits for room, and elsewhere it
+        fails with `attachment.full`.
         """
         reserved = self._reserved
         try:
             with naming(wire.QUEUE_SETTLE, self.route):
                 reserved.session.engine.check_process()
-                reserved.session.engine.require(Capability.JOB_CONTROL)
                 result = bytes_of(body, "result")
                 check_result(reserved.session, self.route, result)
         except FitzError as error:
@@ -353,10 +355,10 @@ class QueueMessage:
         """Reports how far the job has come, for `QueueClient.get`, and returns when the broker has answered.
 
         The text is cut to 256 bytes (queue_progress_bytes_max), and the broker holds it in memory until the reservation
-        ends. It fails with `handle.stale` once the delivery has an outcome, and with `conn.unsupported` if the broker
-        lacks the capability job_control. The broker rejects it with `queue.inflight_expired` if the reservation has
-        ended, and with `queue.message_not_found` if the job was cancelled. In a handler, a lost connection, a transient
-        error or the missing capability is only reported, as `fitz.queue.request_failed`.
+        ends. It fails with `handle.stale` once the delivery has an outcome. The broker rejects it with
+        `queue.inflight_expired` if the reservation has ended, and with `queue.message_not_found` if the job was
+        cancelled. In a handler, a lost connection or a transient error is only reported, as
+        `fitz.queue.request_failed`.
         """
         await self._reserved.progress(text, None if self._job is None else self._job.report_failure)
 
@@ -403,20 +405,14 @@ class QueueMessage:
         cut to 1024 bytes.
 
         `undecodable` reports that this worker cannot decode the body, which a newer one may. A message without a limit
-        of attempts becomes a dead letter after an hour of such retries (queue_undecodable_ms), or at its 24th attempt
-        if the broker lacks the capability job_endings.
+        of attempts becomes a dead letter after an hour of such retries (queue_undecodable_ms).
         """
         delay = 0 if delay is None else delay
         undecodable = False if undecodable is None else undecodable
         with naming(wire.QUEUE_SETTLE, self.route):
             check_type("reason", reason, str)
             check_type("undecodable", undecodable, bool)
-            ms, delivery = delay_ms(delay) or None, self._reserved.delivery
-            if undecodable and not self._reserved.session.capabilities & Capability.JOB_ENDINGS:
-                if delivery.max_attempts is None and delivery.attempt >= QUEUE_UNDECODABLE_ATTEMPTS:
-                    return await self._settle(QueueOutcome.REJECT, reason, None)  # that broker would retry it forever
-                undecodable = False
-            await self._settle(QueueOutcome.RETRY, reason, ms, undecodable)
+            await self._settle(QueueOutcome.RETRY, reason, delay_ms(delay) or None, undecodable)
 
     async def reject(self, reason: str) -> None:
         """Makes the message a dead letter with a reason, and returns once that is durable."""
@@ -436,8 +432,7 @@ class QueueMessage:
         handlers continue, and a longer pause is never shortened. The duration is rounded up to milliseconds, and is at
         most a day (queue_worker_pause_ms_max).
 
-        It is the delivery's outcome, like `snooze`. It fails with `conn.unsupported` if the broker lacks the capability
-        job_steering.
+        It is the delivery's outcome, like `snooze`.
         """
         whole_queue = False if whole_queue is None else whole_queue
         reserved = self._reserved
@@ -445,7 +440,6 @@ class QueueMessage:
             check_type("whole_queue", whole_queue, bool)
             ms = encode_rounded_ms("duration", duration, QUEUE_WORKER_PAUSE_MS_MAX // SECOND_MS)
             reserved.session.engine.check_process()
-            reserved.session.engine.require(Capability.JOB_STEERING)
             reserved.check_open()
             settlement = reserved.settlement(QueueOutcome.RELEASE)
             settlement.pause, settlement.pause_queue = max(ms, 1), whole_queue or None
@@ -459,81 +453,15 @@ class QueueMessage:
     def flow(self) -> AbstractAsyncContextManager[Flow, None]:
         """Opens the job's steps and waits, for `async with job.flow() as flow`. `Flow` describes them.
 
-        A handler opens one flow, and then makes none of the deprecated calls. Keep connections and locks outside the
-        block or inside a step. When the block ends, running steps get 30 s (queue_failure_join_max) to finish.
+        A handler opens one flow. Keep connections and locks outside the block or inside a step. When the block ends,
+        running steps get 30 s (queue_failure_join_max) to finish.
 
         A suspension leaves the block as `asyncio.CancelledError`. An outage or a full queue leaves it as its error, and
         the job is redelivered in 5 s (queue_step_pause) without using an attempt, whatever the handler then does.
 
-        It fails with `config.invalid` for a message from `receive`, and with `conn.unsupported` if the broker lacks the
-        capability flow_scope.
+        It fails with `config.invalid` for a message from `receive`.
         """
         return FlowBlock(lambda: open_scope(self, blocking=False))
-
-    @deprecated("Use flow() and Flow.send.")
-    def as_parent(self, name: str) -> QueueParent:
-        """Returns the option `parent` that makes the jobs of one send or commit this job's step `name`.
-
-        Deprecated: use `flow` and `Flow.send`.
-
-        If the step exists, that send stores nothing, so a handler that runs again sends no child twice. For the same
-        reason, each send of a loop needs a name of its own. After a suspension it raises `handle.stale`, so that an
-        `except` or `finally` block sends no children. It also does after another step was interrupted: see `step`.
-        """
-        if self._reserved.flow is not None:
-            self._reserved.flow.check_parent(name)
-        return QueueParent(route=self.route, id=self.id, step=name)
-
-    @deprecated("Use flow() and Flow.step.")
-    async def step(self, name: str, fn: StepFunction) -> bytes:
-        """Returns the value of a checkpoint. If there is none, it first calls fn and stores what that returns.
-
-        Deprecated: use `flow` and `Flow.step`, which also stores failures and counts repeated names.
-
-        fn may be async, and returns bytes, a string or None, which is stored as empty. It runs at least once: a crash
-        before its value is stored repeats it. If it raises, nothing is stored. It does not run once the delivery has an
-        outcome or the handler is cancelled (`handle.stale`), or without the capability flows (`conn.unsupported`).
-
-        A value above 16 MiB (queue_value_bytes_max) fails with `config.invalid`, and a step beyond queue_steps_max
-        with `queue.bad_request`. If either escapes a handler, its job becomes a dead letter, because a retry would
-        repeat the work and fail again. The limit is 16 KiB if the broker lacks the capability job_history.
-
-        In a handler, the value is resent through an outage until the handler is cancelled. If a request of `step`,
-        `wait` or `sleep` fails with a transient error, that step is interrupted and has not failed. Until a call with
-        its name succeeds, calls with other names raise `handle.stale`. After such a call the job is redelivered in 5 s
-        (queue_step_pause) without using an attempt, whatever the handler returns. The same follows at once if a value
-        above 16 KiB cannot be fetched.
-
-        A retry runs a failed step again. To act on a failure, as with a refund, let fn return it as a value.
-        """
-        flow = flow_of(self)
-        return await flow.cancelling(flow.step(name, fn))
-
-    @deprecated("Use flow() and Flow.wait.")
-    async def wait(self, name: str, timeout: Seconds | timedelta | None = None) -> bytes | None:
-        """Returns a step's value from `QueueClient.set_step`, b"" when its children are done, or None after a timeout.
-
-        Deprecated: use `flow` and `Flow.wait`.
-
-        Until then the job is suspended, which is the delivery's outcome and uses no attempt: the handler is cancelled,
-        and later runs again from the top. For a message from `receive`, the call raises `fitzwire.JobSuspended`.
-
-        The timeout counts from the first wait for this step, is rounded up to milliseconds, and is at most a year.
-        Concurrent calls of `step` finish first, for at most an hour (queue_wait_join_max). Concurrent waits run one
-        after another, so they cannot be raced. A handler that cancels a wait in flight, as `asyncio.wait_for` does,
-        fails its attempt: use the timeout.
-        """
-        flow = flow_of(self)
-        return await flow.cancelling(flow.wait(name, timeout))
-
-    @deprecated("Use flow() and Flow.sleep.")
-    async def sleep(self, name: str, duration: Seconds | timedelta) -> None:
-        """Suspends the job like `wait`, until the duration has passed or `QueueClient.set_step` sets the step.
-
-        Deprecated: use `flow` and `Flow.sleep`.
-        """
-        flow = flow_of(self)
-        await flow.cancelling(flow.sleep(name, duration))
 
     async def results(self, name: str) -> AsyncGenerator[QueueStepJob, None]:
         """Yields the jobs of a step with their states and results, in the order of sending. It waits for none of them.
@@ -556,19 +484,8 @@ class QueueMessage:
         await (self._job or reserved).settle(settlement)
 
 
-def flow_of(message: QueueMessage) -> StepRequests:
-    reserved, job = message._reserved, message._job  # pyright: ignore[reportPrivateUsage]
-    if reserved.flow is None:
-        reserved.flow = StepRequests(reserved, job)
-    return reserved.flow
-
-
 async def open_scope(message: QueueMessage, blocking: bool) -> Run:
-    return await open_run(message._reserved, message._job, flow_of(message), blocking)  # pyright: ignore[reportPrivateUsage]
-
-
-def scope_of(message: QueueMessage) -> Run | None:
-    return message._reserved.scope  # pyright: ignore[reportPrivateUsage]
+    return await open_run(message._reserved, message._job, blocking)  # pyright: ignore[reportPrivateUsage]
 
 
 def explain(message: QueueMessage, diagnosis: Diagnosis) -> None:

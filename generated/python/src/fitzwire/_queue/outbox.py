@@ -21,7 +21,6 @@ from .._durable.propagation import injected, with_headers
 from .._gen.commit import CommitLevel
 from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES
 from .._gen.queue_methods import QueueEntry, encode_queue_entry
-from .._gen.session import Capability
 from .outbox_batches import OUTBOX, Held
 from .outbox_sender import Outboxes, OutboxSender
 
@@ -114,7 +113,6 @@ class Outbox:
         engine, sender = self._engine, self._sender
         with engine.operating(OUTBOX, self._route, sent=1):
             self._check_open()
-            engine.require(Capability.LEVELS)
             message = self._prepare(entry)
             while self._full == "block" and not self._has_room(message):
                 await sender.changed.wait()

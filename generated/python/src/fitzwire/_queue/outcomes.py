@@ -19,8 +19,7 @@ from .._core.reporter import Reporter
 from .._core.session import Call, Session
 from .._gen.bounds import QUEUE_BATCH_MAX
 from .._gen.defaults import RETRY_BACKOFF
-from .._gen.queue import QUEUE_SETTLE, QueueOutcome, QueueSettlement, QueueSettleRequest
-from .._gen.session import Capability
+from .._gen.queue import QUEUE_SETTLE, QueueSettlement, QueueSettleRequest
 from .message import Reserved, reservation_ended
 from .settle_size import (
     LARGE_RESULT_BYTES,
@@ -76,14 +75,12 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
                 size += LARGE_RESULT_BYTES
             elif outcome.settlement.pause is not None:
                 size += PAUSE_BYTES
-            if not session.capabilities & Capability.JOB_ENDINGS:
-                outcome.settlement.unstarted = outcome.settlement.undecodable = None
-            elif outcome.settlement.unstarted:
+            if outcome.settlement.unstarted:
                 size += UNSTARTED_BYTES
             elif outcome.settlement.undecodable:
                 size += UNDECODABLE_BYTES
             if reason is not None:
-                size += fit_diagnosis(session, outcome.settlement, room - size)
+                size += fit_diagnosis(outcome.settlement, room - size)
             if size > left or len(parts[-1]) == QUEUE_BATCH_MAX:
                 parts.append([])
                 left = room
@@ -92,7 +89,7 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
         for part in parts:
             request = QueueSettleRequest(route=route, settlements=tuple([one.settlement for one in part]))
             tokens = [one.settlement.token for one in part if one.unconfirmed]
-            if tokens and session.capabilities & Capability.WORKERS:
+            if tokens:
                 request.unconfirmed = tuple(tokens)
             yield request, part
 
@@ -132,51 +129,16 @@ class Outcomes:
             self.flush()
 
     def flush(self) -> None:
-        """Writes the outcomes that are ready. They wait while there is no session, or its broker lacks SETTLE."""
+        """Writes the outcomes that are ready. They wait while there is no session."""
         session = self._engine.connected if self._ready else None
-        if session is None or not session.capabilities & Capability.JOBS:
+        if session is None:
             return
         ready, self._ready = self._ready, []
-        if not session.capabilities & Capability.JOB_HISTORY:
-            self._reject_large_results(ready)
-        if not session.capabilities & Capability.JOB_CONTROL:
-            self._drop_results(ready)
-        if not session.capabilities & Capability.JOB_STEERING:
-            self._snooze_for_pauses(ready)
         for request, part in batches(session, [one for one in ready if one in self.unanswered]):
             call = Call(QUEUE_SETTLE, QUEUE_SETTLE.request.encode(request))
             session.submit(call)
             self._latest = call
             self._engine.spawn(self._await_reply(session, call, request.route, part))
-
-    def _reject_large_results(self, outcomes: list[Outcome]) -> None:
-        """Makes dead letters after a reconnect to a broker for which their results are too large (Q-218)."""
-        text = "the result exceeds queue_result_bytes_max, and the broker lacks the capability job_history"
-        for outcome in outcomes:
-            if outcome.has_large_result:
-                outcome.settlement = outcome.message.settlement(QueueOutcome.REJECT, text)
-                self._report_unsupported(outcome, text)
-                if outcome.answered is not None and not outcome.answered.done():
-                    outcome.answered.set_exception(failure("conn.unsupported", text))
-
-    def _drop_results(self, outcomes: list[Outcome]) -> None:
-        """Lets jobs complete after a reconnect to a broker that keeps no records, and reports their lost results."""
-        for outcome in outcomes:
-            if outcome.settlement.result is not None:
-                outcome.settlement.result = None
-                self._report_unsupported(outcome, "result dropped: the broker lacks the capability job_control")
-
-    def _snooze_for_pauses(self, outcomes: list[Outcome]) -> None:
-        """Replaces pauses with snoozes after a reconnect to a broker that would reject their whole SETTLE (Q-110)."""
-        for outcome in outcomes:
-            if (pause := outcome.settlement.pause) is not None:
-                outcome.settlement = outcome.message.settlement(QueueOutcome.SNOOZE, delay=pause)
-                self._report_unsupported(outcome, "pause became a snooze: the broker lacks the capability job_steering")
-
-    def _report_unsupported(self, outcome: Outcome, text: str) -> None:
-        route = outcome.message.route
-        error = named("queue.settle", route, failure("conn.unsupported", text))
-        self._reporter.report(FitzEvent(name="fitz.queue.request_failed", route=route, error=error))
 
     @property
     def backed_up(self) -> bool:

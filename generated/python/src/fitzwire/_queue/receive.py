@@ -20,7 +20,6 @@ from .._core.session import Session
 from .._gen import queue as wire
 from .._gen.bounds import SDK_BODY_HELD_BYTES_MAX
 from .._gen.defaults import RENEW_FRACTION
-from .._gen.session import Capability
 from .._transfer.bodies import payloads_of
 from .message import Reserved, Term
 from .outcomes import Outcome, batches
@@ -51,8 +50,6 @@ async def take(session: Session, request: wire.QueueTakeRequest) -> list[Reserve
             release(read(RECEIVE.reply.decode(value)))
 
     with engine.operating(RECEIVE, selector) as operation:
-        if request.attachments:
-            session.require_all(Capability.TRANSFER)
         timeout = request.wait + engine.request_timeout
         reply = await session.exchange(RECEIVE, request, timeout, unwanted=unwanted, parks=request.wait > 0)
         if len(reply.deliveries) > request.batch:

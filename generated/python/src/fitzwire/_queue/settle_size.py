@@ -11,7 +11,6 @@ from .._base.failures import invalid
 from .._core.session import Session
 from .._gen.bounds import RECORD_VALUE_MAX
 from .._gen.queue import QueueFailStepRequest, QueueSettlement
-from .._gen.session import Capability
 from .._transfer.values import check_value, is_large
 from .diagnosis import cut_middle
 
@@ -47,12 +46,9 @@ def settle_room(session: Session, route: str) -> float:
     return min(RECORD_VALUE_MAX, session.frame_max) - REQUEST_BYTES - len(route.encode())
 
 
-def fit_diagnosis(session: Session, failed: QueueSettlement | QueueFailStepRequest, room: float) -> int:
-    """Cuts a failure's causes and trace to the room that is left in its request, and returns their size.
-
-    It removes them for a broker without the capability job_history.
-    """
-    left = int(room) - DIAGNOSIS_BYTES if session.capabilities & Capability.JOB_HISTORY else 0
+def fit_diagnosis(failed: QueueSettlement | QueueFailStepRequest, room: float) -> int:
+    """Cuts a failure's causes and trace to the room that is left in its request, and returns their size."""
+    left = int(room) - DIAGNOSIS_BYTES
     causes = cut_text(failed.causes or "", max(left, 0))
     trace = cut_middle(failed.trace or "", max(left - len(causes.encode()), 0))
     failed.causes, failed.trace = causes or None, trace or None
@@ -61,6 +57,6 @@ def fit_diagnosis(session: Session, failed: QueueSettlement | QueueFailStepReque
 
 def check_result(session: Session, route: str, result: bytes) -> None:
     """Rejects a result with which the completion could never be sent, so that its job would run forever."""
-    check_value(session.engine, "a result", result)
+    check_value("a result", result)
     if not is_large(result) and SETTLEMENT_BYTES + RESULT_BYTES + len(result) > settle_room(session, route):
         raise invalid(f"a result of {len(result)} bytes does not fit the broker's frame_recv_max")

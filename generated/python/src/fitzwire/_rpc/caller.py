@@ -31,7 +31,6 @@ from .._gen.bounds import (
     SDK_FRAME_OVERHEAD,
 )
 from .._gen.rpc import RPC_CALL, RpcBudgetExt, RpcCallRequest, RpcFile, RpcHeader, RpcResponse
-from .._gen.session import Capability
 from .._transfer.attachment import Content, Writable
 from .._transfer.bodies import SMALL_BODY, fetch_body, payloads_of
 from .._transfer.content import Sink
@@ -97,9 +96,9 @@ class Calling:
         self._headers = self._with_injected(self._own_headers)
 
     def _with_injected(self, own: tuple[RpcHeader, ...] | None) -> tuple[RpcHeader, ...] | None:
-        """Adds the headers of the `inject` hook if the broker takes them and they are within the limits (P-47)."""
+        """Adds the headers of the `inject` hook if they are within the limits (P-47)."""
         inject = self._engine.inject
-        if inject is None or not self._engine.offers(Capability.CALL_HEADERS):
+        if inject is None:
             return own
         headers = merged(RpcHeader, own, call_hook(injected, inject) or ())
         return headers if headers and within(headers, RPC_HEADERS_MAX, RPC_HEADERS_BYTES_MAX) else own
@@ -121,12 +120,8 @@ class Calling:
     async def start(self, body: bytes, upload: Content | None) -> None:
         """Hands the call to a session. One with pipes is sent, and they are written, by a task of its own."""
         engine, streams = self._engine, upload is not None or self._sink is not None
-        if streams:
-            engine.require(Capability.TRANSFER)
-        if self._own_headers:
-            engine.require(Capability.CALL_HEADERS)
         payloads: list[Payload] = []
-        if len(body) > SMALL_BODY and engine.offers(Capability.TRANSFER):
+        if len(body) > SMALL_BODY:
             check(RPC_CALL, self._route)
             beside = size_of(self._route) + (ATTACHMENT_LIST_BYTES if streams else 0)
             beside += HEADER_LIST_BYTES + headers_size(self._headers) if self._headers else 0
@@ -174,10 +169,6 @@ class Calling:
                 return False
             calls = calls_in(session)
             calls.check_support()
-            if self._own_headers:
-                session.require_all(Capability.CALL_HEADERS)
-            if self._headers and not session.capabilities & Capability.CALL_HEADERS:  # it has replaced one that had it
-                self._headers = None
             call.id = calls.next_id()
             message = self._message(body, files)
             if len(message) > session.frame_max:  # the hook's headers must not make a call fail

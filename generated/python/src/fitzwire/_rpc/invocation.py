@@ -14,16 +14,16 @@ from .._base.background import in_background
 from .._base.clock import Seconds
 from .._base.codec import Refusal
 from .._base.error import FitzError
-from .._base.failures import coded, failure, invalid, named, text_of
+from .._base.failures import coded, failure, named, text_of
 from .._base.telemetry import FitzEvent
 from .._core.session import Session, record
-from .._core.window import Data, bytes_of
+from .._core.window import bytes_of
 from .._durable.headers import decode_headers
 from .._gen.bounds import RPC_BUDGET_MS_MAX, RPC_RESPONSE_BODY_MAX
 from .._gen.errors import REFUSALS
 from .._gen.names import OperationName
 from .._gen.rpc import RPC_CALL, RPC_CANCEL, RPC_RESPONSE, RpcCancel, RpcFile, RpcInvoke, RpcNoteDone, RpcResponse
-from .._gen.session import CODED_STATUS, Capability, decode_refusal
+from .._gen.session import CODED_STATUS, decode_refusal
 from .._transfer.attachment import Attachment, Content
 from .._transfer.bodies import fetch_body, payloads_of
 from .._transfer.link import UPLOAD, link_of
@@ -52,7 +52,7 @@ class RpcRequest:
         A body above 64 KiB does wait until the caller has read it.
         """
         with self._failing_as("rpc.send"):
-            await self._invocation.send(self._invocation.body_of(body))
+            await self._invocation.send(bytes_of(body))
 
     async def upload(self, source: Content) -> None:
         """Sends a payload of any size to the caller's download, and returns when the caller has read all of it.
@@ -133,18 +133,11 @@ class Invocation:
             raise
         if done is not None:
             done(None)
-        body = b"" if result is None else self.body_of(result)
+        body = b"" if result is None else bytes_of(result)
         if len(body) <= RPC_RESPONSE_BODY_MAX or self.cancelled:
             return body
         await self.send(body)  # not as the last frame, so that the slot and a drain last until the caller has read it
         return b""
-
-    def body_of(self, content: Data) -> bytes:
-        """Checks the body of a frame. Only a broker with transfers takes a large one."""
-        body = bytes_of(content)
-        if len(body) > RPC_RESPONSE_BODY_MAX and not self._session.engine.offers(Capability.TRANSFER):
-            raise invalid(f"a frame has at most {RPC_RESPONSE_BODY_MAX} bytes, not {len(body)}")
-        return body
 
     def ended(self, task: asyncio.Task[bytes]) -> None:
         """Ends the call, however its handler has ended (P-45)."""

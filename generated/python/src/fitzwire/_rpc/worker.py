@@ -18,7 +18,6 @@ from .._gen.bounds import RPC_CANCEL_GRACE_MS
 from .._gen.defaults import GAP_BACKOFF
 from .._gen.names import OperationName
 from .._gen.rpc import RPC_SUBSCRIBE_WORKER, RpcSubscribeWorkerRequest, RpcWorkerExt
-from .._gen.session import Capability
 from .calls import Enlistment, Rpc, calls_in
 from .invocation import Invocation, RpcHandler
 
@@ -67,8 +66,6 @@ class Worker:
             Enlistment(self, session, label)
 
         calls_in(session).check_support()
-        if self._attachments:
-            session.require_all(Capability.TRANSFER)
         ext = RpcWorkerExt(cancellation=True)
         request = RpcSubscribeWorkerRequest(
             pattern=self.pattern, max_concurrent=self.concurrency, ext=ext, attachments=self._attachments or None

@@ -20,7 +20,6 @@ from .._durable.transaction import Transaction
 from .._durable.writing import write
 from .._gen import stream as wire
 from .._gen.bounds import STREAM_APPEND_RECORDS_MAX
-from .._gen.session import Capability
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import RequestDraft, may_need_files, upload_large_bodies
 
@@ -102,8 +101,6 @@ async def store(engine: Engine, attachment: Attachment | None, batch: wire.Strea
         batch.wait = wait
         return batch
 
-    if any(record.headers for record in batch.records):
-        engine.require(Capability.STREAM_CONTROL)  # before anything is uploaded or begun
     if any(may_need_files(record.body, attachment) for record in batch.records):
         batch = await upload_large_bodies(engine, draft_of(batch, attachment))
     if fits_one_request(engine, batch):

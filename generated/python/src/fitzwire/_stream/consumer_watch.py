@@ -24,19 +24,14 @@ GONE: Final = ("stream.consumer_not_found", "stream.consumer_conflict", "stream.
 async def ensure_consumer(
     engine: Engine, create: Callable[[], Awaitable[object]], first_watch: Callable[[], Awaitable[bytes]]
 ) -> bytes:
-    """Creates the consumer and returns its first receipt, which is empty if the broker issues none.
+    """Creates the consumer and returns its first receipt.
 
     It starts over if the consumer is gone between the two requests.
     """
 
     async def declare() -> bytes:
         await create()
-        try:
-            return await first_watch()
-        except FitzError as error:
-            if error.code == "conn.unsupported":
-                return b""
-            raise
+        return await first_watch()
 
     return await resend_idempotent(engine, declare, also="stream.consumer_not_found")
 

@@ -56,7 +56,7 @@ class StreamRecord:
     attachment: Attachment | None = None
     """The payload that was appended with the record."""
     type: str = ""
-    """The type that it was appended with. It is empty if the broker lacks the capability stream_control."""
+    """The type that it was appended with."""
     headers: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
     """The headers that it was appended with."""
 

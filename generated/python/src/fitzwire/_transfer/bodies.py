@@ -13,7 +13,6 @@ from .._base.error import FitzError
 from .._base.failures import invalid, own_refusal
 from .._base.operation import Operation
 from .._gen.bounds import ATTACHMENT_LIST_BYTES
-from .._gen.session import Capability
 from .attachment import Attachment, check_attachment
 from .files import read, upload
 
@@ -92,9 +91,7 @@ def check_body_max(engine: Engine, body: bytes) -> None:
 def plan(engine: Engine, draft: RequestDraft[Q]) -> dict[int, str]:
     """Checks a request, and returns the items whose bodies do not fit it, each with an ID that is to be replaced."""
     items, moved = draft.items, dict[int, str]()
-    if any(item.attachment is not None for item in items):
-        engine.require(Capability.TRANSFER)
-    large = [i for i, item in enumerate(items) if len(item.body) > SMALL_BODY and engine.offers(Capability.TRANSFER)]
+    large = [i for i, item in enumerate(items) if len(item.body) > SMALL_BODY]
     large.sort(key=lambda index: -len(items[index].body))
 
     def move(index: int) -> None:

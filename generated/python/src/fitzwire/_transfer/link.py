@@ -20,7 +20,6 @@ from .._core.session import Session
 from .._gen.attachment import ATTACHMENT_DROP, ATTACHMENT_TICKET, AttachmentDropRequest, AttachmentTicketRequest
 from .._gen.bounds import SDK_TRANSFER_IDLE_MS
 from .._gen.defaults import RETRY_BACKOFF
-from .._gen.session import Capability
 from .slots import Slots
 
 if TYPE_CHECKING:
@@ -94,7 +93,6 @@ class Link(Service):
         """Runs a transfer as an operation, and keeps the session open meanwhile."""
         with self.engine.operating(op, route):
             self._check_alive()
-            self.engine.require(Capability.TRANSFER)
             transfer = Transfer(self, op, route)
             self._running.add(transfer)
             self._idle.clear()
@@ -156,9 +154,9 @@ class Link(Service):
         self._rest()
 
     async def _credential(self) -> str:
-        """Returns what the session presents in CONNECT: a ticket, unless the broker has none or needs none (T-53)."""
+        """Returns what the session presents in CONNECT: a ticket, unless the broker needs none (T-53)."""
         engine, self._issuer = self.engine, None
-        if (main := engine.latest) is None or not main.has_token or not engine.offers(Capability.TICKETS):
+        if (main := engine.latest) is None or not main.has_token:
             return await engine.ask_token()
         if not main.alive():
             raise failure("conn.refused", "no main session")

@@ -12,7 +12,6 @@ from .._base.failures import invalid
 from .._gen.bounds import BATCH_UPLOAD_BYTES_MAX, QUEUE_BATCH_MAX
 from .._gen.commit import COMMIT_APPLY, CommitApplyRequest, CommitPartCheck
 from .._gen.queue import QUEUE_ENQUEUE_BATCH, QueueEnqueueBatchRequest
-from .._gen.session import Capability
 from .bodies import NO_ID, SMALL_BODY, RequestDraft, check_body_max, upload_bodies
 from .files import upload
 
@@ -22,10 +21,9 @@ if TYPE_CHECKING:
 Q = TypeVar("Q", bound=QueueEnqueueBatchRequest | CommitApplyRequest)
 
 
-def may_pack(engine: Engine, error: FitzError) -> bool:
+def may_pack(error: FitzError) -> bool:
     """Whether a request may have failed, unsent, only because of its size. `pack` finds any other cause again."""
-    unsent = error.code == "config.invalid" and error.outcome == "rejected" and error.part is None
-    return unsent and engine.offers(Capability.WORKERS) and engine.offers(Capability.TRANSFER)
+    return error.code == "config.invalid" and error.outcome == "rejected" and error.part is None
 
 
 async def pack(engine: Engine, draft: RequestDraft[Q], error: FitzError) -> Q:

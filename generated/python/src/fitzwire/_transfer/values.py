@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol, TypeAlias, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast
 
 from .._base.error import FitzError
 from .._base.failures import invalid, naming, own_refusal
@@ -17,7 +17,6 @@ from .._base.operation import Operation
 from .._core.session import encode
 from .._gen.bounds import QUEUE_RESULT_BYTES_MAX, QUEUE_VALUE_BYTES_MAX
 from .._gen.defaults import RETRY_ATTEMPTS, RETRY_BACKOFF
-from .._gen.session import Capability
 from .attachment import Attachment
 from .bodies import NO_ID
 from .files import read, upload
@@ -43,25 +42,9 @@ class ValueFile(Protocol):
     size: int
 
 
-class ValueLimit(NamedTuple):
-    size: int
-    name: str
-
-
-def takes_large_values(engine: Engine) -> bool:
-    return engine.offers(Capability.JOB_HISTORY) and engine.offers(Capability.TRANSFER)
-
-
-def value_limit(engine: Engine) -> ValueLimit:
-    """Returns the size of the largest value that the broker of the latest session stores."""
-    if takes_large_values(engine):
-        return ValueLimit(QUEUE_VALUE_BYTES_MAX, "queue_value_bytes_max")
-    return ValueLimit(QUEUE_RESULT_BYTES_MAX, "queue_result_bytes_max")
-
-
-def check_value(engine: Engine, what: str, value: bytes) -> None:
-    if len(value) > (limit := value_limit(engine)).size:
-        raise invalid(f"{what} has at most {limit.size} bytes ({limit.name}), not {len(value)}")
+def check_value(what: str, value: bytes) -> None:
+    if len(value) > QUEUE_VALUE_BYTES_MAX:
+        raise invalid(f"{what} has at most {QUEUE_VALUE_BYTES_MAX} bytes (queue_value_bytes_max), not {len(value)}")
 
 
 def is_large(value: bytes) -> bool:
@@ -72,7 +55,6 @@ async def upload_value(engine: Engine, route: str, value: bytes, repeat: Repeat 
     """Stores a large value as a file. Without repeat it tries once."""
     while True:
         try:
-            check_value(engine, "a value", value)  # each time, because an older broker may have taken over
             return await upload(engine, route, value, is_body=True, is_value=True)
         except FitzError as error:
             if repeat is None:
@@ -137,10 +119,7 @@ async def ask_uploading(
 
     with naming(op, route := op.subject(request)):
         encode(op, with_file(NO_ID))  # an invalid request uploads nothing
-        if engine.latest is None:
-            await engine.ready()
-        if not takes_large_values(engine):
-            return await ask(request)  # which fails for the limit of its field
+        check_value("a value", value)
         return await send_value(engine, route, value, send, repeat)
 
 

@@ -2,29 +2,24 @@
 
 from __future__ import annotations
 
-import inspect
 import threading
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
 from datetime import datetime, timedelta
-from functools import partial
-from typing import Self, TypeAlias, TypeVar, cast
+from typing import Self, TypeAlias, cast
 
 import fitzwire
 
 from .._base.clock import Seconds
-from .._base.deprecation import deprecated
-from .._base.failures import invalid
 from .._base.inherited import listing_inherited
 from .._commit.client import Commit
 from .._core.window import Data
 from .._durable.levels import Level
 from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES, QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from .._gen.queue_blocking import BlockingQueueMethods
-from .._gen.queue_methods import QueueParent, QueueStepJob
+from .._gen.queue_methods import QueueStepJob
 from .._queue.diagnosis import diagnose
-from .._queue.flow import INSIDE_STEP, StepRequests
-from .._queue.message import explain, flow_of, open_scope, reservations, scope_of, trust_return
+from .._queue.message import explain, open_scope, reservations, trust_return
 from .._queue.outbox import OutboxFull, OutboxInDoubt, outbox_terms
 from .._queue.receive import release
 from .._transfer.attachment import Attachment
@@ -34,10 +29,6 @@ from ._handlers import Cancellation, check_handler, handle
 from ._items import Items
 from ._notice import NoticeSubscription
 from ._outbox import Outbox, ProcessOutbox
-
-T = TypeVar("T")
-
-StepFunction: TypeAlias = Callable[[], Data | None]
 
 
 class QueueMessage(Handle[fitzwire.QueueMessage]):
@@ -60,11 +51,11 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         self.last_error: str = inner.last_error
         """Why the previous attempt failed. It is empty if none has."""
         self.group: str = inner.group
-        """The job's group. It is empty if the job has none, or if the broker lacks the capability job_steering."""
+        """The job's group. It is empty if the job has none."""
         self.unique: str = inner.unique
-        """The job's unique key. It is empty in the same cases as `group`."""
+        """The job's unique key. It is empty if the job has none."""
         self.priority: int = inner.priority
-        """The job's priority. It is 0 if the broker lacks the capability job_steering."""
+        """The job's priority."""
         self.attachment: Attachment | None = inner.attachment
         """The payload that the message was sent with. Read it with `Client.download`."""
         self.cancelled: threading.Event = Cancellation()
@@ -72,6 +63,14 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         lost, or the job was cancelled or suspended. If the handler has seen the event set, a normal return does not
         complete the message, unless the handler calls `complete` or `commit`.
         """
+
+    @property
+    def reservation_token(self) -> int:
+        """Identifies this delivery's reservation for `QueueClient.await_step`.
+
+        A program that uses `receive` calls that method. A handler uses `flow` instead.
+        """
+        return self._inner.reservation_token
 
     def extend(self, reservation: Seconds | timedelta) -> None:
         """Lets the reservation expire that many whole seconds from now."""
@@ -123,66 +122,9 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         """
         return FlowBlock(self._loop, lambda: open_scope(self._inner, blocking=True), self.cancelled)
 
-    @deprecated("Use flow() and Flow.send.")
-    def as_parent(self, name: str) -> QueueParent:
-        """Returns the option `parent` that makes the jobs of one send or commit this job's step `name`."""
-        call = partial(self._inner.as_parent, name)  # pyright: ignore[reportDeprecated]
-        return call() if scope_of(self._inner) is None else self._loop.get(call)  # the scope lives on the loop
-
-    @deprecated("Use flow() and Flow.step.")
-    def step(self, name: str, fn: StepFunction) -> bytes:
-        """Returns a checkpoint's value, calling fn in this thread if it has none: see `fitzwire.QueueMessage.step`."""
-        self._loop.get(lambda: flow_of(self._inner).begin_step())
-        inside, failed = INSIDE_STEP.set(True), False
-        try:
-            return self._run_step(name, fn)
-        except Exception:
-            failed = True
-            raise
-        finally:
-            INSIDE_STEP.reset(inside)
-            if self._loop.alive:  # fn may have forked
-                self._loop.get(lambda: flow_of(self._inner).end_step(failed))
-
-    def _run_step(self, name: str, fn: StepFunction) -> bytes:
-        if (stored := self._loop.run(lambda: flow_of(self._inner).read(name, fn))) is not None:
-            return stored
-        try:
-            value = call_blocking(fn)
-        except BaseException:
-            if self._loop.alive:  # fn may have forked
-                self._loop.get(lambda: flow_of(self._inner).history.function_raised(name))
-            raise
-        return self._loop.run(lambda: flow_of(self._inner).store(name, value))
-
-    @deprecated("Use flow() and Flow.wait.")
-    def wait(self, name: str, timeout: Seconds | timedelta | None = None) -> bytes | None:
-        """Returns a step's value, or None after the timeout: see `fitzwire.QueueMessage.wait`.
-
-        Until then it suspends the job and raises `fitzwire.JobSuspended`, which a handler should let pass.
-        """
-        return self._loop.run(lambda: flow_of(self._inner).wait(name, timeout))
-
-    @deprecated("Use flow() and Flow.sleep.")
-    def sleep(self, name: str, duration: Seconds | timedelta) -> None:
-        """Suspends the job like `wait`, until the duration has passed or `QueueClient.set_step` sets the step."""
-        self._loop.run(lambda: flow_of(self._inner).sleep(name, duration))
-
     def results(self, name: str) -> Items[QueueStepJob]:
         """Yields the jobs of a step with their states and results, in the order of sending."""
         return Items(self._loop, self._inner.results(name))
-
-
-def blocking_flow_of(message: QueueMessage) -> StepRequests:
-    return flow_of(message._inner)  # pyright: ignore[reportPrivateUsage]
-
-
-def call_blocking(fn: Callable[[], T]) -> T:
-    """Calls a step's function, and rejects an async one."""
-    if inspect.iscoroutine(value := fn()):
-        value.close()
-        raise invalid("the step of a blocking client returned a coroutine, which nothing awaits")
-    return value
 
 
 QueueHandler: TypeAlias = Callable[[QueueMessage], object]

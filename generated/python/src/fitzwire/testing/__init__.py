@@ -8,10 +8,8 @@ from .._gen.calls import SUBSCRIPTIONS, call_named, parse_queue_entry
 from .._gen.defaults import SPEC_VERSION
 from .._gen.messages import MESSAGES
 from .._gen.session import decode_refusal
-from ._broker import TestBroker  # pyright: ignore[reportDeprecated]
 from ._clock import ManualClock, settle
 from ._flows import run_flow
-from ._positional import call_method
 from ._process import BrokerProcess
 
 __all__ = [
@@ -25,8 +23,6 @@ __all__ = [
     "Record",
     "RecordCodec",
     "Refusal",
-    "TestBroker",
-    "call_method",
     "call_named",
     "decode_refusal",
     "encode_record",

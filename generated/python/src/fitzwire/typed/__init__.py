@@ -10,10 +10,10 @@ options of the untyped methods of the same names. A value that does not encode, 
 `fitzwire.PayloadError`. `fitzwire.typed.sync` has the same handles for the blocking client.
 """
 
+from .._queue.scope.values import StepJob
 from .._values.codec import Codec, JsonCodec
 from ._handles import Call, Items, Kv, Notice, Queue, Stream, StreamReader
-from ._items import Change, Entry, Job, Pair, Published, Record, Signal, StepJob
-from ._steps import step, wait  # pyright: ignore[reportDeprecated]
+from ._items import Change, Entry, Job, Pair, Published, Record
 
 __all__ = [
     "Call",
@@ -29,10 +29,7 @@ __all__ = [
     "Published",
     "Queue",
     "Record",
-    "Signal",
     "StepJob",
     "Stream",
     "StreamReader",
-    "step",
-    "wait",
 ]

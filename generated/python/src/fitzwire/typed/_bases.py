@@ -16,10 +16,10 @@ from .._core.method import encode_items
 from .._core.window import Data, bytes_of
 from .._gen.defaults import RESULT_KEEP
 from .._gen.names import OperationName
+from .._queue.scope.values import StepJob
 from .._values.codec import Kind, Payload
 from . import _options
-from ._items import Change, Entry, Job, Published, StepJob
-from ._keeping import Forms, with_own_keep
+from ._items import Change, Entry, Job, Published
 
 C = TypeVar("C")
 T = TypeVar("T")
@@ -57,16 +57,13 @@ class QueueBase(Handle[C, T], Generic[C, T, R]):
         """Returns a job's body, for a `QueueEntry` in a commit, an outbox or `send_many`."""
         return self._payload.encode(value, "queue.send")
 
-    def _keeping(self, options: _options.Send) -> Forms[_options.Send]:
+    def _keeping(self, options: _options.Send) -> _options.Send:
         """Returns the options of a job with the handle's default for keeping its record."""
         if self._result is None or options.get("keep_finished") is not None:
-            return Forms(options)
-        keep, usual, older = options.get("default_keep_finished") or RESULT_KEEP, options.copy(), options.copy()
-        usual["default_keep_finished"] = keep
-        older["keep_finished"], older["default_keep_finished"] = keep, None
-        return Forms(usual, lambda: older)
+            return options
+        return {**options, "default_keep_finished": options.get("default_keep_finished") or RESULT_KEEP}
 
-    def _entries(self, jobs: Iterable[T | fitzwire.QueueEntry]) -> Forms[list[fitzwire.QueueEntry]]:
+    def _entries(self, jobs: Iterable[T | fitzwire.QueueEntry]) -> list[fitzwire.QueueEntry]:
         entries = [
             job
             if isinstance(job, fitzwire.QueueEntry)
@@ -74,14 +71,13 @@ class QueueBase(Handle[C, T], Generic[C, T, R]):
             for index, job in enumerate(encode_items("jobs", jobs))
         ]
         if self._result is None:
-            return Forms(entries)
-        usual = [
+            return entries
+        return [
             one
             if one.keep_finished is not None or one.default_keep_finished
             else replace(one, default_keep_finished=RESULT_KEEP)
             for one in entries
         ]
-        return Forms(usual, lambda: [with_own_keep(one) for one in usual])
 
     def _job(self, record: fitzwire.QueueJobRecord) -> Job[R]:
         return Job(**self._decoded(record, "queue.get"))

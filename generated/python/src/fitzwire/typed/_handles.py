@@ -14,13 +14,13 @@ from fitzwire import Client, Opening, QueueConsumer, QueueMessage
 
 from .._base.awaiting import check_async, not_async
 from .._core.window import Data
-from .._queue.scope.values import encode_signal
+from .._queue.scope.values import StepJob, encode_signal
 from .._values.codec import Kind, Payload
 from . import _options
 from ._bases import CallBase, KvBase, NoticeBase, QueueBase, StreamBase
-from ._items import Change, Entry, Job, Pair, Published, Record, StepJob
+from ._items import Change, Entry, Job, Pair, Published, Record
 from ._jobs import async_handler, check_parameters
-from ._steps import StepPayload
+from ._steps import encode_step
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -79,19 +79,17 @@ class Queue(QueueBase[Client, T, R]):
 
     async def send(self, job: T, **options: Unpack[_options.Send]) -> int:
         """Stores a job and returns its ID."""
-        body = self.encode(job)
-        return await self._keeping(options).send(lambda o: self._client.queue.send(self.route, body, **o))
+        return await self._client.queue.send(self.route, self.encode(job), **self._keeping(options))
 
     async def submit(self, job: T, **options: Unpack[_options.Send]) -> fitzwire.QueueSubmission:
         """Stores a job like `send`, and also returns whether it was a duplicate."""
-        body = self.encode(job)
-        return await self._keeping(options).send(lambda o: self._client.queue.submit(self.route, body, **o))
+        return await self._client.queue.submit(self.route, self.encode(job), **self._keeping(options))
 
     async def send_many(
         self, jobs: Iterable[T | fitzwire.QueueEntry], **options: Unpack[_options.SendMany]
     ) -> fitzwire.QueueReceipt:
         """Stores all jobs or none. For a job with options, pass `QueueEntry(queue.encode(job), ...)`."""
-        return await self._entries(jobs).send(lambda e: self._client.queue.send_many(self.route, e, **options))
+        return await self._client.queue.send_many(self.route, self._entries(jobs), **options)
 
     def consume(
         self, handler: Callable[[T, QueueMessage], Awaitable[R | None]], **options: Unpack[_options.Consume]
@@ -130,7 +128,7 @@ class Queue(QueueBase[Client, T, R]):
         self, message_id: int | str, name: str, value: S, kind: Kind[S] | None = None
     ) -> fitzwire.QueueStepValue:
         """Signals a job with a value of a type, or by default of JSON's own types. The first value is kept."""
-        body = StepPayload(kind, self.route, name).encode(value)
+        body = encode_step(value, kind, self.route, name)
         return await self._client.queue.set_step(self.route, message_id, name, body)
 
     async def signal(

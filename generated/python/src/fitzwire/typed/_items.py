@@ -13,7 +13,6 @@ from typing import Generic, Literal, TypeVar
 import fitzwire
 
 from .._base.failures import show_key
-from .._queue.scope.values import StepJob as StepJob  # pickles of earlier releases name this module
 from .._values.codec import Payload
 
 T = TypeVar("T")
@@ -25,13 +24,6 @@ class Job(fitzwire.QueueJobRecord, Generic[T]):
 
     result: T | None  # pyright: ignore[reportIncompatibleVariableOverride]
     """It is None unless the job has completed with a result, and the handle has a result type."""
-
-
-@dataclass(frozen=True)
-class Signal(Generic[T]):
-    """What a wait has received. It tells a value of None from a timeout."""
-
-    value: T
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -50,8 +50,6 @@ def store_result(
     except fitzwire.PayloadError as error:
         return error
     except FitzError as error:
-        if error.code == "conn.unsupported":
-            return error
         if error.code != "handle.stale":
             unfit = failure("payload.invalid", f"the result cannot be stored: {error.text}")
             return changed(unfit, operation="queue.process", route=message.route)
@@ -105,9 +103,6 @@ def async_handler(
         if (error := store_result(result, await running, message)) is not None:
             if (task := asyncio.current_task()) is not None and task.cancelling():
                 raise error  # it may have stopped halfway, so the job is redelivered
-            if error.code == "conn.unsupported":  # the broker keeps no results, and the work is done
-                await message.complete()
-                raise error
             await reject(message, error)
 
     @wraps(handler)
@@ -157,9 +152,6 @@ def blocking_handler(
             return returned
         if (error := store_result(result, returned, message)) is not None:
             if message.cancelled.is_set():
-                raise error
-            if error.code == "conn.unsupported":  # the broker keeps no results, and the work is done
-                message.complete()
                 raise error
             reject(message, error)
         return None

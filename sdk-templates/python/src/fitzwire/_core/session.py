@@ -37,6 +37,7 @@ from .._gen.session import (
     PARKED,
     PING,
     PONG,
+    REQUIRED_CAPABILITIES,
     SERVER_HELLO,
     SESSION_METADATA,
     SUB_ENDED,
@@ -65,16 +66,13 @@ T = TypeVar("T")
 Q = TypeVar("Q")
 A = TypeVar("A")
 
-WANTED: Final = Capability.CORRELATION | Capability.LIFECYCLE | Capability.LIVE_INVENTORY
-"""The capabilities that the SDK needs."""
-
 UNASKED: Final = (
     Capability.SESSION_METADATA | Capability.KV_SCAN_EXCLUSIVE | Capability.RPC_CANCELLATION | Capability.JOBS
 )
 """The capabilities that a client uses without asking for them."""
 
 ASKED: Final = sum(int(one) for one in Capability if one not in UNASKED)
-"""It asks for every other one in the spec, so that it gets later fields. It connects with only those that it needs."""
+"""It asks for every other one in the spec, so that it gets later fields."""
 
 HALF_BITS: Final = 32
 """A hello has the lower half of a set of capabilities in `capabilities`, and the upper half in `more_capabilities`."""
@@ -545,10 +543,9 @@ class Session:
         self.hello = decode(SERVER_HELLO, value, "hello")
         upper = self.hello.lifecycle.more_capabilities if self.hello.lifecycle else None
         self.capabilities = self.hello.capabilities | (upper or 0) << HALF_BITS
-        missing = int(WANTED) & ~self.capabilities
-        if missing:
-            lacks = " and ".join(str(bit.name).lower() for bit in Capability if bit & missing)
-            raise failure("conn.unsupported", f"the broker lacks {lacks}, which this SDK needs")
+        if missing := REQUIRED_CAPABILITIES & ~self.capabilities:
+            lowest = str(Capability(missing & -missing).name).lower()
+            raise failure("conn.unsupported", f"the broker lacks the capability {lowest}: upgrade the broker")
         if self.hello.lifecycle is not None:
             self._heartbeat = self.hello.lifecycle.heartbeat_ms / 1000
             self._timeout = SILENCE * self._heartbeat or inf

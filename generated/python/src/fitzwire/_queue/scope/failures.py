@@ -18,9 +18,9 @@ from ..._core.options import size_of
 from ..._gen.bounds import QUEUE_ERROR_TYPE_BYTES_MAX, QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX
 from ..._gen.defaults import FLOW_STORED_FAILURE_MESSAGE
 from ..._gen.queue import QueueOutcome, QueueStepFailure
-from ..flow import StepRequests
 from .errors import FinalError, StepFailed, Stopped, wrapped
 from .lifetime import Lifetime
+from .requests import StepRequests
 
 
 def details(error_type: str, reason: str, ran_for: Seconds) -> QueueStepFailure:

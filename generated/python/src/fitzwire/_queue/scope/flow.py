@@ -75,7 +75,7 @@ class Flow:
 
         fn runs at least once: a crash before its value is stored repeats it. A plain function runs on the event loop,
         so pass blocking work to `asyncio.to_thread`. The value is at most 16 MiB (queue_value_bytes_max). One above
-        16 KiB is stored as a file, which every later run fetches, and needs the broker's capability job_history.
+        16 KiB is stored as a file, which every later run fetches.
 
         After its last try it raises `StepFailed`. If the flow continues, that failure is stored, and later runs get it
         too. If it escapes the handler before that, the job is retried, or becomes a dead letter if the error was a

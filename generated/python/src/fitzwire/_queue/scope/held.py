@@ -10,11 +10,11 @@ from typing import Any, NamedTuple
 
 from ..._base.clock import Seconds, first
 from ..._gen.defaults import QUEUE_FAILURE_JOIN_MAX, QUEUE_WAIT_JOIN_MAX
-from ..step_history import StepHistory
 from .failures import Failure
 from .lifetime import Lifetime
 from .order import Order
 from .running import Running
+from .step_warnings import StepWarnings
 
 
 class Held(NamedTuple):
@@ -31,11 +31,11 @@ class HeldFailures:
     One worker returns them all, so a wait holds back for them, and a cancelled call leaves no work behind.
     """
 
-    def __init__(self, life: Lifetime, running: Running, order: Order, history: StepHistory, pause: Seconds) -> None:
+    def __init__(self, life: Lifetime, running: Running, order: Order, warnings: StepWarnings, pause: Seconds) -> None:
         self._life = life
         self._running = running
         self._order = order
-        self._history = history
+        self._warnings = warnings
         self._pause = pause
         self._held = deque[Held]()
 
@@ -69,7 +69,7 @@ class HeldFailures:
                 running.skip_busy()
                 return False
             elif clock.reached(warn_at):
-                self._history.delays_failure(busy)
+                self._warnings.delays_failure(busy)
                 until = limit
             else:
                 until = min(warn_at, limit)

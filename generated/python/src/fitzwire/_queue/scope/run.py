@@ -20,8 +20,6 @@ from ..._core.options import check_number, check_span, check_type
 from ..._gen import defaults
 from ..._gen.queue import QUEUE_STEPS, QueueStep
 from ..._gen.queue_methods import QueueMethods, QueueParent
-from ..._gen.session import Capability
-from ..flow import StepRequests, check_function, timeout_ms
 from .closures import Closure, Closures
 from .errors import Rejected, Stopped
 from .failures import Failures
@@ -29,7 +27,9 @@ from .held import HeldFailures
 from .lifetime import Lifetime
 from .names import Names
 from .order import REACTION_TURNS, Order
+from .requests import StepRequests, check_function, timeout_ms
 from .running import Running
+from .step_warnings import StepWarnings
 from .steps import StepCall, send
 from .tries import Limits
 from .turns import turns_of
@@ -41,24 +41,22 @@ if TYPE_CHECKING:
     from ..message import Reserved
 
 
-async def open_run(message: Reserved, job: Job | None, requests: StepRequests, blocking: bool) -> Run:
+async def open_run(message: Reserved, job: Job | None, blocking: bool) -> Run:
     """Opens a delivery's scope, and lists its steps."""
     with naming(QUEUE_STEPS, message.route):
         message.session.engine.check_process()
         if job is None:
             raise invalid("a flow runs in a handler: use consume instead of receive")
         if (earlier := message.scope) is not None:
-            error = earlier.reject_other_use()
+            error = earlier.life.reject(Rejected(None, defaults.FLOW_OPENED_TWICE_MESSAGE))
             if not earlier.life.closed:
                 await earlier.life.unwind(ordered=True)
             raise error
-        message.session.engine.require(Capability.FLOW_SCOPE)
-        requests.history.admit("")  # a deprecated call may have been interrupted
         message.check_open()
-    run = message.scope = Run(message, job, requests, blocking)
+    run = message.scope = Run(message, job, blocking)
     try:
         run.life.check_live()
-        run.listed = {step.name: step for step in await requests.list_steps()}
+        run.listed = {step.name: step for step in await run.requests.list_steps()}
         run.positions = {name: position for position, name in enumerate(run.listed)}
         run.life.check_live()
     except BaseException as error:
@@ -78,17 +76,18 @@ def check_name(name: str) -> None:
 class Run:
     """The state of a scope. A call's `ordered` is false outside the thread that has opened a blocking flow."""
 
-    def __init__(self, message: Reserved, job: Job, requests: StepRequests, blocking: bool) -> None:
+    def __init__(self, message: Reserved, job: Job, blocking: bool) -> None:
         self.engine: Engine = message.session.engine
-        self.requests: StepRequests = requests
+        self.requests: StepRequests = StepRequests(message, job)
+        self.warnings: StepWarnings = StepWarnings(job, message.delivery.message_id)
         self.life: Lifetime = Lifetime(message, job, None if blocking else asyncio.current_task())
         self.names: Names = Names()
         reaction_turns = 0 if blocking else REACTION_TURNS  # threads do not react in turns
         self.order: Order = Order(turns_of(self.engine), reaction_turns)
-        self.failures: Failures = Failures(self.life, requests)
-        self.running: Running = Running(self.life, requests.history)
+        self.failures: Failures = Failures(self.life, self.requests)
+        self.running: Running = Running(self.life, self.warnings)
         pause = defaults.FLOW_REACTION_PAUSE if blocking else 0
-        self.held: HeldFailures = HeldFailures(self.life, self.running, self.order, requests.history, pause)
+        self.held: HeldFailures = HeldFailures(self.life, self.running, self.order, self.warnings, pause)
         self.storing: asyncio.Lock = asyncio.Lock()
         """Makes the broker list new values in the order in which the handler gets them."""
         self.listed: dict[str, QueueStep] = {}
@@ -102,10 +101,6 @@ class Run:
         self._job = job
         self._blocking = blocking
         self._closures = Closures(blocking)
-
-    def reject_other_use(self) -> FitzError:
-        """Rejects a second scope or a deprecated call, and returns the error."""
-        return self.life.reject(Rejected(None, defaults.FLOW_OPENED_TWICE_MESSAGE))
 
     def _report_unbegun(self, name: str) -> None:
         text = f'step "{name}" has not run, because the flow\'s code returned without awaiting it'
@@ -128,7 +123,7 @@ class Run:
         """Admits a call. Apart from StepFailed, its errors end the scope, and its caller sees only a cancellation."""
         life = self.life
         if life.is_left_behind(ordered):
-            self.requests.history.suspended_in_background(str(name), defaults.FLOW_AFTER_SUSPENSION_MESSAGE)
+            self.warnings.suspended_in_background(str(name), defaults.FLOW_AFTER_SUSPENSION_MESSAGE)
         if self._succeeded and life.current_step() is None and str(name) not in self.unbegun:
             self.unbegun.append(str(name))
             self._report_unbegun(str(name))
@@ -235,7 +230,7 @@ class Run:
             else:
                 life.stop()
             if not await life.join(defaults.QUEUE_FAILURE_JOIN_MAX, lambda: life.handler_cancelled):
-                self.requests.history.outlasted("queue_failure_join_max")
+                self.warnings.outlasted("queue_failure_join_max")
             if error is None:
                 await self.order.idle()
         finally:

@@ -10,8 +10,8 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from ..._base.clock import Bell, Seconds
-from ..step_history import StepHistory
 from .lifetime import Lifetime
+from .step_warnings import StepWarnings
 
 
 class Barrier(NamedTuple):
@@ -31,13 +31,13 @@ class Running:
     Such a call is busy unless it waits for other calls, because its failure is held or it is behind a barrier.
     """
 
-    def __init__(self, life: Lifetime, history: StepHistory) -> None:
+    def __init__(self, life: Lifetime, warnings: StepWarnings) -> None:
         self.became_idle: Bell = Bell()
         """Rings when the last busy call stops being busy."""
         self.idle_since: Seconds = life.clock.now()
         """When that last happened."""
         self._life = life
-        self._history = history
+        self._warnings = warnings
         self._next = 0
         self._last_concurrent = -1  # the latest call that began while another was running
         self._steps = OrderedDict[int, str]()
@@ -99,7 +99,7 @@ class Running:
 
     def _skip(self, numbers: list[int]) -> None:
         """Warns of calls that have outlasted queue_wait_join_max. No failure, function or wait waits for them again."""
-        self._history.outlasted("queue_wait_join_max")
+        self._warnings.outlasted("queue_wait_join_max")
         self._life.note_overdue({self._steps[number] for number in numbers})
         for number in numbers:
             self.end(number)

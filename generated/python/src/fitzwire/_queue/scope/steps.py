@@ -23,12 +23,11 @@ from ..._gen.defaults import (
 )
 from ..._gen.queue import QueueStep, QueueStepState
 from ..._gen.queue_methods import QueueParent
-from ..._transfer.values import value_limit
-from ..flow import has_value
 from .awaits import is_stray
 from .errors import Rejected, Stopped, wrapped
 from .failures import Failure, abandoned, details
 from .order import Arrival
+from .requests import has_value
 from .tries import Function, Limits
 from .values import Values
 
@@ -97,7 +96,7 @@ class StepCall:
         self._ordered = ordered
         self._name = name
         self._step = step
-        self._function = Function(run.life, run.requests.history, step, fn)
+        self._function = Function(run.life, run.warnings, step, fn)
         self._values = values
         self._limits = limits
         self._began = run.life.clock.now()
@@ -216,7 +215,7 @@ class StepCall:
             run.report_stray_step(step)
         if run.life.may_have_settled(step):
             return run.life.check_live()
-        body, results_before = self._values.encode(step, last.value, value_limit(run.engine)), run.order.returned
+        body, results_before = self._values.encode(step, last.value), run.order.returned
         async with run.storing:
             await run.order.idle()
             if function.abandoned and run.order.returned > results_before:  # it has lost a tie
@@ -250,7 +249,7 @@ async def send(run: Run, step: str, fn: Callable[[QueueParent], Any]) -> None:
     async def work() -> None:
         run.life.check_live()
         if not has_children(await run.requests.read_step(step)):
-            function = Function(run.life, run.requests.history, step, partial(fn, run.requests.parent(step)))
+            function = Function(run.life, run.warnings, step, partial(fn, run.requests.parent(step)))
             await admission.wait(function)
             sent = await function.try_once(None)
             if is_bad_request(sent.error) and has_children(await run.requests.read_step(step)):

@@ -13,11 +13,11 @@ from typing import Any
 from ..._base.clock import Seconds, first
 from ..._core.engine import Engine
 from ..._gen.defaults import FLOW_STEP_BACKOFF, QUEUE_TIMEOUT_GRACE
-from ..step_history import StepHistory
 from .awaits import awaits_thread
 from .errors import FinalError, Stopped, wrapped
 from .failures import Failure, raised, timed_out
 from .lifetime import INSIDE, Lifetime, start
+from .step_warnings import StepWarnings
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,9 +45,9 @@ class Try:
 class Function:
     """The function of one call. Each try is a task, so that the scope can stop waiting for it."""
 
-    def __init__(self, life: Lifetime, history: StepHistory, step: str, fn: Callable[[], Any]) -> None:
+    def __init__(self, life: Lifetime, warnings: StepWarnings, step: str, fn: Callable[[], Any]) -> None:
         self._life = life
-        self._history = history
+        self._warnings = warnings
         self._step = step
         self._fn = fn
         self._abandoned: asyncio.Future[None] = asyncio.get_running_loop().create_future()
@@ -95,7 +95,7 @@ class Function:
         life.functions.discard(task)
         if not task.done():
             if self.abandoned:  # no StepFailed tells the handler
-                self._history.outlasted_cancellation(self._step)
+                self._warnings.outlasted_cancellation(self._step)
             return Try(timed_out=True, still_running=True)
         if in_thread and self.abandoned and life.is_live():  # the handler acts on the cancellation, so no value counts
             raise Stopped

@@ -11,9 +11,9 @@ from numbers import Number
 from typing import Any, Final, Generic, TypeVar, cast
 
 from ..._base.error import FitzError
+from ..._gen.bounds import QUEUE_VALUE_BYTES_MAX
 from ..._gen.names import OperationName
 from ..._gen.queue_methods import QueueStepJob
-from ..._transfer.values import ValueLimit
 from ..._values.codec import JsonCodec, Payload, is_codec, reject_constant
 from ..._values.scalars import expect
 from .errors import Rejected
@@ -77,7 +77,7 @@ class Utf8Json:
 
 
 class JsonOrText(Utf8Json):
-    """Writes JSON, and also reads the plain text that the shell and the deprecated calls store."""
+    """Writes JSON, and also reads the plain text that the shell and `set_step` store."""
 
     def __init__(self, kind: object, empty: str | None) -> None:
         super().__init__(kind)
@@ -116,7 +116,7 @@ class Values:
         self._payload = flow_payload(kind, route)
         self._untyped = kind is None
 
-    def encode(self, step: str, value: object, most: ValueLimit) -> bytes:
+    def encode(self, step: str, value: object) -> bytes:
         """Encodes what a step's function has returned."""
         if iscoroutine(value):
             value.close()
@@ -128,8 +128,8 @@ class Values:
         except FitzError as error:
             advice = ". Unless a value is plain JSON, pass its class or codec as type" if self._untyped else ""
             raise Rejected(step, f"returned {error.text}{advice}") from error.__cause__
-        if len(body) > most.size:
-            limit = f"the limit is {most.size} ({most.name})"
+        if len(body) > QUEUE_VALUE_BYTES_MAX:
+            limit = f"the limit is {QUEUE_VALUE_BYTES_MAX} (queue_value_bytes_max)"
             raise Rejected(step, f"returned {len(body)} bytes, and {limit}. Store them elsewhere, and return their key")
         return body
 

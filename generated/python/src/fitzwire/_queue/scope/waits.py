@@ -110,10 +110,10 @@ class WaitCall:
             raise Rejected(self._step, FLOW_TIMER_AROUND_WAIT_MESSAGE)
         # Valid code looks the same if it joins the wait later or through an event, so this is only reported.
         in_background = under_timer or run.life.has_code_beside(self._caller)
-        reply = await run.requests.await_in_scope(step, timeout, any_of)
+        reply = await run.requests.await_step(step, timeout, any_of)
         if reply.state is QueueAwaitState.SUSPENDED and in_background:
-            run.requests.history.suspended_in_background(self._step, FLOW_BACKGROUND_WAIT_MESSAGE)
+            run.warnings.suspended_in_background(self._step, FLOW_BACKGROUND_WAIT_MESSAGE)
         elif reply.state is QueueAwaitState.SUSPENDED and not self._ordered:
-            run.requests.history.suspended_in_background(self._step, FLOW_WAIT_IN_THREAD_MESSAGE)
+            run.warnings.suspended_in_background(self._step, FLOW_WAIT_IN_THREAD_MESSAGE)
         run.life.check_live()
         return None if reply.state is QueueAwaitState.TIMED_OUT else await run.requests.value_of(reply)

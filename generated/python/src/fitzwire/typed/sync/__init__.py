@@ -3,6 +3,5 @@
 """The typed handles of the blocking client. `fitzwire.typed` documents them, and has the codecs and the item types."""
 
 from ._handles import Call, Items, Kv, Notice, Queue, Stream, StreamReader
-from ._steps import step, wait  # pyright: ignore[reportDeprecated]
 
-__all__ = ["Call", "Items", "Kv", "Notice", "Queue", "Stream", "StreamReader", "step", "wait"]
+__all__ = ["Call", "Items", "Kv", "Notice", "Queue", "Stream", "StreamReader"]
