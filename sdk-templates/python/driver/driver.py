@@ -15,7 +15,8 @@ from commands import ARGUMENTS, COMMANDS, HELLO
 from failure import Failure, describe
 from timing import Time
 
-from fitzwire import Client, (
+from fitzwire import (
+    Client,
     QueueMessage,
 )
 

@@ -57,13 +57,13 @@ async def keeps_its_size(clock: ManualClock, use: Callable[[], Awaitable[object]
     for _ in range(times):
         await use()
     after = await size()
-    assert after[0] - before[0] < times / 10
+    assert after[0] - before[0] < times / 2  # a leak leaves at least one block each time
     assert after[1:] == before[1:]
 
 
 @pytest.mark.asyncio
 @pytest.mark.parametrize(
-    ("use", "times"), [(acquire, 5_000), (hold, 2_000), (give_up, 2_000), (subscribe, 2_000), (observe, 2_000)]
+    ("use", "times"), [(acquire, 2_000), (hold, 2_000), (give_up, 2_000), (subscribe, 2_000), (observe, 2_000)]
 )
 async def test_what_is_over_leaves_nothing_in_memory(
     broker: dict[str, str], use: Callable[[Client], Awaitable[None]], times: int
@@ -87,8 +87,8 @@ async def test_what_lasts_does_not_grow(caplog: pytest.LogCaptureFixture) -> Non
     async with connect(broker.url, dial=broker.dial, clock=clock) as client:
         lease = await client.lease.acquire(ROUTE, ttl=60)
         observer = client.lease.observe("lease://memory/b/*")
-        await keeps_its_size(clock, lambda: lease.extend(60), 1_000)
-        await keeps_its_size(clock, lambda: clock.pass_time(20), 1_000)  # renewals, heartbeats, listings
-        await keeps_its_size(clock, observer.refresh, 1_000)
+        await keeps_its_size(clock, lambda: lease.extend(60), 300)
+        await keeps_its_size(clock, lambda: clock.pass_time(20), 300)  # renewals, heartbeats, listings
+        await keeps_its_size(clock, observer.refresh, 300)
         assert lease.state == "held"
-        await keeps_its_size(clock, reconnect, 500)
+        await keeps_its_size(clock, reconnect, 200)

@@ -77,7 +77,7 @@ async def call_with_nones(owner: object, scheme: str, stack: AsyncExitStack, blo
         required: dict[str, Any] = {
             **dict.fromkeys(("route", "selector", "pattern"), place),
             **dict.fromkeys(("key", "value", "body", "job", "request", "payload", "prefix", "group", "unique"), "1"),
-            **dict.fromkeys(("ttl", "amount", "message_id", "offset", "version", "wait", "priority"), 1),
+            **dict.fromkeys(("ttl", "amount", "message_id", "offset", "version", "wait", "priority", "token"), 1),
             **dict.fromkeys(("handler", "fn"), handler),
             "queue": route("queue"),
             "entries": [QueueEntry("1", **nones(QueueEntry))],
