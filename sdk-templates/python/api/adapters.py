@@ -79,8 +79,8 @@ def celery_settings() -> Lines:
 
     def meaning(url: str, options: dict[str, object]) -> dict[str, object]:
         settings = read(url, options)
-        own = {name: getattr(settings, name) for name in ("reservation", "outage_timeout", "lowest_priority_first")}
-        own["traces"] = getattr(settings, "traces", True)  # earlier releases lack it
+        names = "reservation", "outage_timeout", "lowest_priority_first", "traces"
+        own = {name: getattr(settings, name) for name in names}
         passed = {name: getattr(value, "__name__", value) for name, value in settings.endpoint.options}
         return {"url": settings.endpoint.url, "route": settings.route("queue", "queues", "a/b *"), **own, **passed}
 
