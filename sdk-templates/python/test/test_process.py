@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -10,7 +11,8 @@ import pytest
 
 import fitzwire
 from fitzwire._core.options import Options
-from fitzwire.testing import BrokerProcess
+from fitzwire._gen.queue import QUEUE_ENQUEUE, QueueEnqueueRequest
+from fitzwire.testing import BrokerProcess, CodecError
 
 JOBS = "queue://a/b/c"
 
@@ -35,6 +37,12 @@ async def test_the_broker_ignores_variables_and_is_gone_after_stop(
     with pytest.raises(fitzwire.FitzError) as raised:
         await fitzwire.connect(broker.url)
     assert raised.value.code == "conn.refused"
+
+
+def test_an_oversized_field_names_its_size_and_limit() -> None:
+    want = "body: 70000 bytes, but at most 65482 bytes fit (queue_body_max is 65495, shared with route)"
+    with pytest.raises(CodecError, match=re.escape(want)):
+        QUEUE_ENQUEUE.request.encode(QueueEnqueueRequest(route=JOBS, body=bytes(70000)))
 
 
 @pytest.mark.asyncio
