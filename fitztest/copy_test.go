@@ -1,0 +1,5 @@
+package fitztest_test
+
+import sdksource "github.com/fitzwire/fitz/sdk-templates/go"
+
+func init() { sdksource.RequireCurrentCopy() }

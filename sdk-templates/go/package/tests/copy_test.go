@@ -1,0 +1,5 @@
+package tests
+
+import sdksource "github.com/fitzwire/fitz/sdk-templates/go"
+
+func init() { sdksource.RequireCurrentCopy() }
