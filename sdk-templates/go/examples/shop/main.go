@@ -149,7 +149,7 @@ func (s store) worker(name string) func(context.Context) error {
 		})
 	}
 	return func(ctx context.Context) error {
-		orders := s.shop.AnyOrders().WithCodec(orderCodec).WithRejectUndecodable()
+		orders := s.shop.AnyOrders().WithRejectUndecodable()
 		consumer, err := orders.Consume(ctx, handle, &fitz.ConsumeOptions{Concurrency: 1})
 		if err != nil {
 			return err
@@ -208,7 +208,7 @@ func (s store) project(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for sale, err := range s.shop.AnySales().WithCodec(saleCodec).Follow(&fitz.ReadOptions{From: position}).All(ctx) {
+	for sale, err := range s.shop.AnySales().Follow(&fitz.ReadOptions{From: position}).All(ctx) {
 		if errors.Is(err, fitz.ErrPayloadInvalid) {
 			log.Println("a record counts as 0:", err)
 		} else if err != nil {

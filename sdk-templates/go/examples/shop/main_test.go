@@ -89,7 +89,7 @@ func (w *world) send(item string, quantity int32) int64 {
 // awaitSales returns the position behind the last sale of the orders.
 func (w *world) awaitSales(ids map[int64]bool) uint64 {
 	ids = maps.Clone(ids)
-	for sale, err := range w.shop.AnySales().WithCodec(saleCodec).Follow(nil).All(w.ctx) {
+	for sale, err := range w.shop.AnySales().Follow(nil).All(w.ctx) {
 		check(w.T, err)
 		if delete(ids, sale.Value.Order); len(ids) == 0 {
 			return sale.Position
@@ -139,21 +139,6 @@ func TestShop(t *testing.T) {
 	w.bookAtAnotherPosition()
 	w.killUnderLoad()
 	w.refuse()
-	w.continueOnPlainNumbers()
-}
-
-// A data directory of release 0.3.0 has orders and unbooked sales that are plain numbers.
-func (w *world) continueOnPlainNumbers() {
-	_, err := w.client.Stream().Append(w.ctx, w.shop.Sales("old").Route(), nil, fitz.StreamEntry{Body: []byte("640")})
-	check(w.T, err)
-	id, err := w.client.Queue().Send(w.ctx, w.shop.Orders("honey").Route(), []byte("3"), &fitz.SendOptions{KeepFinished: new(time.Hour)})
-	check(w.T, err)
-	if job, err := w.shop.Orders("honey").Wait(w.ctx, id, time.Minute, nil); err != nil || job.State != fitz.QueueJobStateCompleted {
-		w.Fatalf("the order is %+v, %v", job, err)
-	}
-	if got := w.awaitBooks(w.awaitSales(map[int64]bool{int64(id): true}))["cents/old"]; got != 640 {
-		w.Errorf("the sale of 640 cents is booked as %d", got)
-	}
 }
 
 func (w *world) packTwoDeliveriesOfOneOrder() {
