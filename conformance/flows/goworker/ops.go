@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 The tests move flows from the deprecated calls into the scope.
-
 package main
 
 import (
@@ -17,17 +15,17 @@ import (
 
 // op is one statement of a flow's program.
 type op struct {
-	Op, Name               string
-	Names, Children        []string
-	Body, Catch            []op
-	Branches               [][]op
-	Attempts               int
-	TimeoutMs              int64 `json:"timeout_ms"`
-	CancelAfterMs          int64 `json:"cancel_after_ms"`
-	Rethrow, Stubborn, Old bool
-	AllowFailure           bool `json:"allow_failure"`
-	ForgetParent           bool `json:"forget_parent"`
-	OneByOne               bool `json:"one_by_one"`
+	Op, Name          string
+	Names, Children   []string
+	Body, Catch       []op
+	Branches          [][]op
+	Attempts          int
+	TimeoutMs         int64 `json:"timeout_ms"`
+	CancelAfterMs     int64 `json:"cancel_after_ms"`
+	Rethrow, Stubborn bool
+	AllowFailure      bool `json:"allow_failure"`
+	ForgetParent      bool `json:"forget_parent"`
+	OneByOne          bool `json:"one_by_one"`
 }
 
 func (o op) timeout() time.Duration { return time.Duration(o.TimeoutMs) * time.Millisecond }
@@ -60,9 +58,6 @@ func (r *run) all(ctx context.Context, ops []op) error {
 }
 
 func (r *run) one(ctx context.Context, o op) error {
-	if o.Old {
-		return r.old(ctx, o)
-	}
 	switch o.Op {
 	case "flow":
 		return r.message.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
@@ -89,27 +84,6 @@ func (r *run) one(ctx context.Context, o op) error {
 		return r.results(ctx, o.Name)
 	}
 	return fmt.Errorf("the worker has no op %q", o.Op) // no test races in Go, where a race can change its winner
-}
-
-// old makes a deprecated call.
-func (r *run) old(ctx context.Context, o op) error {
-	switch o.Op {
-	case "step":
-		value, err := r.message.Step(ctx, o.Name, func(ctx context.Context) ([]byte, error) {
-			text, err := r.fork().work(ctx, o)
-			return []byte(text), err
-		})
-		return r.noteSignal(o.Name, &fitz.FlowSignal[string]{Name: o.Name, Value: string(value)}, err)
-	case "sleep":
-		return r.message.Sleep(ctx, o.Name, o.timeout())
-	case "wait":
-		value, ok, err := r.message.Wait(ctx, o.Name, o.timeout())
-		if !ok {
-			return r.noteSignal(o.Name, nil, err)
-		}
-		return r.noteSignal(o.Name, &fitz.FlowSignal[string]{Name: o.Name, Value: string(value)}, err)
-	}
-	return fmt.Errorf("the worker has no old op %q", o.Op)
 }
 
 func (r *run) noteSignal(name string, signal *fitz.FlowSignal[string], err error) error {

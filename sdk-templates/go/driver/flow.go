@@ -1,68 +1,57 @@
-//lint:file-ignore SA1019 The scenarios keep the deprecated calls working.
-
 package driver
 
 import (
 	"context"
 	"encoding/hex"
-	"errors"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
-var errStepFailed = errors.New("the step's function failed")
-
-func stepCommand(ctx context.Context, c *call) (result, error) {
-	return askMessage(c.runStep)(ctx, c)
-}
-
-func (c *call) runStep(ctx context.Context, m *fitz.QueueMessage, a *args) (result, error) {
-	ran := false
-	value, err := m.Step(ctx, a.Name, func(ctx context.Context) ([]byte, error) {
-		ran = true
-		if delay := a.DelayMs.duration(); delay > 0 {
-			passed := make(chan struct{})
-			defer c.time.clock().AfterFunc(delay, func() { close(passed) }).Stop()
-			select {
-			case <-passed:
-			case <-ctx.Done():
-				return nil, ctx.Err()
-			}
+// runStep is a checkpoint, as a program that uses Receive writes it.
+func runStep(ctx context.Context, d delivery, a *args) (result, error) {
+	for step, err := range d.queue.Steps(ctx, d.Route, d.ID, &fitz.QueueStepsOptions{Name: a.Name}) {
+		if err != nil {
+			return nil, err
 		}
-		if a.Fail != "" {
-			return nil, errStepFailed
+		if step.Value != nil {
+			return result{"bytes": hex.EncodeToString(step.Value), "ran": false}, nil
 		}
-		return a.Bytes, nil
-	})
-	if errors.Is(err, errStepFailed) {
+	}
+	if a.Fail != "" {
 		return result{"ran": true, "failed": true}, nil
 	}
-	return result{"bytes": hex.EncodeToString(value), "ran": ran}, err
+	stored, err := d.queue.SetStep(ctx, d.Route, d.ID, a.Name, a.Bytes, nil)
+	return result{"bytes": hex.EncodeToString(stored.Value), "ran": true}, err
 }
 
-func waitForStep(ctx context.Context, m *fitz.QueueMessage, a *args) (result, error) {
-	value, ok, err := m.Wait(ctx, a.Name, a.TimeoutMs.duration())
-	if !ok {
-		return unlessSuspended("timed_out", err)
+func (d delivery) await(ctx context.Context, name string, timeout *time.Duration) (fitz.QueueAwaitedStep, error) {
+	return d.queue.AwaitStep(ctx, d.Route, d.ID, d.ReservationToken(), name, &fitz.QueueAwaitStepOptions{Timeout: timeout})
+}
+
+func waitForStep(ctx context.Context, d delivery, a *args) (result, error) {
+	var timeout *time.Duration
+	if a.TimeoutMs != 0 {
+		timeout = new(a.TimeoutMs.duration())
 	}
-	return result{"state": "done", "bytes": hex.EncodeToString(value)}, nil
-}
-
-func sleepInStep(ctx context.Context, m *fitz.QueueMessage, a *args) (result, error) {
-	return unlessSuspended("done", m.Sleep(ctx, a.Name, a.DelayMs.duration()))
-}
-
-// unlessSuspended returns the result of a wait that has ended in a state, or with an error.
-func unlessSuspended(state string, err error) (result, error) {
-	if errors.Is(err, fitz.ErrJobSuspended) {
-		return result{"state": "suspended"}, nil
+	step, err := d.await(ctx, a.Name, timeout)
+	if step.State != fitz.QueueAwaitStateDone {
+		return result{"state": step.State}, err
 	}
-	return result{"state": state}, err
+	return result{"state": step.State, "bytes": hex.EncodeToString(step.Value)}, err
 }
 
-func stepResults(ctx context.Context, m *fitz.QueueMessage, a *args) (result, error) {
+func sleepInStep(ctx context.Context, d delivery, a *args) (result, error) {
+	step, err := d.await(ctx, a.Name, new(a.DelayMs.duration()))
+	if step.State == fitz.QueueAwaitStateTimedOut {
+		step.State = fitz.QueueAwaitStateDone
+	}
+	return result{"state": step.State}, err
+}
+
+func stepResults(ctx context.Context, d delivery, a *args) (result, error) {
 	items := []result{}
-	for job, err := range m.Results(ctx, a.Name) {
+	for job, err := range d.Results(ctx, a.Name) {
 		if err != nil {
 			return nil, err
 		}
@@ -75,8 +64,9 @@ func stepResults(ctx context.Context, m *fitz.QueueMessage, a *args) (result, er
 }
 
 func sendChild(ctx context.Context, c *call, x *fitz.Client) (result, error) {
-	return askMessage(func(ctx context.Context, m *fitz.QueueMessage, a *args) (result, error) {
-		options := &fitz.SendOptions{Parent: m.AsParent(a.Name), AllowFailure: a.AllowFailure}
+	return askMessage(func(ctx context.Context, d delivery, a *args) (result, error) {
+		parent := &fitz.QueueParent{Route: d.Route, ID: d.ID, Step: a.Name}
+		options := &fitz.SendOptions{Parent: parent, AllowFailure: a.AllowFailure}
 		id, err := x.Queue().Send(ctx, a.Route, a.Bytes, options)
 		return result{"message": id}, err
 	})(ctx, c)

@@ -74,7 +74,7 @@ func (c *engine) transact(
 func (c *engine) openTransaction(
 	ctx context.Context, op *sdk.Operation, begin step, value []byte, rollback func() step,
 ) (t *transaction, err error) {
-	err = c.resend(ctx, op, len(value), func(s *session) error {
+	err = c.resend(ctx, op.NeedsOf(begin.message), len(value), func(s *session) error {
 		t = &transaction{session: s, rollback: rollback}
 		return t.begin(ctx, begin, value)
 	})

@@ -1,5 +1,3 @@
-//lint:file-ignore U1000 The generated methods use this.
-
 package fitz
 
 import (
@@ -27,7 +25,7 @@ func (k *KVClient) ask(ctx context.Context, e *encoder, request sdk.Message, rep
 		return err
 	}
 	var waitOver error // the caller has chosen the wait, so it is not repeated
-	err = c.resend(ctx, e.op, d.size, func(s *session) error {
+	err = c.resend(ctx, e.op.NeedsOf(request), d.size, func(s *session) error {
 		r := d.request(e.op.Type)
 		r.wait, r.parks, r.successes = e.wait, e.wait > 0, &c.unsynced().writes
 		s.count(1) // a long poll has no slot, and a drain must wait for this one

@@ -23,10 +23,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-const (
-	generatedPath = "github.com/fitzwire/fitz/generated/go/"
-	generatedDir  = "../../../generated/go/fitz"
-)
+const generatedPath = "github.com/fitzwire/fitz/generated/go/"
 
 // rows are the layers of the SDK, from the lowest. A file's layer is its name up to the first underscore.
 var rows = [][]string{
@@ -41,10 +38,10 @@ var rows = [][]string{
 }
 
 // topFiles belong to the layer client, and have no prefix.
-var topFiles = []string{"deprecated.go", "doc.go", "shutdown.go", "signals.go"}
+var topFiles = []string{"doc.go", "shutdown.go", "signals.go"}
 
-// generatedFiles has the layers of the files that only the generated copy has. The methods of all domains share one
-// file, which therefore belongs to the highest domain. The typed names are for programs.
+// generatedFiles has the layers of the generated files. The methods of all domains share one file, which therefore
+// belongs to the highest domain. The typed names are for programs.
 var generatedFiles = map[string]string{"defaults.go": "base", "names.go": "client", "methods.go": "queue"}
 
 // A file uses only declarations of its own layer and of lower rows, including methods and fields. Base and core use
@@ -121,9 +118,7 @@ func checkLayers(t *testing.T, added map[string]string) (violations []string) {
 // parseSDK parses the files of the SDK for this platform, and the added ones.
 func parseSDK(t *testing.T, fset *token.FileSet, added map[string]string) (files []*ast.File) {
 	t.Helper()
-	platform := build.Default
-	platform.BuildTags = []string{"withmethods"}
-	source, err := platform.ImportDir(".", 0)
+	source, err := build.ImportDir(".", 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,9 +131,6 @@ func parseSDK(t *testing.T, fset *token.FileSet, added map[string]string) (files
 	}
 	for _, name := range source.GoFiles {
 		parse(name, nil)
-	}
-	for name := range generatedFiles {
-		parse(filepath.Join(generatedDir, name), nil)
 	}
 	for name, text := range added {
 		parse(name, text)
@@ -191,7 +183,7 @@ var domains = sync.OnceValue(func() []string {
 
 // exports returns the file with the compiled types of each package that the SDK imports.
 var exports = sync.OnceValues(func() (map[string]string, error) {
-	list := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", ".", generatedDir)
+	list := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", ".")
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	files := map[string]string{}

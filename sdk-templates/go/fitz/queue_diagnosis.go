@@ -1,5 +1,3 @@
-//lint:file-ignore U1000 The files of the flow use addToStep, and compile only with the generated methods.
-
 package fitz
 
 import (
@@ -54,13 +52,13 @@ func joinCauses(lines []string) string {
 	return front + root
 }
 
-// addToStep returns a FAIL_STEP with the diagnosis, unless the session's broker cannot take that.
+// addToStep returns a FAIL_STEP with the diagnosis, unless that is too large for the session.
 func (d diagnosis) addToStep(bare wire.QueueFailStepRequest, s *session) wire.QueueFailStepRequest {
 	request := bare
 	request.Causes, request.HasCauses = d.causes, d.causes != ""
 	request.Trace, request.HasTrace = d.trace, d.trace != ""
 	value, err := request.AppendValue(nil)
-	if err != nil || len(value) > s.valueMax() || !s.has(wire.CapJobHistory) {
+	if err != nil || len(value) > s.valueMax() {
 		return bare
 	}
 	return request

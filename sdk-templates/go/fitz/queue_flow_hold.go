@@ -1,5 +1,3 @@
-//go:build withmethods
-
 package fitz
 
 import (

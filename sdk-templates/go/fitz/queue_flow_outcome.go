@@ -1,5 +1,3 @@
-//lint:file-ignore U1000 The files of the flow use these, and compile only with the generated methods.
-
 package fitz
 
 import (
@@ -64,29 +62,19 @@ type flowScope struct {
 	stepFailures []*stepFailure
 }
 
-// claimScope notes that the handler has opened its flow. It rejects a second one.
-func (d *delivery) claimScope(reject func(step, sentence string) error) error {
-	first := false
-	d.inHandler(func(j *job) {
-		first = j.rejectScope == nil
-		if first {
-			j.rejectScope = reject
-		}
-	})
-	if first {
+// claimScope notes that the handler has opened its flow. A second one rejects the job, and fails with the cause of the
+// first one's end.
+func (j *job) claimScope(reject func(step, sentence string) error) error {
+	j.consumer.mu.Lock()
+	rejectFirst := j.rejectScope
+	if rejectFirst == nil {
+		j.rejectScope = reject
+	}
+	j.consumer.mu.Unlock()
+	if rejectFirst == nil {
 		return nil
 	}
-	return d.rejectAfterScope()
-}
-
-// rejectAfterScope rejects the job if its handler has opened a flow, and returns why that has ended.
-func (d *delivery) rejectAfterScope() error {
-	var reject func(step, sentence string) error
-	d.inHandler(func(j *job) { reject = j.rejectScope })
-	if reject == nil {
-		return nil
-	}
-	return reject("", sdk.MessageFlowOpenedTwice)
+	return rejectFirst("", sdk.MessageFlowOpenedTwice)
 }
 
 // rejectFlow makes the job a dead letter, unless it has an outcome.
@@ -98,15 +86,6 @@ func (j *job) rejectFlow(reason string) {
 		k.decide(j, j.settlement(wire.QueueOutcomeReject, reason))
 		notify(k.wake)
 	}
-}
-
-// block has the job snoozed when its handler returns, unless it has an outcome.
-func (j *job) block(step string, cause error) {
-	j.inHandler(func(j *job) {
-		if !j.hasOutcome() {
-			j.blockedBy = &interruptedStep{step, cause}
-		}
-	})
 }
 
 // failuresIn returns the failures that an error is or wraps. Its message finds those that were wrapped with %v. The

@@ -1,5 +1,3 @@
-//go:build withmethods
-
 package fitz
 
 import (
@@ -230,7 +228,7 @@ func (f *Flow) await(w flowWait) (waitResult, error) {
 			f.warnOfUnreachedStep()
 		}
 	})
-	defer f.gate.endStep(nil)
+	defer f.gate.endStep()
 	if err := f.storeFailures(failures); err != nil {
 		return waitResult{}, err
 	}

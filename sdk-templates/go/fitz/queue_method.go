@@ -1,5 +1,3 @@
-//lint:file-ignore U1000 The generated methods use these.
-
 package fitz
 
 import (

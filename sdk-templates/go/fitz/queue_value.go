@@ -1,5 +1,3 @@
-//lint:file-ignore U1000 The generated methods use these.
-
 package fitz
 
 import (
@@ -31,25 +29,17 @@ func (v valueFields) setFile(file wire.QueueValueFile) {
 // isLarge reports whether a value must travel as a file.
 func isLarge(value []byte) bool { return len(value) > bounds.QueueResultBytesMax }
 
-func (s *session) takesLargeValues() bool {
-	return s.require(wire.CapJobHistory|wire.CapTransfer) == nil
-}
-
-// checkValueSize fails if a value is too large for the session's broker. The message lacks its subject.
-func (s *session) checkValueSize(value []byte) error {
-	most, limit := bounds.QueueResultBytesMax, "queue_result_bytes_max"
-	if s.takesLargeValues() {
-		most, limit = bounds.QueueValueBytesMax, "queue_value_bytes_max"
-	}
-	if len(value) > most {
-		return fmt.Errorf("holds at most %d bytes (%s), not %d", most, limit, len(value))
+// checkValueSize fails if a value is too large. The message lacks its subject.
+func checkValueSize(value []byte) error {
+	if len(value) > bounds.QueueValueBytesMax {
+		return fmt.Errorf("holds at most %d bytes (queue_value_bytes_max), not %d", bounds.QueueValueBytesMax, len(value))
 	}
 	return nil
 }
 
 // uploadValue stores a large value as a file.
 func (c *engine) uploadValue(ctx context.Context, route string, value []byte) (wire.QueueValueFile, error) {
-	if err := c.latestSession().checkValueSize(value); err != nil {
+	if err := checkValueSize(value); err != nil {
 		return wire.QueueValueFile{}, invalid(fmt.Errorf("a value %w", err))
 	}
 	stored, err := c.upload(ctx, route, valueContent, bytes.NewReader(value))
@@ -80,14 +70,13 @@ func (q *QueueClient) askWithValue(
 	ctx context.Context, e *encoder, request sdk.Message, reply sdk.Reply, fields valueFields,
 ) error {
 	c, value := q.engine, *fields.inline
-	if e.err != nil || !isLarge(value) || !c.latestSession().takesLargeValues() {
-		return q.ask(ctx, e, request, reply) // a value that is too large fails where it is encoded
+	if e.err != nil || !isLarge(value) {
+		return q.ask(ctx, e, request, reply)
 	}
 	*fields.inline = nil
 	if _, err := encode(e.op, e.route, request); err != nil { // an invalid request uploads nothing
 		return err
 	}
-	e.op = e.op.Needing(wire.CapJobHistory) // an older broker would ignore the file, and store an empty value
 	for attempt := 0; ; attempt++ {
 		file, err := c.uploadValue(ctx, e.route, value)
 		if err != nil {

@@ -1,79 +1,12 @@
-//lint:file-ignore SA1019 The deprecated helpers call the deprecated methods.
-
 package typed
 
 import (
 	"context"
 	"fmt"
 	"iter"
-	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/generated/go/sdk"
 )
-
-// Step is fitz.QueueMessage.Step with a value in JSON, whatever the queue's codec is. It returns the decoded stored
-// value, also the first time, so that every run of the handler sees the same.
-//
-// A value that does not encode or decode is payload.invalid. If a handler returns the error of encoding, its job becomes
-// a dead letter, because a retry would repeat the work and fail again.
-//
-// Deprecated: Use fitz.QueueMessage.Flow with fitz.Step.
-func Step[V any](ctx context.Context, m *fitz.QueueMessage, name string, run func(context.Context) (V, error)) (V, error) {
-	return StepWith(ctx, m, name, JSON[V]{}, run)
-}
-
-// StepWith is Step with another codec.
-//
-// Deprecated: Use fitz.QueueMessage.Flow with fitz.StepWith.
-func StepWith[V any](
-	ctx context.Context, m *fitz.QueueMessage, name string, codec Codec[V], run func(context.Context) (V, error),
-) (none V, _ error) {
-	about := aboutStep(fitz.OpQueueSetStep, m.Route, name)
-	encoding := func(ctx context.Context) ([]byte, error) {
-		value, err := run(ctx)
-		if err != nil {
-			return nil, err
-		}
-		body, err := encode(codec, value, about)
-		if err != nil {
-			return nil, sdk.UnencodableValue{Err: err}
-		}
-		return body, nil
-	}
-	if run == nil {
-		encoding = nil // which Step rejects
-	}
-	stored, err := m.Step(ctx, name, encoding)
-	if err != nil {
-		return none, err
-	}
-	return decode(codec, stored, about)
-}
-
-// Wait is fitz.QueueMessage.Wait for a signal whose value is JSON. ok is false if the step has timed out. A value that
-// does not decode is payload.invalid. For a step of jobs, or a signal without a value, call the message's Wait.
-//
-// Deprecated: Use fitz.QueueMessage.Flow with fitz.Wait.
-func Wait[V any](
-	ctx context.Context, m *fitz.QueueMessage, name string, timeout time.Duration,
-) (value V, ok bool, err error) {
-	return WaitWith(ctx, m, name, JSON[V]{}, timeout)
-}
-
-// WaitWith is Wait with another codec.
-//
-// Deprecated: Use fitz.QueueMessage.Flow with fitz.WaitWith.
-func WaitWith[V any](
-	ctx context.Context, m *fitz.QueueMessage, name string, codec Codec[V], timeout time.Duration,
-) (value V, ok bool, err error) {
-	stored, ok, err := m.Wait(ctx, name, timeout)
-	if !ok {
-		return value, false, err
-	}
-	value, err = decode(codec, stored, aboutStep(fitz.OpQueueAwaitStep, m.Route, name))
-	return value, err == nil, err
-}
 
 // SetStep signals a job with a value in JSON, as fitz.QueueClient.SetStep does with bytes. The first value stays, and
 // the reply says whether there was one.

@@ -61,24 +61,6 @@ func wantResult(t *testing.T, q *fitz.QueueClient, id uint64, want string) {
 	}
 }
 
-// editHello changes the hello of every later session.
-func editHello(t *testing.T, b *fitztest.Broker, change func(*wire.ServerHello)) {
-	b.Network().Edit(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeServerHello}, func(value []byte) []byte {
-		var hello wire.ServerHello
-		err := hello.DecodeValue(value)
-		change(&hello)
-		edited, other := hello.AppendValue(nil)
-		if err = errors.Join(err, other); err != nil {
-			t.Error(err)
-		}
-		return edited
-	})
-}
-
-func withoutJobControl(hello *wire.ServerHello) {
-	hello.SetCapabilities(hello.AllCapabilities() &^ wire.CapJobControl)
-}
-
 // every way to send rounds a delay and an expiry up to milliseconds, and rejects one that is out of range.
 func TestTimesAreRoundedUpToMilliseconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -319,74 +301,6 @@ func TestCommitOfACancelledJobLetsItsGroupContinue(t *testing.T) {
 		synctest.Wait()
 		if r := recordOf(t, q, second); r.State != fitz.QueueJobStateReady {
 			t.Errorf("%+v", r)
-		}
-	})
-}
-
-// what needs job_control fails clearly without it, and the rest works.
-func TestBrokerWithoutJobControl(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, broker := t.Context(), fitztest.Start(t)
-		editHello(t, broker, withoutJobControl)
-		q := connect(t, broker).Queue()
-		_, err := q.Submit(ctx, jobs, nil, nil)
-		wantCode(t, err, fitz.ErrConnUnsupported)
-		_, err = q.SubmitMany(ctx, jobs, make([]fitz.QueueEntry, 1), nil)
-		wantCode(t, err, fitz.ErrConnUnsupported)
-		_, err = q.Send(ctx, jobs, nil, &fitz.SendOptions{Delay: 1500 * time.Millisecond})
-		wantCode(t, err, fitz.ErrConnUnsupported)
-		_, err = q.Wait(ctx, jobs, 1, time.Second, nil)
-		wantCode(t, err, fitz.ErrConnUnsupported)
-		sendJob(t, q, &fitz.SendOptions{ExpiresAfter: time.Minute})
-		m := receiveJob(t, q)
-		wantCode(t, m.SetResult([]byte("x")), fitz.ErrConnUnsupported)
-		wantCode(t, m.Progress(ctx, "x"), fitz.ErrConnUnsupported)
-		_, err = m.Commit(ctx, nil)
-		must(t, err)
-	})
-}
-
-// a commit that waits for a session still completes its job if the next leader is of an earlier release.
-func TestCommitOutlastsAFailoverToAnEarlierRelease(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		broker := fitztest.Start(t)
-		q := connect(t, broker).Queue()
-		sendJobs(t, q, 1)
-		m := receiveJob(t, q)
-		must(t, m.SetResult([]byte("x")))
-		editHello(t, broker, withoutJobControl)
-		broker.Network().Cut()
-		synctest.Wait()
-		_, err := m.Commit(t.Context(), nil)
-		must(t, err)
-	})
-}
-
-// a handler's job completes if the next leader is of an earlier release, and its lost result is reported once.
-func TestResultThatAnEarlierReleaseCannotKeepIsReported(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		broker, dropped := fitztest.Start(t), make(chan error, 8)
-		c := connect(t, broker, fitz.WithHooks(fitz.Hooks{Event: func(e fitz.Event) {
-			if e.Name == fitz.EventQueueRequestFailed && strings.Contains(e.Err.Error(), "result dropped") {
-				dropped <- e.Err
-			}
-		}}))
-		id := sendJob(t, c.Queue(), nil)
-		consume(t, c, nil, func(_ context.Context, m *fitz.QueueMessage) error {
-			err := m.SetResult([]byte("done"))
-			pass(5 * time.Second)
-			return err
-		})
-		pass(3 * time.Second)
-		editHello(t, broker, withoutJobControl)
-		broker.Network().Cut()
-		pass(10 * time.Second)
-		if len(dropped) != 1 {
-			t.Fatalf("%d results were reported as dropped", len(dropped))
-		}
-		wantCode(t, <-dropped, fitz.ErrConnUnsupported)
-		for m, err := range c.Queue().Peek(t.Context(), jobs, nil) {
-			t.Errorf("the job %d is not completed: %+v, %v", id, m, err)
 		}
 	})
 }

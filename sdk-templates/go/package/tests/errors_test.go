@@ -32,6 +32,9 @@ func TestClassOf(t *testing.T) {
 		if got := fitz.ClassOf(c.err); got != c.want {
 			t.Errorf("%v: %q, want %q", c.err, got, c.want)
 		}
+		if e, ok := c.err.(*fitz.Error); ok && e.Class() != c.want {
+			t.Errorf("%v has the class %q, want %q", e, e.Class(), c.want)
+		}
 	}
 }
 

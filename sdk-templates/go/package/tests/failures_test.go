@@ -122,20 +122,13 @@ func copiesOf(err error, count int) (copies []error) {
 func TestCaughtStepFailureHasItsTrace(t *testing.T) {
 	for name, test := range map[string]struct {
 		options       fitz.ConsumeOptions
-		older         bool
 		causes, trace string
 	}{
-		"by default":   {causes: "traced", trace: "at y"},
-		"NoTraces":     {options: fitz.ConsumeOptions{NoTraces: true}},
-		"older broker": {older: true},
+		"by default": {causes: "traced", trace: "at y"},
+		"NoTraces":   {options: fitz.ConsumeOptions{NoTraces: true}},
 	} {
 		testFlow(t, func(x *flowTest) {
-			worker := x.client
-			if test.older {
-				editHello(x.T, x.broker, withoutJobHistory)
-				worker = connect(x.T, x.broker, discardLog)
-			}
-			consume(x.T, worker, &test.options, func(ctx context.Context, m *fitz.QueueMessage) error {
+			consume(x.T, x.client, &test.options, func(ctx context.Context, m *fitz.QueueMessage) error {
 				return m.Flow(ctx, func(ctx context.Context, f *fitz.Flow) error {
 					_ = f.Step(ctx, "ship", x.effect("ship", fmt.Errorf("x: %w", tracedError{"at y"})), once)
 					return f.Sleep(ctx, "nap", time.Hour)

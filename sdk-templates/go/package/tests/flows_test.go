@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 These tests keep the deprecated calls working.
-
 package tests
 
 import (
@@ -8,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -17,7 +14,6 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/fitztest"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/fitz/typed"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -57,13 +53,26 @@ func wantSuspended(t *testing.T, q *fitz.QueueClient, id uint64, name string) {
 	}
 }
 
+// inFlow returns a handler that runs body as its job's flow.
+func inFlow(body func(context.Context, *fitz.Flow, *fitz.QueueMessage) error) fitz.QueueHandler {
+	return func(ctx context.Context, m *fitz.QueueMessage) error {
+		return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error { return body(ctx, flow, m) })
+	}
+}
+
+func parentOf(m *fitz.QueueMessage, step string) *fitz.QueueParent {
+	return &fitz.QueueParent{Route: m.Route, ID: m.ID, Step: step}
+}
+
 // returnSignal is a handler whose result is the signal "go".
 func returnSignal(ctx context.Context, m *fitz.QueueMessage) error {
-	value, _, err := m.Wait(ctx, "go", 0)
-	if err != nil {
-		return err
-	}
-	return m.SetResult(value)
+	return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
+		signal, err := fitz.Wait[[]byte](ctx, flow, "go", 0)
+		if err != nil {
+			return err
+		}
+		return m.SetResult(signal.Value)
+	})
 }
 
 // Q-150, Q-151: parents and children share one slot and have one attempt each. Every checkpoint runs once.
@@ -73,35 +82,47 @@ func TestFlowsRunInOneSlotWithOneAttempt(t *testing.T) {
 		q := c.Queue()
 		keepRecords(t, q)
 		var charges, packed atomic.Int64
-		consume(t, c, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
-			if len(m.Body) > 0 {
-				packed.Add(1)
-				return m.SetResult(bytes.ToUpper(m.Body))
-			}
-			_, charged := m.Step(ctx, "charge", func(context.Context) ([]byte, error) {
+		order := inFlow(func(ctx context.Context, flow *fitz.Flow, m *fitz.QueueMessage) error {
+			_, charged := fitz.Step(ctx, flow, "charge", func(context.Context) ([]byte, error) {
 				charges.Add(1)
 				return nil, nil // an empty value is a value
+			}, nil)
+			sent := flow.Send(ctx, "pack", func(ctx context.Context, parent *fitz.QueueParent) error {
+				parcels := []fitz.QueueEntry{{Body: []byte("a")}, {Body: []byte("b")}}
+				_, err := q.SendMany(ctx, jobs, parcels, &fitz.SendManyOptions{Parent: parent})
+				return err
 			})
-			parcels := []fitz.QueueEntry{{Body: []byte("a")}, {Body: []byte("b")}}
-			_, sent := q.SendMany(ctx, jobs, parcels, &fitz.SendManyOptions{Parent: m.AsParent("pack")})
-			_, _, waited := m.Wait(ctx, "pack", 0)
-			if err := errors.Join(charged, sent, waited, m.Sleep(ctx, "rest", 10*time.Minute)); err != nil {
+			_, waited := flow.Wait(ctx, "pack", 0)
+			slept := flow.Sleep(ctx, "rest", 10*time.Minute)
+			approval, approved := fitz.Wait[[]byte](ctx, flow, "approval", 10*time.Minute)
+			parcels, listed := fitz.Results[[]byte](ctx, flow, "pack")
+			if err := errors.Join(charged, sent, waited, slept, approved, listed); err != nil {
 				return err
 			}
-			answer, ok, err := m.Wait(ctx, "approval", 10*time.Minute)
-			for job, listed := range m.Results(ctx, "pack") {
-				answer, err = append(answer, job.Result...), errors.Join(err, listed)
+			answer := []byte("no")
+			if approval != nil {
+				answer = approval.Value
 			}
-			return errors.Join(err, m.SetResult(fmt.Appendf(answer, " %v", ok)))
+			for _, parcel := range parcels {
+				answer = append(answer, *parcel.Result...)
+			}
+			return m.SetResult(answer)
+		})
+		consume(t, c, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
+			if len(m.Body) == 0 {
+				return order(ctx, m)
+			}
+			packed.Add(1)
+			return m.SetResult(bytes.ToUpper(m.Body))
 		})
 		approved, ignored := sendJob(t, q, &fitz.SendOptions{MaxAttempts: 1}), sendJob(t, q, &fitz.SendOptions{MaxAttempts: 1})
 		signalJob(t, q, approved, "approval", "yes")
 		wantSuspended(t, q, approved, "rest")
 		time.Sleep(10 * time.Minute) // virtual
-		wantResult(t, q, approved, "yesAB true")
+		wantResult(t, q, approved, "yesAB")
 		wantSuspended(t, q, ignored, "approval")
 		time.Sleep(10 * time.Minute)
-		wantResult(t, q, ignored, "AB false")
+		wantResult(t, q, ignored, "noAB")
 		if charges.Load() != 2 || packed.Load() != 4 {
 			t.Errorf("%d charges, %d parcels", charges.Load(), packed.Load())
 		}
@@ -114,13 +135,12 @@ func TestSwallowedSuspensionSettlesAndRenewsNothing(t *testing.T) {
 		b := fitztest.Start(t)
 		c := connect(t, b, withoutWarnings(t))
 		consume(t, c, &fitz.ConsumeOptions{CompleteOnReturn: true}, func(ctx context.Context, m *fitz.QueueMessage) error {
-			if err := m.Sleep(ctx, "go", time.Hour); !errors.Is(err, fitz.ErrJobSuspended) || context.Cause(ctx) != err {
+			if err := returnSignal(ctx, m); !errors.Is(err, fitz.ErrJobSuspended) || context.Cause(ctx) != err {
 				t.Errorf("%v, and the context has %v", err, context.Cause(ctx))
 			}
 			ctx = context.WithoutCancel(ctx)
 			_, committed := m.Commit(ctx, nil)
-			_, stepped := m.Step(ctx, "next", returning([]byte("x")))
-			for i, err := range []error{committed, stepped, m.Complete(ctx), m.Sleep(ctx, "next", 0)} {
+			for i, err := range []error{committed, m.Complete(ctx), m.Snooze(ctx, 0)} {
 				if !errors.Is(err, fitz.ErrHandleStale) {
 					t.Errorf("call %d: %v", i, err)
 				}
@@ -142,7 +162,8 @@ func TestJobResumesWhileItsSuspendedHandlerUnwinds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, resumed := connect(t, fitztest.Start(t), withoutWarnings(t)), make(chan struct{})
 		consume(t, c, &fitz.ConsumeOptions{Concurrency: 2}, func(ctx context.Context, m *fitz.QueueMessage) error {
-			if err := m.Sleep(ctx, "go", time.Millisecond); err != nil {
+			nap := func(ctx context.Context, flow *fitz.Flow) error { return flow.Sleep(ctx, "go", time.Millisecond) }
+			if err := m.Flow(ctx, nap); err != nil {
 				<-resumed
 				return errors.New("the cleanup failed")
 			}
@@ -205,78 +226,23 @@ func TestHandlerThatReturnsDuringItsWaitCannotCompleteTheJob(t *testing.T) {
 // Q-57, Q-151
 func TestWaitOfACancelledJobFreesItsGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, q, grouped := t.Context(), connect(t, fitztest.Start(t)).Queue(), &fitz.SendOptions{Group: "g"}
-		first, second := sendJob(t, q, grouped), sendJob(t, q, grouped)
-		m := receiveJob(t, q)
-		must(t, q.Cancel(ctx, jobs, first, &fitz.QueueCancelOptions{Force: true}))
-		wantCode(t, m.Sleep(ctx, "go", time.Hour), fitz.ErrJobSuspended)
-		wantCode(t, m.Complete(ctx), fitz.ErrHandleStale)
+		c, grouped := connect(t, fitztest.Start(t)), &fitz.SendOptions{Group: "g"}
+		first, second := sendJob(t, c.Queue(), grouped), sendJob(t, c.Queue(), grouped)
+		slept, next := make(chan error, 1), make(chan uint64, 1)
+		consume(t, c, nil, inFlow(func(ctx context.Context, flow *fitz.Flow, m *fitz.QueueMessage) error {
+			if m.ID != first {
+				next <- m.ID
+				return nil
+			}
+			cancelled := c.Queue().Cancel(ctx, jobs, first, &fitz.QueueCancelOptions{Force: true})
+			slept <- errors.Join(cancelled, flow.Sleep(ctx, "go", time.Hour))
+			return nil
+		}))
+		wantCode(t, <-slept, fitz.ErrJobSuspended)
 		synctest.Wait()
-		if next := receiveJob(t, q); next.ID != second {
-			t.Errorf("job %d follows", next.ID)
+		if len(next) == 0 || <-next != second {
+			t.Error("the group's next job has not followed at once")
 		}
-	})
-}
-
-// Q-150
-func TestCancelledStepIsStoredUnlessItsFunctionCanHaveNoticed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		q := connect(t, fitztest.Start(t)).Queue()
-		sendJob(t, q, nil)
-		m := receiveJob(t, q)
-		for name, want := range map[string]string{"finishes": "first", "stops early": "second"} {
-			ctx, cancel := context.WithCancel(t.Context())
-			_, first := m.Step(ctx, name, func(ctx context.Context) ([]byte, error) {
-				cancel()
-				if name == "stops early" {
-					<-ctx.Done()
-				}
-				return []byte("first"), nil
-			})
-			value, err := m.Step(t.Context(), name, returning([]byte("second")))
-			if err != nil || string(value) != want || (first == nil) != (want == "first") {
-				t.Errorf("%s: %v, and then %q, %v", name, first, value, err)
-			}
-		}
-	})
-}
-
-// Q-150, Q-154
-func TestStepValueThatCannotBeStoredIsNotRetried(t *testing.T) {
-	for reason, value := range map[string]any{
-		"queue_value_bytes_max": strings.Repeat("x", bounds.QueueValueBytesMax), "finite": math.NaN(),
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			c := connect(t, fitztest.Start(t))
-			consume(t, c, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
-				_, err := typed.Step(ctx, m, "charge", returning(value))
-				return err
-			})
-			r, err := c.Queue().Wait(t.Context(), jobs, sendJob(t, c.Queue(), nil), time.Minute, nil)
-			named := strings.Contains(r.LastError, reason) && strings.Contains(r.LastError, `step "charge"`)
-			if err != nil || r.State != fitz.QueueJobStateDead || r.Attempts != 1 || !named {
-				t.Errorf("%+v, %v", r, err)
-			}
-		})
-	}
-}
-
-func TestInvalidStepsLeaveTheDeliveryOpen(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, q := t.Context(), connect(t, fitztest.Start(t)).Queue()
-		sendJob(t, q, nil)
-		m := receiveJob(t, q)
-		_, err := q.SendMany(ctx, childJobs, nil, &fitz.SendManyOptions{Parent: m.AsParent("no jobs")})
-		must(t, errors.Join(err, m.Sleep(ctx, "timed out", 0)))
-		for _, name := range []string{"", "\xff", strings.Repeat("n", bounds.QueueStepNameBytesMax+1), "no jobs", "timed out"} {
-			_, err := m.Step(ctx, name, func(context.Context) ([]byte, error) { return nil, errors.New("it ran") })
-			wantCode(t, err, fitz.ErrConfigInvalid)
-		}
-		for name, duration := range map[string]time.Duration{"": 1, "\xff": 1, "long": math.MaxInt64} {
-			wantCode(t, m.Sleep(ctx, name, duration), fitz.ErrConfigInvalid)
-		}
-		wantCode(t, new(fitz.QueueMessage).Sleep(ctx, "go", 1), fitz.ErrHandleStale)
-		must(t, m.Complete(ctx))
 	})
 }
 
@@ -287,12 +253,12 @@ func TestLargeSendsKeepTheirPlaceInAFlow(t *testing.T) {
 		q, entry := c.Queue(), fitz.QueueEntry{Body: make([]byte, 30_000)}
 		sendJob(t, q, nil)
 		m := receiveJob(t, q)
-		_, err := q.Send(ctx, childJobs, make([]byte, 100_000), &fitz.SendOptions{Parent: m.AsParent("body")})
+		_, err := q.Send(ctx, childJobs, make([]byte, 100_000), &fitz.SendOptions{Parent: parentOf(m, "body")})
 		must(t, err)
 		entries := slices.Repeat([]fitz.QueueEntry{entry}, 4)
-		_, err = q.SendMany(ctx, childJobs, entries, &fitz.SendManyOptions{Parent: m.AsParent("batch")})
+		_, err = q.SendMany(ctx, childJobs, entries, &fitz.SendManyOptions{Parent: parentOf(m, "batch")})
 		must(t, err)
-		child := &fitz.CommitSendOptions{Parent: m.AsParent("commit")}
+		child := &fitz.CommitSendOptions{Parent: parentOf(m, "commit")}
 		ids, err := c.Commit(ctx, new(fitz.Commit).SendWith(childJobs, entry, child).SendWith(childJobs, entry, child).
 			SendWith(jobs, entry, &fitz.CommitSendOptions{Parent: child.Parent, After: []int{0, 1}}))
 		must(t, err)
@@ -324,17 +290,29 @@ func TestTypedFlowDecodesStepsSignalsAndResults(t *testing.T) {
 		}, nil)
 		must(t, err)
 		_, err = orders.Consume(ctx, func(ctx context.Context, numbers []int, m *fitz.QueueMessage) (string, error) {
-			text, stepped := typed.Step(ctx, m, "title", returning("squares"))
-			_, sent := squares.SendMany(ctx, numbers, &fitz.SendManyOptions{Parent: m.AsParent("all"), AllowFailure: true})
-			_, _, waited := m.Wait(ctx, "all", 0)
-			answer, _, err := typed.Wait[approval](ctx, m, "approval", 0)
-			for job, listed := range squares.Results(ctx, m, "all") {
-				text, err = text+" "+job.LastError, errors.Join(err, listed)
-				if job.Result != nil {
-					text += fmt.Sprint(*job.Result)
+			var text string
+			err := m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
+				title, stepped := fitz.Step(ctx, flow, "title", returning("squares"), nil)
+				sent := flow.Send(ctx, "all", func(ctx context.Context, parent *fitz.QueueParent) error {
+					_, err := squares.SendMany(ctx, numbers, &fitz.SendManyOptions{Parent: parent, AllowFailure: true})
+					return err
+				})
+				_, waited := flow.Wait(ctx, "all", 0)
+				answer, err := fitz.Wait[approval](ctx, flow, "approval", 0)
+				if err != nil {
+					return err
 				}
-			}
-			return text + " " + answer.By, errors.Join(stepped, sent, waited, err)
+				text = title
+				for job, listed := range squares.Results(ctx, m, "all") {
+					text, err = text+" "+job.LastError, errors.Join(err, listed)
+					if job.Result != nil {
+						text += fmt.Sprint(*job.Result)
+					}
+				}
+				text += " " + answer.Value.By
+				return errors.Join(stepped, sent, waited, err)
+			})
+			return text, err
 		}, nil)
 		must(t, err)
 		id, err := orders.Send(ctx, []int{2, -1, 3}, nil)
@@ -358,47 +336,11 @@ func TestTypedFlowDecodesStepsSignalsAndResults(t *testing.T) {
 func TestSleepUntilADeadlineEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, deadline := connect(t, fitztest.Start(t)), time.Now().Add(time.Second)
-		consume(t, c, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
-			slept := errors.Join(m.Sleep(ctx, "until", time.Until(deadline)), m.Sleep(ctx, "more", time.Second))
-			_, ok, err := m.Wait(ctx, "late", time.Until(deadline))
-			return errors.Join(slept, err, m.SetResult(fmt.Append(nil, ok)))
-		})
+		consume(t, c, nil, inFlow(func(ctx context.Context, flow *fitz.Flow, m *fitz.QueueMessage) error {
+			slept := errors.Join(flow.Sleep(ctx, "until", time.Until(deadline)), flow.Sleep(ctx, "more", time.Second))
+			signal, err := flow.Wait(ctx, "late", time.Until(deadline))
+			return errors.Join(slept, err, m.SetResult(fmt.Append(nil, signal != nil)))
+		}))
 		wantResult(t, c.Queue(), sendJob(t, c.Queue(), nil), "false")
-	})
-}
-
-// Q-151: the step fails once, which a suspension must not hide.
-func TestWaitLetsAConcurrentStepFinish(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := connect(t, fitztest.Start(t))
-		var runs atomic.Int64
-		consume(t, c, &fitz.ConsumeOptions{Concurrency: 2}, func(ctx context.Context, m *fitz.QueueMessage) error {
-			slept := make(chan error, 1)
-			time.AfterFunc(time.Second, func() { slept <- m.Sleep(ctx, "nap", time.Second) }) // virtual
-			_, err := m.Step(ctx, "pay", func(ctx context.Context) ([]byte, error) {
-				run := runs.Add(1)
-				time.Sleep(5 * time.Second) // virtual
-				if run == 1 {
-					return nil, errors.New("declined")
-				}
-				return nil, m.Sleep(ctx, "nested", 0)
-			})
-			return errors.Join(err, <-slept, m.SetResult(fmt.Append(nil, runs.Load(), m.Attempt)))
-		})
-		wantResult(t, c.Queue(), sendJob(t, c.Queue(), nil), "2 2")
-	})
-}
-
-// Q-151: with the handler's context, a nested wait looks like a concurrent one.
-func TestWaitDoesNotJoinItsOwnStepForever(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := connect(t, fitztest.Start(t))
-		consume(t, c, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
-			_, err := m.Step(ctx, "outer", func(context.Context) ([]byte, error) { return nil, returnSignal(ctx, m) })
-			return err
-		})
-		id := sendJob(t, c.Queue(), nil)
-		time.Sleep(fitz.DefaultQueueWaitJoinMax) // virtual
-		wantSuspended(t, c.Queue(), id, "go")
 	})
 }

@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 These tests keep the deprecated calls working.
-
 package tests
 
 import (
@@ -21,10 +19,6 @@ import (
 )
 
 var largeValue = randomBytes(20_000)
-
-func withoutJobHistory(hello *wire.ServerHello) {
-	hello.SetCapabilities(hello.AllCapabilities() &^ wire.CapJobHistory)
-}
 
 // rejectReplies replaces the next count replies of a type with an error, or all if count is 0.
 func rejectReplies(b *fitztest.Broker, typ wire.MessageType, count int, code wire.Code) *fitztest.Rule {
@@ -74,43 +68,23 @@ func (x *flowTest) noteValue(want, got []byte, err error) error {
 	return err
 }
 
-// checkpoints are the two ways to run a step with a large value. They try to refund if its value is not fetched.
-var checkpoints = map[string]func(x *flowTest, value []byte) fitz.QueueHandler{
-	"scope": func(x *flowTest, value []byte) fitz.QueueHandler {
-		return func(ctx context.Context, m *fitz.QueueMessage) error {
-			return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
-				got, err := fitz.Step(ctx, flow, "draft", x.producing(value), nil)
-				if x.noteValue(value, got, err) != nil {
-					return flow.Step(ctx, "refund", x.effect("refund", nil), nil)
-				}
-				return flow.Sleep(ctx, "nap", time.Hour)
-			})
-		}
-	},
-	"deprecated": func(x *flowTest, value []byte) fitz.QueueHandler {
-		return func(ctx context.Context, m *fitz.QueueMessage) error {
-			got, err := m.Step(ctx, "draft", x.producing(value))
-			if x.noteValue(value, got, err) == nil {
-				return m.Sleep(ctx, "nap", time.Hour)
+// testCheckpoint gives the test a handler whose step has this value. It tries to refund if the value is not fetched.
+func testCheckpoint(t *testing.T, value []byte, test func(*flowTest, fitz.QueueHandler)) {
+	testFlow(t, func(x *flowTest) {
+		test(x, inFlow(func(ctx context.Context, flow *fitz.Flow, _ *fitz.QueueMessage) error {
+			got, err := fitz.Step(ctx, flow, "draft", x.producing(value), nil)
+			if x.noteValue(value, got, err) != nil {
+				return flow.Step(ctx, "refund", x.effect("refund", nil), nil)
 			}
-			if strings.Contains(err.Error(), "attachment.download") {
-				_, err = m.Step(ctx, "refund", forbidden(x.T))
-			}
-			return err
-		}
-	},
-}
-
-func eachCheckpoint(t *testing.T, value []byte, test func(*flowTest, fitz.QueueHandler)) {
-	for name, handler := range checkpoints {
-		t.Run(name, func(t *testing.T) { testFlow(t, func(x *flowTest) { test(x, handler(x, value)) }) })
-	}
+			return flow.Sleep(ctx, "nap", time.Hour)
+		}))
+	})
 }
 
 // Q-218, Q-219: the client's body_max does not apply.
 func TestLargeStepRunsOnceAndIsReplayed(t *testing.T) {
 	for _, value := range [][]byte{largeValue, randomBytes(5 << 20)} {
-		eachCheckpoint(t, value, func(x *flowTest, handler fitz.QueueHandler) {
+		testCheckpoint(t, value, func(x *flowTest, handler fitz.QueueHandler) {
 			consume(x.T, connect(x.T, x.broker, fitz.WithLimits(fitz.Limits{BodyMax: 1 << 20})), nil, handler)
 			synctest.Wait()
 			x.wantRequests(wire.TypeAttachmentRead, 0) // its own upload
@@ -255,9 +229,9 @@ func TestInvalidSignalUploadsNothing(t *testing.T) {
 	})
 }
 
-// Q-219: the first fetch fails.
+// Q-219: the first fetch fails. A plain handler reads the results with the message, and ignores that error.
 func TestResultsReturnsALargeResult(t *testing.T) {
-	for _, deprecated := range []bool{false, true} {
+	for _, plain := range []bool{false, true} {
 		testFlow(t, func(x *flowTest) {
 			q := x.client.Queue()
 			_, err := q.Consume(x.Context(), childJobs, func(_ context.Context, m *fitz.QueueMessage) error {
@@ -270,11 +244,9 @@ func TestResultsReturnsALargeResult(t *testing.T) {
 				return err
 			}
 			consume(x.T, x.client, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
-				if deprecated {
-					must(x.T, send(ctx, m.AsParent("parts")))
-					if _, _, err := m.Wait(ctx, "parts", 0); err != nil {
-						return err
-					}
+				if plain {
+					must(x.T, send(ctx, parentOf(m, "parts")))
+					pass(time.Second) // the child completes
 					for child, err := range m.Results(ctx, "parts") {
 						_ = x.noteValue(largeValue, child.Result, err)
 					}
@@ -460,14 +432,14 @@ func TestWorkerNeedsOnlyConsumeForLargeValues(t *testing.T) {
 
 // Q-218
 func TestRejectedUploadIsRepeatedWithoutTheStep(t *testing.T) {
-	eachCheckpoint(t, largeValue, func(x *flowTest, handler fitz.QueueHandler) {
+	testCheckpoint(t, largeValue, func(x *flowTest, handler fitz.QueueHandler) {
 		log := new(warningLog)
 		x.client = connect(x.T, x.broker, log.option())
 		rejectReplies(x.broker, wire.TypeAttachmentCreate, 1, wire.CodeAttachmentFull)
 		x.want(x.handle(handler), "completed 0", "", "ran", "true", "true")
 		log.want(x.T, "attachment.full")
 	})
-	eachCheckpoint(t, largeValue, func(x *flowTest, handler fitz.QueueHandler) {
+	testCheckpoint(t, largeValue, func(x *flowTest, handler fitz.QueueHandler) {
 		spoilFile(x.broker, wire.TypeQueueSetStep, 4)
 		x.want(x.handle(handler), "completed 0", "", "ran", "true", "true")
 		x.wantRequests(wire.TypeAttachmentCreate, 5)
@@ -480,7 +452,7 @@ func TestFailedFetchUsesNoAttemptAndStartsNoCompensation(t *testing.T) {
 		wire.CodeAttachmentNotFound: {"completed 0", "", "attachment.not_found", "true", "true"},
 		wire.CodeAttachmentCorrupt:  {"dead 1", `attachment.corrupt: step "draft"`, "attachment.corrupt"},
 	} {
-		eachCheckpoint(t, largeValue, func(x *flowTest, handler fitz.QueueHandler) {
+		testCheckpoint(t, largeValue, func(x *flowTest, handler fitz.QueueHandler) {
 			signalJob(x.T, x.client.Queue(), x.id, "draft", string(largeValue))
 			rejectReplies(x.broker, wire.TypeAttachmentRead, 1, code)
 			x.want(x.handle(handler), end[0], end[1], end[2:]...)
@@ -490,15 +462,10 @@ func TestFailedFetchUsesNoAttemptAndStartsNoCompensation(t *testing.T) {
 
 // Q-218
 func TestStepValueThatIsTooLargeMakesADeadLetter(t *testing.T) {
-	eachCheckpoint(t, make([]byte, bounds.QueueValueBytesMax+1), func(x *flowTest, handler fitz.QueueHandler) {
+	testCheckpoint(t, make([]byte, bounds.QueueValueBytesMax+1), func(x *flowTest, handler fitz.QueueHandler) {
 		x.want(x.handle(handler), "dead 1", "(queue_value_bytes_max), not 16777217", "ran", "config.invalid")
 	})
-	eachCheckpoint(t, largeValue, func(x *flowTest, handler fitz.QueueHandler) {
-		editHello(x.T, x.broker, withoutJobHistory)
-		x.client = connect(x.T, x.broker, discardLog)
-		x.want(x.handle(handler), "dead 1", "(queue_result_bytes_max), not 20000", "ran", "config.invalid")
-	})
-	eachCheckpoint(t, largeValue, func(x *flowTest, handler fitz.QueueHandler) {
+	testCheckpoint(t, largeValue, func(x *flowTest, handler fitz.QueueHandler) {
 		rejectReplies(x.broker, wire.TypeAttachmentCreate, 0, wire.CodeAttachmentTooLarge)
 		if r := x.handle(handler); fmt.Sprint(r.State, r.Attempts) != "dead1" || !strings.Contains(r.LastError, "too_large") {
 			x.Errorf("%+v", r)

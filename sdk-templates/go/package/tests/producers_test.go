@@ -226,22 +226,17 @@ func TestEveryWayOfSendingCarriesLargeBatchesAndHeaders(t *testing.T) {
 
 func TestInvalidBatchUploadsNothing(t *testing.T) {
 	broker := fitztest.Start(t)
-	hello := fitztest.Greeting()
-	hello.Capabilities &^= wire.CapWorkers
-	old := fitztest.NewPeer(t, fitztest.Script{Hello: func(*fitztest.Session) *wire.ServerHello { return hello }})
 	entry := []fitz.QueueEntry{{Body: make([]byte, 30_000)}}
 	for _, test := range []struct {
-		at    place
 		route string
 		count int
 		want  string
 	}{
-		{broker, jobs, 200, "batch_upload_bytes_max"},
-		{broker, jobs, bounds.QueueBatchMax + 1, "queue_batch_max"},
-		{broker, "queue://emails", 3, `for example "queue://shop/jobs/emails"`},
-		{old, jobs, 3, "record_value_max"},
+		{jobs, 200, "batch_upload_bytes_max"},
+		{jobs, bounds.QueueBatchMax + 1, "queue_batch_max"},
+		{"queue://emails", 3, `for example "queue://shop/jobs/emails"`},
 	} {
-		_, err := connect(t, test.at).Queue().SendMany(t.Context(), test.route, slices.Repeat(entry, test.count), nil)
+		_, err := connect(t, broker).Queue().SendMany(t.Context(), test.route, slices.Repeat(entry, test.count), nil)
 		wantCode(t, err, fitz.ErrConfigInvalid)
 		if !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%v, want %s", err, test.want)

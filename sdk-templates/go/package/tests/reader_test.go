@@ -99,10 +99,8 @@ func TestRemovedRecordsAreLoggedOrAnError(t *testing.T) {
 
 func TestRemovalsAreReportedOnceASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		hello, pages := fitztest.Greeting(), uint64(0)
-		hello.Capabilities |= wire.CapOneRequest
+		pages := uint64(0)
 		peer := fitztest.NewPeer(t, fitztest.Script{
-			Hello: func(*fitztest.Session) *wire.ServerHello { return hello },
 			Answer: func(s *fitztest.Session, f fitztest.Frame) {
 				if pages++; pages <= 5 {
 					s.Reply(f, &wire.StreamFetchReply{DataID: 1, Next: 10 * pages, End: 50, Removed: 10})

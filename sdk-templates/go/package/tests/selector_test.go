@@ -1,6 +1,7 @@
 package tests
 
 import (
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
@@ -81,4 +82,16 @@ func TestSelectorMatchesAndContains(t *testing.T) {
 	if zero.Matches("lease://a/b/c") || zero.Contains(zero) || zero.String() != "" {
 		t.Error("the zero selector is something")
 	}
+}
+
+func TestSelectorMarshalsAsItsText(t *testing.T) {
+	const text = `["lease://a/**",""]`
+	var selectors []fitz.Selector
+	if err := json.Unmarshal([]byte(text), &selectors); err != nil || !selectors[0].Matches("lease://a/b/c") {
+		t.Fatal(selectors, err)
+	}
+	if got, err := json.Marshal(selectors); string(got) != text {
+		t.Errorf("%s, %v", got, err)
+	}
+	wantCode(t, json.Unmarshal([]byte(`["lease://a*"]`), &selectors), fitz.ErrConfigInvalid)
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/fitz/typed"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // PL-05
@@ -90,27 +89,6 @@ func TestPolicyPrecedesTheTypedKeep(t *testing.T) {
 				if job, err := q.Get(ctx, first+i, nil); err != nil || job.State != want {
 					t.Errorf("job %d is %v, not %v: %v", i, job.State, want, err)
 				}
-			}
-		}
-	})
-}
-
-// PL-06
-func TestTypedResultIsKeptByABrokerWithoutJobEndings(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, broker := t.Context(), fitztest.Start(t)
-		editHello(t, broker, func(hello *wire.ServerHello) { hello.SetCapabilities(hello.AllCapabilities() &^ wire.CapJobEndings) })
-		q := typed.NewResultQueue[int, int](connect(t, broker), jobs)
-		first, err := q.Send(ctx, 0, nil)
-		must(t, err)
-		_, err = q.SendMany(ctx, []int{1}, nil)
-		must(t, err)
-		_, err = q.Consume(ctx, func(_ context.Context, n int, _ *fitz.QueueMessage) (int, error) { return n, nil }, nil)
-		must(t, err)
-		pass(time.Minute)
-		for i := range 2 {
-			if job, err := q.Get(ctx, first+uint64(i), nil); err != nil || job.Result == nil || *job.Result != i {
-				t.Errorf("%+v, %v", job, err)
 			}
 		}
 	})

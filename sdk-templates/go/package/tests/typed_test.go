@@ -182,27 +182,6 @@ func TestTypedResultOutcomes(t *testing.T) {
 	}
 }
 
-// PL-05
-func TestTypedResultThatAnOlderBrokerCannotKeepIsLogged(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var log logBook
-		ctx, b := t.Context(), fitztest.Start(t)
-		sender := typed.NewResultQueue[int, int](connect(t, b), jobs)
-		id, err := sender.Send(ctx, 1, nil)
-		must(t, err)
-		editHello(t, b, withoutJobControl)
-		worker := typed.NewResultQueue[int, int](connect(t, b, log.option()), jobs)
-		_, err = worker.Consume(ctx, func(context.Context, int, *fitz.QueueMessage) (int, error) { return 2, nil }, nil)
-		must(t, err)
-		job, err := sender.Wait(ctx, id, time.Minute, nil)
-		if err != nil || job.State != fitz.QueueJobStateCompleted || job.Result != nil {
-			t.Errorf("%+v, %v", job, err)
-		}
-		synctest.Wait()
-		log.want(t, 1, "conn.unsupported")
-	})
-}
-
 // PL-04
 func TestTypedValueThatDoesNotEncodeIsNotSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

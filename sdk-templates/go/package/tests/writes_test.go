@@ -143,10 +143,8 @@ func TestWriterThatWaitsInVainChangesNothing(t *testing.T) {
 
 func TestWriteIsResentOnlyIfItWasRejectedAsBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		hello, writes := fitztest.Greeting(), 0
-		hello.Capabilities |= wire.CapOneRequest
+		writes := 0
 		peer := fitztest.NewPeer(t, fitztest.Script{
-			Hello: func(*fitztest.Session) *wire.ServerHello { return hello },
 			Answer: func(s *fitztest.Session, f fitztest.Frame) {
 				if writes++; writes < 3 {
 					s.Refuse(f, wire.CodeKVBusy, "")
