@@ -82,7 +82,7 @@ func (c *Config) setPackages(value *yaml.Node) error {
 	return nil
 }
 
-// RenamePackages returns the generated files with the package names of ConfigFile. The last file is their manifest.
+// RenamePackages returns the generated files with the package names of ConfigFile.
 func (r *Repository) RenamePackages(generated []output.File) ([]output.File, error) {
 	files := slices.Clone(generated)
 	for _, language := range slices.Sorted(maps.Keys(r.config.Packages)) {
@@ -93,7 +93,7 @@ func (r *Repository) RenamePackages(generated []output.File) ([]output.File, err
 			}
 		}
 	}
-	return output.Rehash(files)
+	return files, nil
 }
 
 // apply changes the files, and reports whether any had the old text.

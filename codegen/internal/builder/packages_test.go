@@ -1,8 +1,6 @@
 package builder
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -56,9 +54,6 @@ func TestRenamedPackagesKeepTheirImports(t *testing.T) {
 		content := files[slices.IndexFunc(files, func(f output.File) bool { return f.Path == want.path })].Content
 		if !strings.Contains(string(content), want.text) {
 			t.Errorf("%s lacks %s", want.path, want.text)
-		}
-		if !strings.Contains(string(files[len(files)-1].Content), fmt.Sprintf("%x", sha256.Sum256(content))) {
-			t.Errorf("the manifest lacks the hash of %s", want.path)
 		}
 	}
 }
