@@ -10,7 +10,6 @@ import (
 type RouteFile struct {
 	Comment     string              `json:"comment"`
 	Version     string              `json:"spec_version"`
-	Fingerprint string              `json:"spec_fingerprint"`
 	Texts       []RouteVector       `json:"texts"`
 	Matches     []MatchVector       `json:"matches"`
 	Containment []ContainmentVector `json:"containment"`

@@ -387,7 +387,9 @@ func (s *Spec) Capability(name string) (uint64, bool) {
 func (s *Spec) RequiredCapabilities() uint64 { return s.wire.required }
 
 // isRequired reports whether no SDK connects without a capability.
-func (s *Spec) isRequired(capability string) bool { return s.wire.required&s.wire.bits[capability] != 0 }
+func (s *Spec) isRequired(capability string) bool {
+	return s.wire.required&s.wire.bits[capability] != 0
+}
 
 // find is the message of a number that travels in a direction; labels distinguish refusals later.
 func (s *Spec) find(number uint16, dir Direction) *message {

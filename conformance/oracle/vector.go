@@ -13,9 +13,9 @@ import (
 type VectorFile struct {
 	Comment     string   `json:"comment"`
 	Version     string   `json:"spec_version"`
-	Fingerprint string   `json:"spec_fingerprint"` // of the specification, 16 hex digits
-	Domain      string   `json:"domain"`           // name of the domain, or "frames"
-	Vectors     []Vector `json:"vectors"`          // sorted by message number, form and in the order of the fields
+	Fingerprint string   `json:"spec_fingerprint,omitempty"` // of the specification, 16 hex digits; only in session.json
+	Domain      string   `json:"domain"`                     // name of the domain, or "frames"
+	Vectors     []Vector `json:"vectors"`                    // sorted by message number, form and in the order of the fields
 }
 
 // The verdicts.

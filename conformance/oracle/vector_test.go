@@ -74,7 +74,7 @@ func TestVectorsAreWhole(t *testing.T) {
 	s := allDomains(t)
 	ids, contents := map[string]bool{}, map[string]string{}
 	for name, file := range made(t, s) {
-		if file.Comment != Marker || file.Version != s.Version || file.Fingerprint != "00" || file.Domain+".json" != name {
+		if file.Comment != Marker || file.Version != s.Version || (file.Fingerprint == "00") != (name == fingerprintFile) || file.Domain+".json" != name {
 			t.Errorf("%s begins with %q %q %q %q", name, file.Comment, file.Version, file.Fingerprint, file.Domain)
 		}
 		for _, v := range file.Vectors {
