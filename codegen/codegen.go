@@ -20,6 +20,9 @@ import (
 // GenDirs are the folders of printed code that is also written beside its plain source.
 var GenDirs = []string{typescript.Package.GenDir, python.Package.GenDir, rust.Package.GenDir, dotnet.Package.GenDir}
 
+// GenFiles are the files of printed code that are also written among their plain source. Unlike GenDirs, they are committed there.
+var GenFiles = golang.BesideSource
+
 // Generate makes every file of a specification that passed every rule, the manifest last. Templates is the folder of the plain source. The
 // error of a specification that cannot be generated from is one or more *findings.Finding, which findings.In lists.
 func Generate(spec *model.Spec, templates fs.FS) ([]output.File, error) {

@@ -43,7 +43,7 @@ func checkHandWrittenNames(p *descriptor.Protocol, templates fs.FS) error {
 				return err
 			case entry.IsDir() && slices.Contains(GenDirs, name):
 				return fs.SkipDir
-			case entry.IsDir() || path.Ext(name) != sdk.extension || strings.HasSuffix(name, "_test.go"):
+			case entry.IsDir() || path.Ext(name) != sdk.extension || strings.HasSuffix(name, "_test.go") || slices.Contains(GenFiles, name):
 				return nil
 			}
 			content, err := fs.ReadFile(templates, name)

@@ -51,11 +51,13 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// Copies of plain source import copies, carry the marker, and leave tests behind.
+// Copies of plain source import copies, carry the marker, and leave tests and generated files behind.
 func TestCopies(t *testing.T) {
 	templates := fstest.MapFS{
 		"go/runtime/a/a.go":          {Data: []byte("// Package a is a toy.\npackage a\n\nimport _ \"" + modulePath + "/sdk-templates/go/runtime/codec\"\n")},
 		"go/runtime/a/a_test.go":     {Data: []byte("package a\n")},
+		"go/fitz/methods.go":         {Data: []byte("package fitz\n")},
+		"go/source.go":               {Data: []byte("package sdksource\n")},
 		"go/runtime/a/testdata/x.go": {Data: []byte("package x\n")},
 	}
 	files, err := Copies(templates)

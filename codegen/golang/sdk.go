@@ -40,6 +40,7 @@ func sdkFiles(p *descriptor.Protocol) ([]output.File, error) {
 		return sdkGen{newPrinter(p, importPath, name)}
 	}
 	words, wordDefaults := file(sdkNamesPath, "sdk.go"), file(sdkNamesPath, "defaults.go")
+	addresses := file(sdkNamesPath, "address_defaults.go")
 	names, defaults := file(sdkPath, "names.go"), file(sdkPath, "defaults.go")
 
 	words.f.PackageComment("// Package sdk has what the specification decides in the Go SDK. Programs find the same names with their types in package fitz.")
@@ -47,17 +48,17 @@ func sdkFiles(p *descriptor.Protocol) ([]output.File, error) {
 	words.tables()
 	words.numbers()
 	words.understood()
-	words.addresses()
 	words.leaseFields()
 	wordDefaults.defaults()
 	wordDefaults.attempts()
 	wordDefaults.messages()
+	addresses.addresses()
 	names.names(lists, true)
 	names.sentinels()
 	defaults.defaults()
 	defaults.attempts()
 	defaults.commandLine()
-	return renderAll(words.printer, wordDefaults.printer, names.printer, defaults.printer)
+	return renderAll(words.printer, wordDefaults.printer, addresses.printer, names.printer, defaults.printer)
 }
 
 // sdkGen writes a file of the SDK.
@@ -196,7 +197,7 @@ func (g sdkGen) codes() (out []string) {
 	return out
 }
 
-// tables writes what belongs to codes, classes and operations.
+// tables writes what belongs to codes and operations.
 func (g sdkGen) tables() {
 	table := func(name, text string, value jen.Code, rows func(*pairs)) {
 		var p pairs
@@ -205,13 +206,6 @@ func (g sdkGen) tables() {
 		g.f.Var().Id(name).Op("=").Map(jen.String()).Add(value).Values(p.block()...)
 		g.f.Line()
 	}
-	table("ClassParents", "ClassParents has the parent of each error class but the root.", jen.String(), func(p *pairs) {
-		for _, c := range g.Classes {
-			if c.Parent != "" {
-				p.add("Class"+c.Name, jen.Id("Class"+c.Parent))
-			}
-		}
-	})
 	table("CodeClasses", "CodeClasses are the classes of codes, and of refusals that name their domain alone (E-05).", jen.String(), func(p *pairs) {
 		for _, e := range g.Errors {
 			p.add("Code"+g.exported(strings.ToLower(e.Name)), jen.Id("Class"+e.Class))

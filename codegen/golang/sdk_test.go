@@ -108,7 +108,7 @@ func TestSDKCodes(t *testing.T) {
 	}
 }
 
-// Every class is a constant with its place in the tree, and every code has one (errors.md section 3).
+// Every class is a constant, and every code has one (errors.md section 3).
 func TestSDKClasses(t *testing.T) {
 	spec := loadSpec(t)
 	files, err := sdkFiles(resolved(t, spec))
@@ -209,7 +209,7 @@ func plainTexts(t *testing.T) string {
 	}
 	var all strings.Builder
 	for _, name := range names {
-		if strings.HasSuffix(name, "_test.go") {
+		if strings.HasSuffix(name, "_test.go") || slices.Contains(BesideSource, "go/fitz/"+filepath.Base(name)) {
 			continue
 		}
 		text, err := os.ReadFile(name)

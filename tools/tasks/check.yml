@@ -114,7 +114,7 @@ tasks:
         vars: {SCRIPT: drift, WHAT: drift of the script of the console}
 
   check:drift:generated:
-    desc: Check that generated/ is up to date
+    desc: Check that generated/ and the generated files among the Go SDK's source are up to date
     cmds:
       - go run ./codegen/cmd/fitzgen drift
 

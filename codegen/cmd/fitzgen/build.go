@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/fitzwire/fitz/codegen"
 	"github.com/fitzwire/fitz/codegen/internal/builder"
@@ -55,7 +56,8 @@ func (a *app) generateRepository() error {
 	if files, err = a.repository.RenamePackages(files); err != nil {
 		return err
 	}
-	err = builder.Step(a.log, "writing "+builder.TreeDir, func() error { return a.repository.Write(files, codegen.GenDirs) })
+	beside := slices.Concat(codegen.GenDirs, codegen.GenFiles)
+	err = builder.Step(a.log, "writing "+builder.TreeDir, func() error { return a.repository.Write(files, beside) })
 	if err != nil {
 		return err
 	}

@@ -1,14 +1,18 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path"
 
 	"github.com/fitzwire/fitz/codegen/output"
 )
 
-// driftCmd generates into an empty folder and compares it with the output folder: changed, missing and extra files.
+// driftCmd generates into an empty folder and compares it with the output folder: changed, missing and extra files. It also
+// compares the generated files that are committed beside the plain source.
 type driftCmd struct {
 	folders
 }
@@ -31,6 +35,11 @@ func (c *driftCmd) Run(a *app) (err error) {
 	if err != nil {
 		return err
 	}
+	beside, err := c.compareBesideSource(files)
+	if err != nil {
+		return err
+	}
+	differences = append(differences, beside...)
 	for _, d := range differences {
 		fmt.Fprintln(a.out, d)
 	}
@@ -40,4 +49,20 @@ func (c *driftCmd) Run(a *app) (err error) {
 	}
 	fmt.Fprintf(a.log, "%s: %d files are as %s defines\n", c.Out, len(files), a.Spec)
 	return nil
+}
+
+// compareBesideSource returns the differences of codegen.GenFiles, with the folder of the plain source in their paths.
+func (c *driftCmd) compareBesideSource(files []output.File) (differences []output.Difference, _ error) {
+	for _, f := range genFiles(files) {
+		name := path.Join(c.Templates, f.Path)
+		switch present, err := os.ReadFile(name); {
+		case errors.Is(err, fs.ErrNotExist):
+			differences = append(differences, output.Difference{Path: name, Kind: "missing"})
+		case err != nil:
+			return nil, err
+		case !bytes.Equal(present, f.Content):
+			differences = append(differences, output.Difference{Path: name, Kind: "changed"})
+		}
+	}
+	return differences, nil
 }

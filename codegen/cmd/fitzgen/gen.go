@@ -59,6 +59,12 @@ func (c *genCmd) Run(a *app) error {
 			return err
 		}
 	}
+	for _, f := range genFiles(files) {
+		a.files.names[path.Join(c.Templates, f.Path)] = true
+		if err := output.Replace(c.Templates, f); err != nil {
+			return err
+		}
+	}
 	for _, name := range report.Written {
 		fmt.Fprintln(a.out, "written:", name)
 	}
@@ -85,6 +91,11 @@ func (c *genCmd) besideSource(a *app, files []output.File, genDir string) error 
 	}
 	_, err = output.Write(dir, printed)
 	return err
+}
+
+// genFiles returns the files that codegen.GenFiles names.
+func genFiles(files []output.File) []output.File {
+	return slices.DeleteFunc(slices.Clone(files), func(f output.File) bool { return !slices.Contains(codegen.GenFiles, f.Path) })
 }
 
 // generate checks the specification and makes all files in memory.

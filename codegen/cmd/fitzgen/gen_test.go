@@ -179,6 +179,7 @@ func TestUnchanged(t *testing.T) {
 		"no manifest":                        remove("generated/MANIFEST.gen.json"),
 		"a new input":                        write("spec/stranger.yaml", "a: 1"),
 		"an edited output beside the source": write("sdk-templates/typescript/src/gen/lease.ts", "edited"),
+		"an edited output among the source":  write("sdk-templates/go/fitz/methods.go", "package fitz\n"),
 		"no output beside the source":        func() error { return os.RemoveAll(filepath.Join(tree, "sdk-templates/typescript/src/gen")) },
 	} {
 		if err := change(); err != nil {
@@ -192,6 +193,25 @@ func TestUnchanged(t *testing.T) {
 		if !idle() {
 			t.Errorf("after %s there is always something to do", name)
 		}
+	}
+}
+
+// The generated files that are committed among the Go source drift like the others, and a run writes them again.
+func TestDriftAmongTheSource(t *testing.T) {
+	source := filepath.Join(t.TempDir(), "sdk-templates")
+	copySource(t, source)
+	edited, removed := filepath.Join(source, "go/fitz/methods.go"), filepath.Join(source, "go/fitz/names.go")
+	if err := errors.Join(os.WriteFile(edited, []byte("package fitz\n"), 0o644), os.Remove(removed)); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"--spec", project, "--out", filepath.Join(t.TempDir(), "generated"), "--templates", source}
+	out := filepath.ToSlash(fitzgen(t, exitDrift, append([]string{"drift"}, args...)...))
+	if want := filepath.ToSlash("changed: " + edited + "\nmissing: " + removed + "\n"); !strings.HasSuffix(out, want) {
+		t.Errorf("drift does not end with\n%s", want)
+	}
+	fitzgen(t, exitOK, append([]string{"gen"}, args...)...)
+	if !reflect.DeepEqual(files(t, filepath.Join(source, "go/fitz")), files(t, filepath.Join(templates, "go/fitz"))) {
+		t.Error("the Go source differs from the present one")
 	}
 }
 

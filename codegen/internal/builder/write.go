@@ -22,14 +22,14 @@ import (
 var installed = regexp.MustCompile(`^(\.task|(generated|sdk-templates)/.*/(node_modules|dist|target|artifacts|bin|obj))$`)
 
 // Write makes TreeDir the source tree with the given generated files, and removes everything else from it. The files
-// below besideSource are also written to sdk-templates/, where the SDKs' drivers are built.
+// and folders of besideSource are also written to sdk-templates/, where the SDKs' drivers are built.
 func (r *Repository) Write(generated []output.File, besideSource []string) error {
 	want := maps.Clone(r.merged)
 	maps.DeleteFunc(want, func(name string, _ *fstest.MapFile) bool { return strings.HasPrefix(name, "generated/") })
 	for _, f := range generated {
 		file := &fstest.MapFile{Data: f.Content, Mode: 0o644}
 		want["generated/"+f.Path] = file
-		if slices.ContainsFunc(besideSource, func(dir string) bool { return strings.HasPrefix(f.Path, dir+"/") }) {
+		if slices.ContainsFunc(besideSource, func(name string) bool { return strings.HasPrefix(f.Path+"/", name+"/") }) {
 			want["sdk-templates/"+f.Path] = file
 		}
 	}
