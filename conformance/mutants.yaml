@@ -1578,8 +1578,8 @@
   killed_by: [CLIENT-UNSUPPORTED]
   edits:
   - file: generated/go/fitz/core_session.go
-    find: missing := wanted &^ s.hello.Capabilities; missing != 0
-    put: missing := wanted &^ s.hello.Capabilities; missing != 0 && !fault("sdk.capabilities-unchecked")
+    find: missing := wire.RequiredCapabilities &^ s.hello.AllCapabilities(); missing != 0
+    put: missing := wire.RequiredCapabilities &^ s.hello.AllCapabilities(); missing != 0 && !fault("sdk.capabilities-unchecked")
 
 - id: sdk.token-shown
   side: sdk
@@ -2050,10 +2050,10 @@
   edits:
   - file: generated/go/fitz/core_session.go
     find: |-
-      hello.SetCapabilities(wanted | understood)
+      hello.SetCapabilities(wanted)
     put: |-
       if fault("sdk.notice-key-per-session") { hello.ClientKey = newClientKey() }
-      hello.SetCapabilities(wanted | understood)
+      hello.SetCapabilities(wanted)
 
 - id: notice.overtakes
   side: broker
@@ -2366,14 +2366,15 @@
 - id: basic.sleep-skipped
   side: sdk
   breaks: [Q-151]
-  what: returns from a sleep without suspending the job
-  killed_by: [BASIC-FLOW-SLEEP]
+  what: sends every timeout of a wait as zero, so that a sleep does not suspend the job
+  killed_by: [BASIC-FLOW-SLEEP, FLOW-SDK-RECEIVED]
   edits:
-  - file: generated/go/fitz/queue_suspend.go
+  - file: generated/go/fitz/queue_method.go
     find: |-
-      _, _, err := m.awaitStep(ctx, name, duration, true)
+      case *wire.QueueSetStepRequest, *wire.QueueAwaitStepRequest:
     put: |-
-      if fault("basic.sleep-skipped") { return nil }; _, _, err := m.awaitStep(ctx, name, duration, true)
+      case *wire.QueueSetStepRequest, *wire.QueueAwaitStepRequest:
+      if wait, ok := m.(*wire.QueueAwaitStepRequest); ok && fault("basic.sleep-skipped") { wait.Timeout = 0 }
 
 - id: basic.expected-offset-dropped
   side: sdk
@@ -2944,14 +2945,14 @@
 - id: transfer.asks-token-source
   side: sdk
   breaks: [T-53]
-  what: presents a JWT in the second session although the broker has tickets
+  what: presents a JWT in the second session in place of a ticket
   killed_by: [TRANSFER-SDK-TICKET]
   edits:
   - file: generated/go/fitz/transfer_ticket.go
     find: |-
-      !main.has(wire.CapTickets) {
+      main.token == "" {
     put: |-
-      !main.has(wire.CapTickets) || fault("transfer.asks-token-source") {
+      main.token == "" || fault("transfer.asks-token-source") {
 
 - id: transfer.bodies-share-slots
   side: sdk
@@ -5845,18 +5846,6 @@
     put: |-
       o != nil && o.WholeQueue && !fault("sdk.pause-ignores-whole-queue")
 
-- id: sdk.pause-resent-to-older-broker
-  side: sdk
-  breaks: [Q-110]
-  what: resends a pause to a broker without the capability
-  killed_by: [STEER-SDK-OLD-BROKER]
-  edits:
-  - file: generated/go/fitz/queue_outcomes.go
-    find: |-
-      !s.has(wire.CapJobSteering)
-    put: |-
-      !s.has(wire.CapJobSteering) && !fault("sdk.pause-resent-to-older-broker")
-
 - id: sdk.undeclared-type-handled
   side: sdk
   breaks: [S-101]
@@ -5869,17 +5858,18 @@
     put: |-
       slices.Contains(types, kind) || fault("sdk.undeclared-type-handled")
 
-- id: sdk.stream-follower-waits-after-gap
+- id: sdk.kv-hint-lost
   side: sdk
   breaks: [K-34]
-  what: reads on after a hint, but not after a gap
-  killed_by: [KV-SDK-WATCH-PREFIX]
+  what: passes a commit's hint to no watch
+  killed_by: [KV-SDK-WATCH]
   edits:
-  - file: generated/go/fitz/core_subscription.go
+  - file: generated/go/fitz/kv_watch.go
     find: |-
-      if n.merged && len(n.items) > 0 {
+      return routed(&route.KV, view.SubscriptionID, view.ConcreteRoute, Notice{}, err)
     put: |-
-      if n.merged && (len(n.items) > 0 || item.gap != nil && fault("sdk.stream-follower-waits-after-gap")) {
+      if fault("sdk.kv-hint-lost") { view.SubscriptionID++ }
+      return routed(&route.KV, view.SubscriptionID, view.ConcreteRoute, Notice{}, err)
 
 - id: flow.value-overwritten
   side: broker
@@ -6176,25 +6166,26 @@
   side: sdk
   breaks: [Q-150]
   what: takes an empty value for none
-  killed_by: [FLOW-SDK-ORDER, BASIC-FLOW-STEP]
+  killed_by: [BASIC-FLOW-STEP]
   edits:
-  - file: generated/go/fitz/queue_step.go
+  - file: generated/go/fitz/queue_method.go
     find: |-
-      case step.Value != nil
+      step.HasValue && step.Value == nil
     put: |-
-      case step.Value != nil && (len(step.Value) > 0 || !fault("flow.sdk-empty-checkpoint"))
+      step.HasValue && step.Value == nil && !fault("flow.sdk-empty-checkpoint")
 
-- id: flow.sdk-suspension-without-outcome
+- id: flow.sdk-wrong-reservation-token
   side: sdk
   breaks: [Q-151]
-  what: settles the result of a suspended handler
-  killed_by: [FLOW-SDK-SWALLOWED]
+  what: gives a program the message's ID as its reservation token
+  killed_by: [BASIC-FLOW-SIGNAL, FLOW-SDK-RECEIVED]
   edits:
-  - file: generated/go/fitz/queue_suspend.go
+  - file: generated/go/fitz/queue_message.go
     find: |-
-      j.decided, j.imposed, j.suspended = true,
+      return m.delivery.token
     put: |-
-      j.decided, j.imposed, j.suspended = !fault("flow.sdk-suspension-without-outcome"),
+      if fault("flow.sdk-wrong-reservation-token") { return m.ID }
+      return m.delivery.token
 
 - id: flow.sdk-step-not-resent
   side: sdk
@@ -6267,66 +6258,6 @@
       !q.received.Load()
     put: |-
       fault("queue.sdk-closing-not-sent") || !q.received.Load()
-
-- id: flow.sdk-step-fails-in-outage
-  side: sdk
-  breaks: [Q-155]
-  what: fails a handler's step whose value is not stored within the request timeout
-  killed_by: [FLOW-SDK-OUTAGE]
-  edits:
-  - file: generated/go/fitz/queue_step_store.go
-    find: |-
-      if !unanswered
-    put: |-
-      if !unanswered || fault("flow.sdk-step-fails-in-outage")
-
-- id: flow.sdk-step-after-interruption
-  side: sdk
-  breaks: [Q-155]
-  what: begins another step after one was interrupted
-  killed_by: [FLOW-SDK-INTERRUPTED]
-  edits:
-  - file: generated/go/fitz/queue_step_interruption.go
-    find: |-
-      len(j.interrupted) > 0
-    put: |-
-      len(j.interrupted) > 0 && !fault("flow.sdk-step-after-interruption")
-
-- id: flow.sdk-repeated-step-is-silent
-  side: sdk
-  breaks: [Q-156]
-  what: does not warn of a step whose name has already returned a result
-  killed_by: [FLOW-SDK-WARNINGS]
-  edits:
-  - file: generated/go/fitz/queue_step_history.go
-    find: |-
-      if j.returned[name] {
-    put: |-
-      if j.returned[name] && !fault("flow.sdk-repeated-step-is-silent") {
-
-- id: flow.sdk-cancelled-wait-released
-  side: sdk
-  breaks: [Q-152]
-  what: releases a job whose handler has cancelled its own wait
-  killed_by: [FLOW-SDK-CANCELLED-WAIT]
-  edits:
-  - file: generated/go/fitz/queue_suspend.go
-    find: |-
-      case isContext(err) &&
-    put: |-
-      case !fault("flow.sdk-cancelled-wait-released") && isContext(err) &&
-
-- id: flow.sdk-failure-overtakes-steps
-  side: sdk
-  breaks: [Q-157]
-  what: fails an attempt while its steps still run
-  killed_by: [FLOW-SDK-CONCURRENT]
-  edits:
-  - file: generated/go/fitz/queue_step_gate.go
-    find: |-
-      if redelivered &&
-    put: |-
-      if redelivered && !fault("flow.sdk-failure-overtakes-steps") &&
 
 - id: flow.sdk-after-dropped
   side: sdk
@@ -6452,17 +6383,17 @@
       if fault("history.rerun-loses-unique-key") { kept.Unique = "" }
       c, err := kept.Content()
 
-- id: history.sdk-trace-for-older-broker
+- id: history.sdk-trace-dropped
   side: sdk
   breaks: [Q-203]
-  what: sends a trace to a broker that lacks the capability
+  what: sends a failure without its causes and its trace
   killed_by: [HISTORY-SDK-FAILURES]
   edits:
   - file: generated/go/fitz/queue_outcomes.go
     find: |-
-      if o.isDiagnosed() && (
+      o.requestSize()+o.size() > s.valueMax()
     put: |-
-      if o.isDiagnosed() && !fault("history.sdk-trace-for-older-broker") && (
+      (o.requestSize()+o.size() > s.valueMax() || fault("history.sdk-trace-dropped"))
 
 - id: history.step-failure-without-trace
   side: broker
