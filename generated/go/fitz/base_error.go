@@ -3,7 +3,6 @@
 package fitz
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"regexp"
@@ -63,9 +62,6 @@ type Error struct {
 	Text    string // text for people
 	Err     error  // cause, or nil
 
-	// Deprecated: Use Text, which has the same value.
-	Message string
-
 	fromBroker bool
 	part       int // of a commit, counted from 1; 0: none
 }
@@ -81,8 +77,8 @@ func (e *Error) Error() string {
 	} else if e.Op != "" {
 		text = e.Op + " " + strconv.Quote(e.Route) + ": " + text
 	}
-	if message := cmp.Or(e.Text, e.Message); message != "" {
-		text += ": " + message
+	if e.Text != "" {
+		text += ": " + e.Text
 	}
 	return text
 }
@@ -92,6 +88,9 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // Is reports whether target is the variable of the code of e.
 func (e *Error) Is(target error) bool { return target == sentinel(e.Code) }
+
+// Class returns the class of the error. ClassOf does the same for any error.
+func (e *Error) Class() Class { return ClassOf(e) }
 
 // FromBroker reports whether the broker refused; otherwise the SDK found the error by itself.
 func (e *Error) FromBroker() bool { return e.fromBroker }
@@ -163,7 +162,7 @@ func (e *SubscriptionLost) meaning() *Error { return local(sdk.CodeSubLost, "", 
 func local(code Code, message string, cause error) *Error {
 	c := sdk.Conditions[string(code)]
 	return &Error{
-		Code: code, Retry: Retry(c.Retry), Outcome: Outcome(c.Outcome), Text: message, Message: message, Err: cause,
+		Code: code, Retry: Retry(c.Retry), Outcome: Outcome(c.Outcome), Text: message, Err: cause,
 	}
 }
 
@@ -200,7 +199,7 @@ func in(op, route string, err error) error {
 func refused(typ wire.MessageType, refusal wire.Refusal) *Error {
 	e := &Error{
 		Number: uint32(refusal.Code), Retry: sdk.RetryNever, Outcome: sdk.OutcomeRejected, Text: refusal.Message,
-		Message: refusal.Message, fromBroker: true,
+		fromBroker: true,
 	}
 	info, known := refusal.Code.Info()
 	switch {

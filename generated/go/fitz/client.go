@@ -40,9 +40,9 @@ type Client struct {
 //
 // One attempt is made, so that a mistake shows at once; WithWaitForBroker makes more. Afterwards the client connects
 // again without end, and logs a rejected token or a long outage; see WithToken for the one exception. Connect fails with
-// config.invalid for a bad url, option or file, auth.rejected when the broker refuses the token, and conn.refused when
-// there is no session: a listener with TLS, no broker behind a proxy, another service at this port, a broker that is
-// older than this SDK.
+// config.invalid for a bad url, option or file, auth.rejected when the broker refuses the token, conn.unsupported when
+// the broker lacks a capability that this SDK requires, and conn.refused when there is no session: a listener with TLS,
+// no broker behind a proxy, another service at this port, a broker that is older than this SDK.
 func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 	o, err := newOptions(opts)
 	at, bad := resolveAddresses(url, o.tls != tlsOptions{})

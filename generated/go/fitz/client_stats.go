@@ -21,11 +21,6 @@ type ClientStats struct {
 	OutboxUnknown uint64 // messages that outboxes have abandoned, and that may or may not be in their queue
 	OutboxUnsent  uint64 // messages that outboxes have abandoned, and that are not in their queue
 	OutboxDropped uint64 // messages that full outboxes have discarded
-
-	// Deprecated: Use Registrations. These count the subscriptions of the current session and the open observers.
-	Subscriptions, Observers int
-	// Deprecated: These fields are always 0.
-	Sockets, Timers int
 }
 
 // Stats returns what the client is at work on.
@@ -36,9 +31,6 @@ func (c *Client) Stats() ClientStats {
 		Sessions:  c.Status().Sessions, UnknownRecords: c.unknownRecords.Load(), LateReplies: c.lateReplies.Load(),
 		OutboxUnknown: outboxes.unknown.Load(), OutboxUnsent: outboxes.unsent.Load(),
 		OutboxDropped: outboxes.dropped.Load(),
-	}
-	for range c.lease.observers.Range {
-		out.Observers++
 	}
 	c.mu.Lock()
 	s := c.latest
@@ -56,7 +48,6 @@ func (c *Client) Stats() ClientStats {
 	for _, r := range s.registrations {
 		for _, w := range r.watchers {
 			if w.unread != nil {
-				out.Subscriptions++
 				out.Buffered += w.unread()
 			}
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-var commitOperation = variant(sdk.CommitApplyOperation, sdk.OpCommit, wire.CapCommits)
+var commitOperation = sdk.CommitApplyOperation.Named(sdk.OpCommit)
 
 func (c *engine) commit(ctx context.Context, commit *Commit) (_ []uint64, err error) {
 	op := commitOperation
@@ -34,10 +34,7 @@ func (c *engine) commit(ctx context.Context, commit *Commit) (_ []uint64, err er
 		return nil, err
 	}
 	reply := commitReply{parts: request.Parts}
-	err = c.resend(ctx, op, d.size, func(s *session) error {
-		if err := s.require(sdk.CommitApplyOperation.NeedsOf(request) | uploadNeeds(d.message)); err != nil {
-			return err
-		}
+	err = c.resend(ctx, op.NeedsOf(request), d.size, func(s *session) error {
 		if err := s.write(ctx, op.Type, d, &reply); err != nil {
 			return err
 		}
@@ -147,6 +144,6 @@ func partRoute(p *wire.CommitPart) string {
 func blame(e *Error, index int, p *wire.CommitPart) *Error {
 	e.Route = partRoute(p)
 	e.Text = fmt.Sprintf("part %d, %q: %s", index, e.Route, e.Text)
-	e.Message, e.part = e.Text, index+1
+	e.part = index + 1
 	return e
 }

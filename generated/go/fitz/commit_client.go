@@ -88,8 +88,7 @@ type CommitIncrementOptions struct {
 }
 
 // Increment adds an amount, which may be negative, to a key whose value is a signed 64-bit integer in decimal text. An
-// absent key counts as 0. Its result is the new value in two's complement, so read it as int64(result). The commit fails
-// with conn.unsupported if the broker lacks the capability kv_control.
+// absent key counts as 0. Its result is the new value in two's complement, so read it as int64(result).
 func (c *Commit) Increment(route, key string, amount int64, o *CommitIncrementOptions) *Commit {
 	ttl, err := encodeTTL(cmp.Or(o, &CommitIncrementOptions{}).TTL)
 	add := wire.CommitPartIncrement{Route: route, Key: []byte(key), Amount: amount, TTL: ttl, HasTTL: ttl > 0}

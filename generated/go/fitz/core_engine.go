@@ -396,11 +396,6 @@ func (c *engine) latestSession() *session {
 	return c.latest
 }
 
-// requires fails with conn.unsupported unless the broker of the latest session has the capabilities. It does not wait.
-func (c *engine) requires(capabilities wire.Capabilities) error {
-	return c.latestSession().require(capabilities)
-}
-
 // anySession is whatever session a client has.
 type anySession struct{ engine *engine }
 

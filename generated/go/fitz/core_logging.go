@@ -13,9 +13,8 @@ import (
 )
 
 const (
-	heldKeyLost      = "held key was lost"
-	stepAfterFailure = "step begins after another failed; a retry runs the failed step again, so return its failure as a value"
-	stepOverdue      = "step still runs, but its job no longer waits for it; it may run again"
+	heldKeyLost = "held key was lost"
+	stepOverdue = "step still runs, but its job no longer waits for it; it may run again"
 )
 
 // alertRecords describes the log records of alerts: events that are logged even if the program has set no logger.
@@ -29,8 +28,6 @@ var alertRecords = map[string]struct {
 	sdk.EventQueueStuck:              {slog.LevelError, "queue consumer is stuck: every handler is overdue"},
 	sdk.EventQueueConsumerFailed:     {slog.LevelError, "queue consumer stopped"},
 	sdk.EventQueueRequestFailed:      {slog.LevelWarn, "queue request failed"},
-	sdk.EventQueueStepRepeated:       {slog.LevelWarn, "step name is used twice; the second use returns the first result"},
-	sdk.EventQueueStepAfterFailure:   {slog.LevelWarn, stepAfterFailure},
 	sdk.EventQueueStepOverdue:        {slog.LevelWarn, stepOverdue},
 	sdk.EventQueueStepUnreached:      {slog.LevelWarn, "flow has skipped a stored step"},
 	sdk.EventTokenRefreshFailed:      {slog.LevelWarn, "the token was not refreshed, so the broker will end the session"},

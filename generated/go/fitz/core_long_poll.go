@@ -33,11 +33,7 @@ func (c *engine) outlast(
 		}
 		if err == nil && resent {
 			wait = left()
-			rest := op.Shortened(message, wait, c.clock.Now()-began)
-			if s.require(op.NeedsOf(rest)) != nil { // an older broker
-				rest = op.Shortened(message, wait, 0)
-			}
-			d, err = newDraft(op, route, rest)
+			d, err = newDraft(op, route, op.Shortened(message, wait, c.clock.Now()-began))
 		}
 		if err == nil {
 			r := d.request(op.Type)

@@ -45,9 +45,6 @@ type Limits struct {
 	// large bodies and attachments. Further transfers wait, and fail with request.overload if no running one moves for
 	// the request timeout. The default is 16.
 	Transfers int
-
-	// Deprecated: These fields are ignored, because the broker announces its heartbeat.
-	Settle, PingInterval, PingTimeout time.Duration
 }
 
 // options is what the options of Connect make.

@@ -18,7 +18,7 @@ type SubscribeOptions struct {
 	// subscription to leases, and drops the oldest of any other.
 	Buffer int
 	// NoEcho leaves out the notices that this client publishes, also after a reconnect. Only a subscription to notices
-	// accepts it. The subscription fails with conn.unsupported on a broker that lacks the capability no_echo.
+	// accepts it.
 	NoEcho bool
 }
 
@@ -72,7 +72,6 @@ type subscription[T any] struct {
 	feed    *sdk.Feed
 	pattern string
 	buffer  int
-	merged  bool            // one unread item stands for all behind it: it only means to read again
 	wake    chan struct{}   // holds something when there may be an item
 	life    context.Context // ends behind the last item; its cause is why
 	end     context.CancelCauseFunc
@@ -175,10 +174,6 @@ func (n *subscription[T]) keep(hold func(context.Context) *SubscriptionLost) err
 // add keeps an item for the reader, in place of the oldest when the buffer is full.
 func (n *subscription[T]) add(item itemOrGap[T]) {
 	n.mu.Lock()
-	if n.merged && len(n.items) > 0 {
-		n.mu.Unlock()
-		return
-	}
 	if len(n.items) == n.buffer {
 		gap := NoticeGap{sdk.SubscriptionLostOverflow, 1}
 		if oldest := n.shift(); oldest.gap != nil {

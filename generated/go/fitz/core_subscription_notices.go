@@ -18,7 +18,7 @@ type Notice struct {
 	Body    []byte        // of a notice, or the payload of a schedule; a hint of KV or of a queue has none
 	Backlog *QueueBacklog // of a hint of a queue, else nil
 	Gap     *NoticeGap    // not nil: this is no notice, but the place where some are or may be missing
-	Due     time.Time     // the minute for which a schedule fired; zero for other notices and from a 0.1.0 broker
+	Due     time.Time     // the minute for which a schedule fired; zero for other notices
 }
 
 // QueueBacklog counts the messages of a queue at one moment.
@@ -32,9 +32,9 @@ type QueueBacklog struct {
 type NoticeSubscription struct{ items subscription[Notice] }
 
 func (c *engine) subscribe(
-	ctx context.Context, feed *sdk.Feed, pattern string, o *SubscribeOptions, merged bool,
+	ctx context.Context, feed *sdk.Feed, pattern string, o *SubscribeOptions,
 ) (*NoticeSubscription, error) {
-	n := &NoticeSubscription{subscription[Notice]{own: ownNotice, merged: merged}}
+	n := &NoticeSubscription{subscription[Notice]{own: ownNotice}}
 	if err := n.items.open(ctx, c, feed, pattern, o); err != nil {
 		return nil, err
 	}

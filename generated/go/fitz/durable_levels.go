@@ -32,7 +32,7 @@ var numbersOfLevel = map[Level]wire.CommitLevel{
 
 // syncOperation may be sent again like a read.
 var syncOperation = func() *sdk.Operation {
-	op := variant(sdk.CommitSyncOperation, sdk.OpSync, wire.CapLevels)
+	op := sdk.CommitSyncOperation.Named(sdk.OpSync)
 	op.ReadOnly = true
 	return op
 }()

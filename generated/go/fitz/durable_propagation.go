@@ -27,7 +27,7 @@ func (c *engine) draftTraced(
 
 // traced returns a copy of an ENQUEUE, ENQUEUE_BATCH or COMMIT with the headers of Hooks.Inject, or nil if there are none.
 func (c *engine) traced(ctx context.Context, request sdk.Message) sdk.Message {
-	if !c.injects(wire.CapJobs) {
+	if !c.injects() {
 		return nil
 	}
 	var added []header
@@ -57,9 +57,8 @@ func (c *engine) traced(ctx context.Context, request sdk.Message) sdk.Message {
 
 // tracedCommit is traced for a COMMIT, whose messages and records get the headers.
 func (c *engine) tracedCommit(ctx context.Context, plain *wire.CommitApplyRequest) sdk.Message {
-	records := c.injects(wire.CapStreamControl)
 	takesHeaders := func(p wire.CommitPart) bool {
-		return p.Kind == wire.CommitPartKindSend || p.Kind == wire.CommitPartKindAppend && records
+		return p.Kind == wire.CommitPartKindSend || p.Kind == wire.CommitPartKindAppend
 	}
 	if !slices.ContainsFunc(plain.Parts, takesHeaders) {
 		return nil
@@ -83,10 +82,8 @@ func (c *engine) tracedCommit(ctx context.Context, plain *wire.CommitApplyReques
 	return &commit
 }
 
-// injects reports whether there is a hook that adds headers, and the broker has the capability that carries them.
-func (c *engine) injects(capability wire.Capabilities) bool {
-	return c.options.hooks.Inject != nil && c.latestSession().has(capability)
-}
+// injects reports whether there is a hook that adds headers.
+func (c *engine) injects() bool { return c.options.hooks.Inject != nil }
 
 // injected returns the headers that the hook adds, sorted by name.
 func (c *engine) injected(ctx context.Context) []header {

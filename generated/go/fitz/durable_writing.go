@@ -19,14 +19,14 @@ func (s *session) write(ctx context.Context, typ wire.MessageType, d *draft, rep
 	return s.exchange(ctx, r, reply)
 }
 
-// resend calls send with a session that has what a variant needs. It calls it again, until the request timeout, after a
+// resend calls send with a session that has the capabilities. It calls it again, until the request timeout, after a
 // transient error that has certainly changed nothing (K-31). bytes is the size of the request.
-func (c *engine) resend(ctx context.Context, op *sdk.Operation, bytes int, send func(*session) error) error {
+func (c *engine) resend(ctx context.Context, needs wire.Capabilities, bytes int, send func(*session) error) error {
 	until := c.clock.Now() + c.options.limits.RequestTimeout
 	for attempt := 0; ; attempt++ {
 		s, err := c.ready(ctx, bytes, 0)
 		if err == nil {
-			err = s.require(op.Needs(nil))
+			err = s.require(needs)
 		}
 		if err == nil {
 			err = send(s)

@@ -124,9 +124,6 @@ func (cl *claim) lost(why string) *Error {
 
 // extend sends one EXTEND.
 func (cl *claim) extend(ctx context.Context, s *session) error {
-	if err := s.require(wire.CapKVControl); err != nil {
-		return err
-	}
 	_, err := sdk.KVExtend(ctx, s, &wire.KVExtendRequest{Route: cl.route, Key: cl.key, Holder: cl.holder})
 	return err
 }
@@ -162,9 +159,6 @@ func (cl *claim) release() error {
 		s := c.awaitSession(ctx)
 		if s == nil {
 			break
-		}
-		if err := s.require(wire.CapKVControl); err != nil {
-			return err
 		}
 		reply, err := sdk.KVRelease(ctx, s, request)
 		switch {

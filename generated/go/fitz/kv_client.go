@@ -65,8 +65,8 @@ func (k *KVClient) Update(ctx context.Context, route string, o *WriteOptions, f 
 }
 
 var (
-	kvViewOperation   = variant(sdk.KVBeginOperation, sdk.OpKVView, 0)
-	kvUpdateOperation = variant(sdk.KVBeginWaitOperation, sdk.OpKVUpdate, wire.CapOneRequest)
+	kvViewOperation   = sdk.KVBeginOperation.Named(sdk.OpKVView)
+	kvUpdateOperation = sdk.KVBeginWaitOperation.Named(sdk.OpKVUpdate)
 )
 
 func (k *KVClient) transact(
@@ -120,7 +120,7 @@ func (tx *KVTransaction) Put(ctx context.Context, key string, value []byte) erro
 }
 
 // PutWithTTL is Put for a key that expires after ttl, counted from the commit and rounded up to milliseconds. Zero means
-// forever. It fails with conn.unsupported if the broker lacks the capability kv_control.
+// forever.
 func (tx *KVTransaction) PutWithTTL(ctx context.Context, key string, value []byte, ttl time.Duration) error {
 	return tx.put(ctx, key, value, ttl, nil)
 }
@@ -157,9 +157,6 @@ func (tx *KVTransaction) newPut(
 		ms, err := encodeTTL(ttl)
 		if err != nil {
 			return nil, t.fail(invalid(err))
-		}
-		if err := t.session.require(wire.CapKVControl); err != nil {
-			return nil, t.fail(err)
 		}
 		put.TTL, put.HasTTL = ms, true
 	}

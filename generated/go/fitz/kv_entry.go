@@ -14,11 +14,11 @@ import (
 )
 
 var (
-	kvGetOperation     = variant(sdk.KVReadOperation, sdk.OpKVGet, wire.CapOneRequest)
-	kvSetHeldOperation = variant(sdk.KVWriteOperation, sdk.OpKVPut, wire.CapOneRequest|wire.CapKVUpdates)
-	kvPutOperation     = variant(sdk.KVWriteOperation, sdk.OpKVPut, wire.CapOneRequest)
-	kvInsertOperation  = variant(sdk.KVWriteOperation, sdk.OpKVInsert, wire.CapOneRequest)
-	kvDeleteOperation  = variant(sdk.KVWriteOperation, sdk.OpKVDelete, wire.CapOneRequest)
+	kvGetOperation     = sdk.KVReadOperation.Named(sdk.OpKVGet)
+	kvSetHeldOperation = sdk.KVWriteOperation.Named(sdk.OpKVPut)
+	kvPutOperation     = sdk.KVWriteOperation.Named(sdk.OpKVPut)
+	kvInsertOperation  = sdk.KVWriteOperation.Named(sdk.OpKVInsert)
+	kvDeleteOperation  = sdk.KVWriteOperation.Named(sdk.OpKVDelete)
 )
 
 // KVEntry is the value of a key with its version.
@@ -165,7 +165,7 @@ func (k *KVClient) write(
 		return 0, cmp.Or(sized, err)
 	}
 	var reply wire.KVWriteReply
-	err = c.resend(ctx, op, d.size, func(s *session) error { return s.write(ctx, op.Type, d, &reply) })
+	err = c.resend(ctx, op.NeedsOf(m), d.size, func(s *session) error { return s.write(ctx, op.Type, d, &reply) })
 	return reply.Version, err
 }
 

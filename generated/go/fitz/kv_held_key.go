@@ -162,8 +162,7 @@ func (h *HeldKey) Context(parent context.Context) (context.Context, context.Canc
 }
 
 // SetValue changes the key's value and keeps the hold. It returns once that is durable, and has the outcomes of Put. It
-// fails with kv.hold_lost if the key was lost, with handle.stale if it was released, and with conn.unsupported if the
-// broker lacks the capability kv_updates.
+// fails with kv.hold_lost if the key was lost, and with handle.stale if it was released.
 func (h *HeldKey) SetValue(ctx context.Context, value []byte) error {
 	h.look()
 	if err := context.Cause(h.life); err == ErrReleased {

@@ -27,8 +27,8 @@ type HoldOptions struct {
 // key outlasts reconnects, restarts and failovers that are shorter than its remaining time.
 //
 // The value must fit one record. ctx limits only the wait: when it ends, its error is returned at once, and a key that
-// was inserted meanwhile is released. Hold fails with conn.unsupported if the broker lacks the capability kv_control,
-// and with kv.busy if the broker gives no other answer for the request timeout.
+// was inserted meanwhile is released. Hold fails with kv.busy if the broker gives no other answer for the request
+// timeout.
 func (k *KVClient) Hold(
 	ctx context.Context, route, key string, value []byte, ttl time.Duration, o *HoldOptions,
 ) (_ *HeldKey, err error) {
@@ -164,7 +164,7 @@ const promptGrant = sdk.DefaultLostMarginMin
 // ask sends one HOLD. A deadline counts from a send time, so a grant that came after a wait is confirmed with EXTEND.
 func (a *holdAttempt) ask(ctx context.Context, s *session, wait time.Duration) (*HeldKey, error) {
 	value, err := a.encode(wait)
-	if err = cmp.Or(s.require(wire.CapKVControl), err); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	clock := s.engine.clock

@@ -11,8 +11,7 @@ import (
 )
 
 // GetMany returns one entry for each key, in their order, with nil for an absent key. All come from one snapshot. It
-// takes one request if the keys and their values fit 64 KiB, and otherwise a read-only transaction. It fails with
-// conn.unsupported if the broker lacks the capability kv_control.
+// takes one request if the keys and their values fit 64 KiB, and otherwise a read-only transaction.
 func (k *KVClient) GetMany(ctx context.Context, route string, keys []string) (entries []*KVEntry, err error) {
 	c, op := k.engine, &sdk.KVGetManyOperation
 	ctx, done := c.begin(ctx, op, route)
@@ -26,9 +25,6 @@ func (k *KVClient) GetMany(ctx context.Context, route string, keys []string) (en
 		if err := checkKey(route, named[i].Key); err != nil {
 			return nil, invalid(err)
 		}
-	}
-	if err := c.requires(wire.CapKVControl); err != nil {
-		return nil, err
 	}
 	if request := firstKeys(c.latestSession(), route, named); len(request.Keys) == len(keys) {
 		var reply wire.KVGetManyReply
@@ -48,7 +44,7 @@ func (k *KVClient) GetMany(ctx context.Context, route string, keys []string) (en
 
 // getManyIn reads keys page by page from the snapshot of a transaction (K-38).
 func (k *KVClient) getManyIn(ctx context.Context, tx *KVTransaction, keys []wire.KVNamedKey) ([]*KVEntry, error) {
-	err := tx.t.session.require(wire.CapKVControl)
+	var err error
 	entries := make([]*KVEntry, 0, len(keys))
 	for err == nil && len(entries) < len(keys) {
 		request := firstKeys(tx.t.session, tx.route, keys[len(entries):])

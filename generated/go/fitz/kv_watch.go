@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"iter"
 	"slices"
 	"strings"
@@ -21,7 +20,7 @@ import (
 // Watch returns a hint with the route for every commit to a keyspace that matches a pattern such as kv://acme/config/*.
 // The subscription is restored and has gaps, like one to notices.
 func (k *KVClient) Watch(ctx context.Context, pattern string, o *SubscribeOptions) (*NoticeSubscription, error) {
-	return k.engine.subscribe(ctx, &sdk.KVFeed, pattern, o, false)
+	return k.engine.subscribe(ctx, &sdk.KVFeed, pattern, o)
 }
 
 // KVChange is a key that has another value or attachment than before, or none any more.
@@ -37,8 +36,7 @@ type KVChange struct {
 // restarts, and ends only with an error, which is yielded once.
 //
 // It keeps the prefix in memory, at most obs_view_items_max keys, and receives only the keys that have changed. It reads
-// the whole prefix again after a restart or a deleted range, and for every change if the broker lacks the
-// capability kv_control.
+// the whole prefix again after a restart or a deleted range.
 func (k *KVClient) WatchPrefix(ctx context.Context, route, prefix string) iter.Seq2[[]KVChange, error] {
 	ctx = inBackground(ctx)
 	return sequence(func(yield func([]KVChange) bool) error {
@@ -50,18 +48,12 @@ func (k *KVClient) WatchPrefix(ctx context.Context, route, prefix string) iter.S
 		}
 		w := prefixWatch{kv: k, route: route, prefix: prefix, yield: yield}
 		err := w.followChanges(ctx)
-		switch {
-		case err == errNoChanges:
-			return w.followHints(ctx)
-		case CodeOf(err) == sdk.CodeConnClosed:
+		if CodeOf(err) == sdk.CodeConnClosed {
 			return k.engine.lostToClose(route)
 		}
 		return err
 	})
 }
-
-// errNoChanges means that the broker, or an older one that has taken over, does not know CHANGES.
-var errNoChanges = errors.New("the broker lacks kv_control")
 
 // prefixWatch is one loop over WatchPrefix.
 type prefixWatch struct {
@@ -77,14 +69,11 @@ type prefixWatch struct {
 func (w *prefixWatch) followChanges(ctx context.Context) error {
 	const wait = bounds.KVWaitMsMax * time.Millisecond
 	c := w.kv.engine
-	request := &wire.KVChangesRequest{Route: w.route, Prefix: []byte(w.prefix), Wait: bounds.KVWaitMsMax}
+	request := &wire.KVChangesRequest{
+		Route: w.route, Prefix: []byte(w.prefix), Wait: bounds.KVWaitMsMax, Paged: true, HasPaged: true,
+	}
 	for !w.left {
 		reply, err := persist(ctx, c, func() (reply wire.KVChangesReply, err error) {
-			if c.requires(wire.CapKVControl) != nil {
-				return reply, errNoChanges
-			}
-			request.Paged = c.requires(wire.CapKVUpdates) == nil
-			request.HasPaged = request.Paged
 			err = c.poll(ctx, &sdk.KVChangesOperation, w.route, request, &reply, wait)
 			return reply, err
 		})
@@ -153,21 +142,6 @@ func (w *prefixWatch) applyPending() error {
 		w.emit(changes)
 	}
 	return nil
-}
-
-// followHints scans after every notification (K-34).
-func (w *prefixWatch) followHints(ctx context.Context) error {
-	hints, err := w.kv.engine.subscribe(ctx, &sdk.KVFeed, w.route, nil, true)
-	if err != nil {
-		return err
-	}
-	defer hints.Close()
-	for ; err == nil; _, err = hints.Next(ctx) {
-		if err := w.rescan(ctx); err != nil || w.left {
-			return err
-		}
-	}
-	return err
 }
 
 // rescan reads the whole prefix, and yields how it differs from the view. The first scan is yielded even if it is empty.

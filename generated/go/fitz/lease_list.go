@@ -8,7 +8,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"iter"
-	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -75,8 +74,6 @@ type ListOptions struct {
 type Pager[T any] struct {
 	start Cursor
 	fetch func(ctx context.Context, after Cursor) (Page[T], error)
-
-	closed atomic.Bool
 }
 
 // All yields the items of all pages. An error is yielded once, last.
@@ -100,10 +97,6 @@ func (p *Pager[T]) All(ctx context.Context) iter.Seq2[T, error] {
 func (p *Pager[T]) Pages(ctx context.Context) iter.Seq2[Page[T], error] {
 	return func(yield func(Page[T], error) bool) {
 		for after := p.start; ; {
-			if p.closed.Load() {
-				yield(Page[T]{}, errPagerClosed)
-				return
-			}
 			page, err := p.fetch(ctx, after)
 			if err == nil {
 				err = after.follows(page.Cursor)
@@ -180,5 +173,3 @@ func (c *engine) leasePage(
 	page.revision = reply.Live.Revision
 	return page, nil
 }
-
-var errPagerClosed = local(sdk.CodeConnClosed, "the listing was closed", nil)

@@ -41,11 +41,6 @@ type ObserveOptions struct {
 	IncludeRenewals bool // changes include renewals, as far as listings show them
 	// leases that may match, 1 to 10,000,000; more end the observer; default obs_view_items_max
 	MaxItems int
-
-	// Deprecated: These fields are ignored. Changes are applied at once, and listings use the request timeout.
-	Coalesce, ListTimeout time.Duration
-	// Deprecated: RepairLimit is ignored, because changes are applied without a request.
-	RepairLimit int
 }
 
 // complete fills in the defaults and checks the ranges.
@@ -101,9 +96,6 @@ type ObserverStatus struct {
 	Notifications  uint64 // changes that were received
 	Dropped        uint64 // changes that slow loops lost, and that the broker dropped
 	Missed         uint64 // changes that the reader of StatusChanges missed before this one, because it was behind
-
-	// Deprecated: Repairs is always 0, because changes are applied without a request.
-	Repairs uint64
 }
 
 // InventoryObserver keeps an inventory of the leases that match a selector: it subscribes, lists once, and applies

@@ -194,7 +194,7 @@ func (n *NoticeClient) Subscribe(
 	if o.complete().NoEcho {
 		feed = noEchoFeed
 	}
-	return n.engine.subscribe(ctx, feed, pattern, o, false)
+	return n.engine.subscribe(ctx, feed, pattern, o)
 }
 
 // noEchoFeed makes the registrations that leave out this client's notices. They are not shared with plain ones (N-15).

@@ -55,7 +55,7 @@ func (s *session) loadBodies(ctx context.Context, deliveries []*delivery, reserv
 			stop()
 			if !isContext(err) {
 				failed := batch{{route: d.route, settlement: d.unfetched(err)}}
-				s.insist(step{typ: wire.TypeQueueSettle, message: failed.request(s)}, 0)
+				s.insist(step{typ: wire.TypeQueueSettle, message: failed.request()}, 0)
 				kept = slices.Delete(kept, i, i+1)
 			}
 			s.releaseMessages(kept)

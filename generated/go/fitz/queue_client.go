@@ -93,7 +93,7 @@ func (q *QueueClient) Receive(ctx context.Context, selector string, o *ReceiveOp
 // Subscribe returns a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern.
 // The subscription is restored and has gaps, like one to notices. A consumer does not need it.
 func (q *QueueClient) Subscribe(ctx context.Context, pattern string, o *SubscribeOptions) (*NoticeSubscription, error) {
-	return q.engine.subscribe(ctx, &sdk.QueueFeed, pattern, o, false)
+	return q.engine.subscribe(ctx, &sdk.QueueFeed, pattern, o)
 }
 
 func (q *QueueClient) receivers() receivers {

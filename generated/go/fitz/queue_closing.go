@@ -4,14 +4,13 @@ package fitz
 
 import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // announceClosing sends CLOSING, so that the end of the session frees the jobs that Receive has taken in it, and waits
 // for the reply at most until late. If that fails, the jobs stay reserved as after a lost connection.
 func (q *QueueClient) announceClosing(late <-chan struct{}) {
 	s := q.engine.live()
-	if !q.received.Load() || s == nil || !s.has(wire.CapOrderlyClose) {
+	if !q.received.Load() || s == nil {
 		return
 	}
 	r := &request{typ: sdk.QueueClosingOperation.Type, answer: make(chan answer, 1)}

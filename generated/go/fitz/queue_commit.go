@@ -60,16 +60,8 @@ func (d *delivery) commit(ctx context.Context, all Commit, settlement wire.Queue
 	if err := d.beginCommit(); err != nil {
 		return nil, in(sdk.OpCommit, d.route, err)
 	}
-	c := d.session.engine
-	completion := d.completionPart(c.latestSession(), settlement)
-	all.parts = append(slices.Clip(all.parts), completion)
-	results, err := c.commit(ctx, &all)
-	if CodeOf(err) == sdk.CodeConnUnsupported { // nothing was sent, and the broker may have changed meanwhile
-		all.parts[own] = d.completionPart(c.latestSession(), settlement)
-		if all.parts[own].Complete.HasToken != completion.Complete.HasToken {
-			results, err = c.commit(ctx, &all)
-		}
-	}
+	all.parts = append(slices.Clip(all.parts), d.completionPart(settlement))
+	results, err := d.session.engine.commit(ctx, &all)
 	part, _ := meaningOf(err).Part()
 	d.endCommit(err == nil || CodeOf(err) == sdk.CodeQueueMessageNotFound && part == own)
 	if err != nil {
@@ -78,13 +70,12 @@ func (d *delivery) commit(ctx context.Context, all Commit, settlement wire.Queue
 	return results[:own], nil
 }
 
-// completionPart returns the part that completes the message, in the form that the broker of a session understands. A
-// broker without job_control keeps no record, so it needs no result.
-func (d *delivery) completionPart(s *session, one wire.QueueSettlement) wire.CommitPart {
-	part := wire.CommitPartComplete{Route: d.route, MessageID: d.id, SentAt: d.sentAt}
-	if s.has(wire.CapJobControl) {
-		part.Token, part.HasToken, part.Result, part.HasResult = one.Token, true, one.Result, one.HasResult
-		part.ResultFile, part.HasResultFile = wire.CommitValueFile(one.ResultFile), one.HasResultFile
+// completionPart returns the part that completes the message.
+func (d *delivery) completionPart(one wire.QueueSettlement) wire.CommitPart {
+	part := wire.CommitPartComplete{
+		Route: d.route, MessageID: d.id, SentAt: d.sentAt, Token: one.Token, HasToken: true,
+		Result: one.Result, HasResult: one.HasResult,
+		ResultFile: wire.CommitValueFile(one.ResultFile), HasResultFile: one.HasResultFile,
 	}
 	return wire.CommitPart{Kind: wire.CommitPartKindComplete, Complete: part}
 }

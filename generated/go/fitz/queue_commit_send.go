@@ -28,7 +28,6 @@ type CommitSendOptions struct {
 }
 
 // SendWith is Send for a job that is part of a flow. Neither that job nor one that After names may have a unique key.
-// With any option, the commit fails with conn.unsupported if the broker lacks the capability flows.
 func (c *Commit) SendWith(route string, entry QueueEntry, o *CommitSendOptions) *Commit {
 	e := encoder{op: &sdk.QueueEnqueueOperation, route: route}
 	encoded := entry.encode(&e)

@@ -92,8 +92,8 @@ type Flow struct {
 // If body returns nil without waiting for a step, and that step fails or has not begun, the job is still completed.
 // The step is then reported like a handler's failure, unless body has cancelled it.
 //
-// Flow fails with conn.unsupported if the broker lacks the capability flow_scope, and with config.invalid after
-// Receive.
+// Flow fails with config.invalid after Receive. A program that receives its jobs uses QueueClient.Steps, SetStep and
+// AwaitStep instead.
 func (m *QueueMessage) Flow(ctx context.Context, body func(ctx context.Context, flow *Flow) error) (err error) {
 	f, err := m.openFlow(ctx)
 	if err != nil {
@@ -129,9 +129,6 @@ func (m *QueueMessage) openFlow(ctx context.Context) (*Flow, error) {
 	if d.job == nil {
 		return nil, in(sdk.OpQueueProcess, d.route, invalid(errFlowNeedsHandler))
 	}
-	if err := d.session.engine.requires(wire.CapFlowScope); err != nil {
-		return nil, in(sdk.OpQueueProcess, d.route, err)
-	}
 	f := &Flow{
 		job: d.job, queue: serviceOf[*QueueClient](d.session.engine), opener: goroutineID(),
 		listed: map[string]wire.QueueStep{}, storing: make(chan struct{}, 1), functions: map[string]bool{},
@@ -141,7 +138,7 @@ func (m *QueueMessage) openFlow(ctx context.Context) (*Flow, error) {
 	f.storedFailures = failureHold{flow: f, busy: map[*flowCall]bool{}}
 	f.ctx, f.cancel = context.WithCancelCause(context.WithValue(ctx, fetchCountKey{}, &f.fetches))
 	f.active, f.stop = context.WithCancel(f.ctx)
-	if err := d.claimScope(f.reject); err != nil {
+	if err := d.job.claimScope(f.reject); err != nil {
 		f.cancel(err)
 		return nil, err
 	}
@@ -224,7 +221,7 @@ func (f *Flow) checkEnd() error {
 	case f.ctx.Err() != nil && context.Cause(f.ctx) != errFlowReturned:
 		f.end(context.Cause(f.ctx))
 	default:
-		if err := f.job.admitStep(""); err != nil {
+		if err := f.job.checkOpen(); err != nil {
 			f.end(err)
 		}
 	}

@@ -117,7 +117,7 @@ func ResultsWith[T any](ctx context.Context, flow *Flow, name string, codec Code
 	if err != nil {
 		return nil, err
 	}
-	defer flow.gate.endStep(nil)
+	defer flow.gate.endStep()
 	var children []StepJob[T]
 	for listed, err := range flow.queue.StepJobs(flow.ctx, flow.job.route, flow.job.id, step, nil) {
 		if err != nil {

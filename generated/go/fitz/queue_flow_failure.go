@@ -169,15 +169,7 @@ func (f *Flow) storeFailure(failure *stepFailure) error {
 	}
 	request := j.consumer.diagnose(failure.original).addToStep(bare, c.latestSession())
 	var reply wire.QueueFailStepReply
-	var err error
-	diagnosed := request.HasCauses || request.HasTrace
-	if diagnosed {
-		err = c.askAcrossSessions(f.ctx, op.Needing(wire.CapJobHistory), j.route, &request, &reply)
-	}
-	if !diagnosed || CodeOf(err) == sdk.CodeConnUnsupported { // a later session may have an older broker
-		err = c.askAcrossSessions(f.ctx, op, j.route, &bare, &reply)
-	}
-	if err != nil {
+	if err := c.askAcrossSessions(f.ctx, op, j.route, &request, &reply); err != nil {
 		return f.fail(failure.step, err)
 	}
 	if !reply.Stored {

@@ -29,8 +29,7 @@ type StepOptions struct {
 //
 // The value is stored as JSON, like that of typed.JSON, and a []byte as it is. Step returns the decoded stored value,
 // also in the first run. A value that does not encode or exceeds 16 MiB (queue_value_bytes_max) makes the job a dead
-// letter. One above 16 KiB (queue_result_bytes_max) needs the broker's capability job_history. It is uploaded as a
-// file, which every later run fetches again.
+// letter. One above 16 KiB (queue_result_bytes_max) is uploaded as a file, which every later run fetches again.
 //
 // After the last try, or after an error that Final has marked, Step fails with a *StepFailed. If the flow then
 // continues, that failure is stored, and every later run gets it too.
@@ -206,7 +205,7 @@ func (c *flowCall) store(value []byte) ([]byte, error) {
 	if err := f.ended(); err == errSettled { // the function or the handler has chosen an outcome
 		return nil, err
 	}
-	if err := f.job.consumer.engine.latestSession().checkValueSize(value); err != nil {
+	if err := checkValueSize(value); err != nil {
 		return nil, f.reject(c.step, err.Error())
 	}
 	stored, err := f.job.storeStep(context.WithoutCancel(f.ctx), c.step, value)

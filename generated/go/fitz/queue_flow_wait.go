@@ -230,7 +230,7 @@ func (f *Flow) await(w flowWait) (waitResult, error) {
 			f.warnOfUnreachedStep()
 		}
 	})
-	defer f.gate.endStep(nil)
+	defer f.gate.endStep()
 	if err := f.storeFailures(failures); err != nil {
 		return waitResult{}, err
 	}

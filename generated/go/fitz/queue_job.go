@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -46,11 +47,10 @@ type job struct {
 
 	suspended bool           // AWAIT has ended its reservation, so the handler's result means nothing
 	waits     []*pendingWait // in flight
+	awaiting  atomic.Int32   // the number of waits; it needs no lock
 
-	stepsClosed bool // the handler has failed, and only its running steps may finish
+	blockedBy *interruptedStep // for which it is snoozed when its handler returns
 
-	stepInterruptions
-	stepHistory
 	flowScope
 	jobRenewal
 	deadline time.Duration // when the handler is cancelled, unless a KEEP succeeds
@@ -141,7 +141,6 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		if j.awaiting.Load() > 0 {
 			k.failCancelledWaits(j)
 		}
-		j.finishSteps(err != nil)
 		success := j.settlement(wire.QueueOutcomeComplete, "")
 		var uploadErr error
 		if err == nil && isLarge(success.Result) {
@@ -390,4 +389,13 @@ func (c *crash) Error() string {
 		return errCrashed.Error()
 	}
 	return fmt.Sprintf("%v: %v", errCrashed, c.cause)
+}
+
+// inHandler calls f with the consumer's lock, unless the delivery comes from Receive.
+func (d *delivery) inHandler(f func(*job)) {
+	if j := d.job; j != nil {
+		j.consumer.mu.Lock()
+		defer j.consumer.mu.Unlock()
+		f(j)
+	}
 }

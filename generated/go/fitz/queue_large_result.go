@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -82,28 +81,6 @@ func (d *delivery) unstoredResult(cause error) wire.QueueSettlement {
 		outcome = wire.QueueOutcomeReject
 	}
 	return d.settlement(outcome, fmt.Sprint("the result cannot be stored: ", cause))
-}
-
-// rejectLargeResults makes dead letters of the jobs with a large result, for a broker that takes none, as after a
-// failover during an upgrade. Their records would otherwise show an empty result. The lock is held.
-func (k *QueueConsumer) rejectLargeResults(outcomes []*outcome) {
-	for _, o := range outcomes {
-		if !o.hasLargeResult() {
-			continue
-		}
-		const reason = "the result cannot be stored: it exceeds queue_result_bytes_max, and the broker lacks the " +
-			"capability job_history"
-		o.settlement = wire.QueueSettlement{
-			MessageID: o.settlement.MessageID, Token: o.settlement.Token, SentAt: o.settlement.SentAt,
-			Outcome: wire.QueueOutcomeReject, Reason: reason, HasReason: true,
-		}
-		err := in(sdk.OpQueueSettle, o.route, local(sdk.CodeConnUnsupported, reason, nil))
-		k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: o.route, Err: err})
-		if o.result != nil {
-			o.result <- err
-			o.result = nil
-		}
-	}
 }
 
 func (o *outcome) hasLargeResult() bool {

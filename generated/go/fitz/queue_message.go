@@ -28,12 +28,10 @@ type QueueMessage struct {
 	Headers   map[string]string // empty if it was sent without any
 	LastError string            // why the previous attempt failed; empty if none has
 
-	// MaxAttempts is the Attempt whose failure makes the message a dead letter. It is 0 if there is no limit, or if the
-	// broker lacks the capability job_control.
+	// MaxAttempts is the Attempt whose failure makes the message a dead letter. It is 0 if there is no limit.
 	MaxAttempts uint32
 
-	// Group is the job's group. Like Unique and Priority, it is the zero value if the job has none, or if the broker
-	// lacks the capability job_steering.
+	// Group is the job's group. Like Unique and Priority, it is the zero value if the job has none.
 	Group string
 	// Unique is the job's unique key.
 	Unique string
@@ -59,14 +57,11 @@ type delivery struct {
 	reservation       time.Duration // that its TAKE asked for
 	bodyAbsent        bool
 	keepFirst         bool // it is a last attempt, which must be kept before its handler starts
-	limited, last     bool // it has a limit of attempts, and this is the last
+	last              bool // the message has a limit of attempts, and this is the last
 	files             payloads
 
 	result    atomic.Pointer[[]byte] // the last one of SetResult
-	resultErr atomic.Pointer[error]  // why SetResult or Step last could not take a value
-
-	awaiting atomic.Int32 // AWAITs in flight
-	stepGate atomic.Pointer[stepGate]
+	resultErr atomic.Pointer[error]  // why the last result could not be set or stored
 
 	job                *job        // nil after Receive
 	settled, completed atomic.Bool // after Receive: by SETTLE or COMMIT, by COMPLETE
@@ -78,6 +73,15 @@ var (
 	errSettled  error = local(sdk.CodeHandleStale, "the delivery already has an outcome", nil)
 	errNotHeld  error = local(sdk.CodeHandleStale, "the reservation has ended", nil)
 )
+
+// ReservationToken identifies this delivery's reservation for QueueClient.AwaitStep, which a program that uses Receive
+// calls. A handler uses Flow instead. It returns 0 for a message that does not come from Receive or Consume.
+func (m *QueueMessage) ReservationToken() uint64 {
+	if m.delivery == nil {
+		return 0
+	}
+	return m.delivery.token
+}
 
 // Extend lets the reservation expire after a time from now on, which may be shorter than before: a message that is
 // extended and forgotten is delivered again after that time. In a later session it fails with handle.stale, and in a
@@ -132,8 +136,7 @@ type RetryOptions struct {
 	Delay time.Duration
 
 	// Undecodable reports that this worker cannot decode the body, which a newer one may. A message without a limit of
-	// attempts becomes a dead letter after an hour of such retries (queue_undecodable_ms), or at its 24th attempt if
-	// the broker lacks the capability job_endings.
+	// attempts becomes a dead letter after an hour of such retries (queue_undecodable_ms).
 	Undecodable bool
 }
 
@@ -144,14 +147,7 @@ type RetryOptions struct {
 // Retry, Reject and Snooze fail with handle.stale if the reservation has ended or the delivery already has an outcome.
 // In a handler they replace the handler's result, and the consumer delivers the outcome even if ctx ends.
 func (m *QueueMessage) Retry(ctx context.Context, reason string, o *RetryOptions) error {
-	d, options := m.delivery, *cmp.Or(o, &RetryOptions{})
-	if options.Undecodable && !d.session.has(wire.CapJobEndings) { // that broker would retry it forever
-		if !d.limited && d.attempt >= sdk.DefaultQueueUndecodableAttempts {
-			return m.Reject(ctx, reason)
-		}
-		options.Undecodable = false
-	}
-	return d.settle(ctx, wire.QueueOutcomeRetry, reason, options)
+	return m.delivery.settle(ctx, wire.QueueOutcomeRetry, reason, *cmp.Or(o, &RetryOptions{}))
 }
 
 // Reject makes the message a dead letter with a reason, and returns once that is durable. See Retry for its errors.

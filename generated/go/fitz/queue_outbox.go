@@ -106,7 +106,7 @@ type Outbox struct {
 }
 
 var (
-	outboxOperation = variant(sdk.QueueEnqueueBatchOperation, sdk.OpQueueOutbox, wire.CapJobs|wire.CapLevels)
+	outboxOperation = sdk.QueueEnqueueBatchOperation.Named(sdk.OpQueueOutbox)
 
 	errOutboxDrained error = local(sdk.CodeHandleStale, "the outbox was drained", nil)
 	errOutageTooLong error = local(sdk.CodeConnLost, "the outage was too long to learn whether the message was stored", nil)
@@ -196,7 +196,7 @@ func (b *Outbox) checkEntry(entry wire.QueueEntry) error {
 	if err := checkLaterFields(entry); err != nil {
 		return invalid(err)
 	}
-	if err := s.require(outboxOperation.Needs(nil) | sdk.EntryNeeds(&entry)); err != nil {
+	if err := s.require(sdk.EntryNeeds(&entry)); err != nil {
 		return err
 	}
 	if sdk.EntrySize(&entry) > b.room(s.valueMax()) && !b.travelsInBlocks(entry) {

@@ -137,9 +137,6 @@ func (b *Outbox) finishRound(err error, transient bool) (more bool) {
 
 // round sends the held messages in one session up to the first error, and forgets those that then reach the level.
 func (b *Outbox) round(ctx context.Context, s *session) (err error) {
-	if err := s.require(outboxOperation.Needs(nil)); err != nil {
-		return err
-	}
 	b.mu.Lock()
 	if doubtful, _ := b.doubtful(); doubtful == 0 && b.sequence > 0 && b.engine.clock.Now()-b.confirmedAt > keyIdle {
 		b.changeKey()

@@ -131,42 +131,20 @@ func (k *QueueConsumer) nextBatches(s *session) []batch {
 		return !open
 	})
 	k.ready = nil
-	if !s.has(wire.CapJobControl) {
-		k.dropResults(ready)
-	}
-	if !s.has(wire.CapJobHistory) {
-		k.rejectLargeResults(ready)
-	}
-	if !s.has(wire.CapJobSteering) {
-		k.snoozeForPauses(ready)
-	}
 	dropDiagnoses(ready, s)
 	return batchOutcomes(ready, s.valueMax())
 }
 
-// dropDiagnoses removes the causes and traces that a session's broker does not know, or that fit none of its requests.
+// dropDiagnoses removes the causes and traces that fit no request of a session.
 func dropDiagnoses(outcomes []*outcome, s *session) {
 	for _, o := range outcomes {
-		if o.isDiagnosed() && (!s.has(wire.CapJobHistory) || o.requestSize()+o.size() > s.valueMax()) {
+		if o.isDiagnosed() && o.requestSize()+o.size() > s.valueMax() {
 			o.settlement = diagnosis{}.addTo(o.settlement)
 		}
 	}
 }
 
 func (o *outcome) isDiagnosed() bool { return o.settlement.HasCauses || o.settlement.HasTrace }
-
-// dropResults lets jobs complete on a broker that keeps no records, as after a failover during an upgrade, and reports
-// their lost results. The lock is held.
-func (k *QueueConsumer) dropResults(outcomes []*outcome) {
-	for _, o := range outcomes {
-		if o.settlement.HasResult || o.hasLargeResult() {
-			o.settlement.Result, o.settlement.HasResult = nil, false
-			o.settlement.HasResultFile, o.settlement.HasResultDropped = false, false
-			lost := local(sdk.CodeConnUnsupported, "result dropped: the broker lacks the capability job_control", nil)
-			k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: o.route, Err: in(sdk.OpQueueSettle, o.route, lost)})
-		}
-	}
-}
 
 // send writes one SETTLE, and leaves its reply to another goroutine.
 func (k *QueueConsumer) send(s *session, b batch) {
@@ -175,7 +153,7 @@ func (k *QueueConsumer) send(s *session, b batch) {
 	overdue, stop := after(c.clock, c.options.limits.RequestTimeout)
 	r := &request{typ: op.Type}
 	var err error
-	if r.value, err = encode(op, route, b.request(s)); err == nil {
+	if r.value, err = encode(op, route, b.request()); err == nil {
 		err = s.submit(k.life, r, overdue)
 	}
 	written := err == nil
@@ -240,14 +218,12 @@ func (k *QueueConsumer) resend(s *session, b batch, mayHaveApplied bool) {
 // batch is the outcomes of one SETTLE: at least one, all in one queue.
 type batch []*outcome
 
-// request returns the SETTLE in the form that the broker of a session understands.
-func (b batch) request(s *session) *wire.QueueSettleRequest {
+// request returns the batch's SETTLE.
+func (b batch) request() *wire.QueueSettleRequest {
 	m := &wire.QueueSettleRequest{Route: b[0].route, Settlements: make([]wire.QueueSettlement, len(b))}
 	for i, o := range b {
 		m.Settlements[i] = o.settlement
-		m.Settlements[i].HasUnstarted = o.settlement.HasUnstarted && s.has(wire.CapJobEndings)
-		m.Settlements[i].HasUndecodable = o.settlement.HasUndecodable && s.has(wire.CapJobEndings)
-		if o.unconfirmed && s.has(wire.CapWorkers) {
+		if o.unconfirmed {
 			m.Unconfirmed, m.HasUnconfirmed = append(m.Unconfirmed, o.settlement.Token), true
 		}
 	}

@@ -23,8 +23,7 @@ type PauseOptions struct {
 // without a group pauses its queue. The job keeps its position, running handlers continue, and a longer pause is never
 // shortened. The duration is rounded up to milliseconds, and is at most a day (queue_worker_pause_ms_max).
 //
-// It is the delivery's outcome, and has the errors of Retry. It also fails with conn.unsupported if the broker lacks
-// the capability job_steering.
+// It is the delivery's outcome, and has the errors of Retry.
 func (m *QueueMessage) Pause(ctx context.Context, duration time.Duration, o *PauseOptions) error {
 	d, op := m.delivery, &sdk.QueueSettleOperation
 	if d == nil {
@@ -34,9 +33,6 @@ func (m *QueueMessage) Pause(ctx context.Context, duration time.Duration, o *Pau
 	if duration < 0 || duration > longest {
 		err := fmt.Errorf("duration must be from 0 to %v (queue_worker_pause_ms_max), not %v", longest, duration)
 		return in(op.Name, d.route, invalid(err))
-	}
-	if err := d.session.engine.latestSession().require(wire.CapJobSteering); err != nil {
-		return in(op.Name, d.route, err)
 	}
 	one := d.settlement(wire.QueueOutcomeRelease, "")
 	one.Pause, one.HasPause = uint64(max((duration+time.Millisecond-1).Milliseconds(), 1)), true
@@ -58,17 +54,4 @@ func (k *QueueConsumer) releasePaused(by *job, wholeQueue bool) {
 		}
 		return paused
 	})
-}
-
-// snoozeForPauses replaces pauses with snoozes and reports that, as after a failover to a broker that would reject
-// their whole SETTLE. The lock is held.
-func (k *QueueConsumer) snoozeForPauses(outcomes []*outcome) {
-	for _, o := range outcomes {
-		if one := &o.settlement; one.HasPause {
-			one.Outcome, one.Delay, one.HasDelay = wire.QueueOutcomeSnooze, one.Pause, true
-			one.HasPause, one.HasPauseQueue = false, false
-			lost := local(sdk.CodeConnUnsupported, "pause became a snooze: the broker lacks the capability job_steering", nil)
-			k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: o.route, Err: in(sdk.OpQueueSettle, o.route, lost)})
-		}
-	}
 }

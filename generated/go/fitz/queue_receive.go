@@ -66,11 +66,7 @@ func (s *session) take(
 		done(err)
 	}()
 	r, err := t.request()
-	needs := wire.CapJobs
-	if t.Attachments {
-		needs |= wire.CapTransfer
-	}
-	if err = cmp.Or(err, s.require(needs)); err != nil {
+	if err != nil {
 		return nil, nil, err
 	}
 	reply, answered := &takeReply{take: t, session: s, sentAs: r}, make(chan struct{})
@@ -138,7 +134,7 @@ func (s *session) postReleases(deliveries []*delivery, release func(*delivery) w
 		outcomes = append(outcomes, &outcome{route: d.route, settlement: release(d)})
 	}
 	for _, b := range batchOutcomes(outcomes, s.valueMax()) {
-		s.insist(step{typ: wire.TypeQueueSettle, message: b.request(s)}, 0)
+		s.insist(step{typ: wire.TypeQueueSettle, message: b.request()}, 0)
 	}
 }
 
@@ -166,7 +162,7 @@ func (t *takeReply) DecodeValue(value []byte) error {
 			session: t.session, route: cmp.Or(one.ConcreteRoute, t.selector), id: one.MessageID, token: one.Token,
 			sentAt: one.SentAt, attempt: one.Attempt, reserved: reserved, reservation: t.Reservation,
 			keepFirst: one.KeepFirst, files: payloadsOf(reply.Files, i), group: one.Group,
-			limited: one.HasMaxAttempts, last: one.HasMaxAttempts && one.Attempt >= one.MaxAttempts,
+			last: one.HasMaxAttempts && one.Attempt >= one.MaxAttempts,
 		}
 		d.bodyAbsent = !one.HasBody && d.files.body == nil
 		d.message = QueueMessage{

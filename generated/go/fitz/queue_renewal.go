@@ -58,7 +58,7 @@ func (j *job) lose(cause error) {
 // reservation would end with the session, or is still that from before a stall. The lock is held.
 func (k *QueueConsumer) keepsFirst(j *job) bool {
 	long := k.reservation > bounds.QueueResumeMs*time.Millisecond
-	return j.keepFirst || long && j.session.has(wire.CapWorkers) || j.reservation < k.reservation
+	return j.keepFirst || long || j.reservation < k.reservation
 }
 
 // awaitFirstKeep waits until a job's reservation is stored, and starts its time limit. It fails if the job is cancelled.

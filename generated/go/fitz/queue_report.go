@@ -20,13 +20,13 @@ var errNotDelivered error = local(sdk.CodeHandleStale, "the message does not com
 // sends nothing: the last result travels with the completion, whether by a handler's return, Complete or Commit, and
 // with no other outcome. An empty body removes an earlier result.
 //
-// A result above 16 KiB (queue_result_bytes_max) needs the broker's capability job_history, and is uploaded as a file
-// before the completion. If storage has no room for it, the job's record says ResultDropped. A handler's Commit
-// instead repeats the upload until it is cancelled, and a Commit after Receive fails with attachment.full.
+// A result above 16 KiB (queue_result_bytes_max) is uploaded as a file before the completion. If storage has no room
+// for it, the job's record says ResultDropped. A handler's Commit instead repeats the upload until it is cancelled, and
+// a Commit after Receive fails with attachment.full.
 //
-// It fails with config.invalid above 16 MiB (queue_value_bytes_max), with handle.stale if the delivery already has an
-// outcome, and with conn.unsupported if the broker lacks the capability job_control. If a handler returns the first or the
-// last of these errors, its job becomes a dead letter, because a retry would repeat the work and fail again.
+// It fails with handle.stale if the delivery already has an outcome, and with config.invalid above 16 MiB
+// (queue_value_bytes_max). If a handler returns config.invalid from this call, its job becomes a dead letter, because a
+// retry would repeat the work and fail again.
 func (m *QueueMessage) SetResult(body []byte) error {
 	d, op := m.delivery, &sdk.QueueSettleOperation
 	if d == nil {
@@ -45,7 +45,7 @@ func (m *QueueMessage) SetResult(body []byte) error {
 	return in(op.Name, d.route, d.unlessSettled(func() { d.result.Store(result) }))
 }
 
-// failedOfResult reports whether a handler's error, whose message is reason, is that of an unusable result or step value.
+// failedOfResult reports whether a handler's error, whose message is reason, is that of an unusable result.
 // The message finds an error that was wrapped with %v.
 func (d *delivery) failedOfResult(err error, reason string) bool {
 	failed := d.resultErr.Load()
@@ -54,26 +54,25 @@ func (d *delivery) failedOfResult(err error, reason string) bool {
 
 // checkResult reports why a completion could not carry a result.
 func (d *delivery) checkResult(body []byte) error {
-	if err := d.session.checkValueSize(body); err != nil {
+	if err := checkValueSize(body); err != nil {
 		return invalid(fmt.Errorf("a result %w", err))
 	}
 	completion := outcome{route: d.route, settlement: wire.QueueSettlement{Result: body, HasResult: true}}
 	if !isLarge(body) && completion.requestSize()+completion.size() > d.session.valueMax() {
 		return invalid(fmt.Errorf("a result of %d bytes does not fit the broker's frame_recv_max", len(body)))
 	}
-	return d.session.require(wire.CapJobControl)
+	return nil
 }
 
 // Progress reports how far the job has come, and returns when the broker has the text. QueueClient.Get returns the last
 // one while the reservation lasts. It does not extend the reservation. The text is cut to 256 bytes
 // (queue_progress_bytes_max) at a character boundary.
 //
-// It fails with handle.stale if the delivery already has an outcome, and with conn.unsupported if the broker lacks the
-// capability job_control. The broker rejects it with queue.message_not_found if the job was cancelled, and with
-// queue.inflight_expired if the reservation has ended.
+// It fails with handle.stale if the delivery already has an outcome. The broker rejects it with queue.message_not_found
+// if the job was cancelled, and with queue.inflight_expired if the reservation has ended.
 //
-// In a handler it does not wait for a session, and a lost session, a transient error or a missing capability must not
-// cost the job an attempt: Progress then drops the text, emits the event fitz.queue.request_failed, and returns nil.
+// In a handler it does not wait for a session, and a lost session or a transient error must not cost the job an
+// attempt: Progress then drops the text, emits the event fitz.queue.request_failed, and returns nil.
 func (m *QueueMessage) Progress(ctx context.Context, text string) error {
 	d, op := m.delivery, &sdk.QueueProgressOperation
 	if d == nil {
@@ -88,17 +87,14 @@ func (m *QueueMessage) Progress(ctx context.Context, text string) error {
 	if d.job != nil { // a stored reservation resumes in a later session
 		s = s.engine.latestSession()
 	}
-	err := in(op.Name, d.route, s.require(op.NeedsOf(request)))
-	if err == nil {
-		err = s.engine.askVia(ctx, s, op, d.route, request, &wire.QueueProgressReply{})
-	}
+	err := s.engine.askVia(ctx, s, op, d.route, request, &wire.QueueProgressReply{})
 	if d.job == nil || err == nil {
 		return err
 	}
 	if isUnsent(err) { // the reason is more useful than handle.stale
 		err = in(op.Name, d.route, s.endReason())
 	}
-	if isContext(err) || !passes(err) && CodeOf(err) != sdk.CodeConnUnsupported {
+	if isContext(err) || !passes(err) {
 		return err
 	}
 	k := d.job.consumer

@@ -58,7 +58,7 @@ func (x *sending) once(ctx, connecting context.Context) (sent time.Duration, _ e
 	for {
 		s, err := x.engine.ready(connecting, x.draft.size, 0)
 		if err == nil {
-			err = s.require(x.needs | x.op.NeedsOf(x.draft.message) | uploadNeeds(x.draft.message))
+			err = s.require(x.needs | x.op.NeedsOf(x.draft.message))
 		}
 		if err != nil {
 			return 0, err

@@ -104,8 +104,8 @@ func onlyDeclared(types []string, handler QueueHandler) QueueHandler {
 	}
 }
 
-// ensureConsumer creates the consumer and returns its first receipt, which is empty if the broker issues none. It starts
-// over after transient errors, and if the consumer is gone between the two requests, until the request timeout (S-95).
+// ensureConsumer creates the consumer and returns its first receipt. It starts over after transient errors, and if the
+// consumer is gone between the two requests, until the request timeout (S-95).
 func (s *StreamClient) ensureConsumer(
 	ctx context.Context, queue, selector string, o *StreamWatchConsumerOptions,
 ) (receipt []byte, err error) {
@@ -117,9 +117,7 @@ func (s *StreamClient) ensureConsumer(
 			Types: o.Types, ExceptTypes: o.ExceptTypes, TypePrefix: o.TypePrefix,
 		})
 		if err == nil {
-			if receipt, err = s.WatchConsumer(ctx, queue, selector, 0, o); CodeOf(err) == sdk.CodeConnUnsupported {
-				return nil, nil
-			}
+			receipt, err = s.WatchConsumer(ctx, queue, selector, 0, o)
 		}
 		again := worthResending(err) || CodeOf(err) == sdk.CodeStreamConsumerNotFound
 		if !again || c.clock.Now() >= until {

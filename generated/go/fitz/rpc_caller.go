@@ -32,8 +32,7 @@ type CallOptions struct {
 	// A call with Upload or Download has no default timeout. It fails when nothing moves for the broker's rpc_timeout_ms.
 	Download io.Writer
 
-	// Headers are strings that the handler gets with the call: at most 32 (rpc_headers_max), of 8 KiB in all. Setting
-	// them fails with conn.unsupported if the broker lacks the capability call_headers.
+	// Headers are strings that the handler gets with the call: at most 32 (rpc_headers_max), of 8 KiB in all.
 	Headers *Headers
 }
 
@@ -124,7 +123,7 @@ func (r *RPCClient) run(
 		}
 	}
 	var added []header
-	if c.injects(wire.CapCallHeaders) {
+	if c.injects() {
 		added = c.injected(ctx)
 	}
 	var pipes callPipes
@@ -156,10 +155,10 @@ func (r *RPCClient) run(
 	return err
 }
 
-// tracedCall returns the transport message of a call with the headers of Hooks.Inject, or nil if there are none, they do not fit,
-// or the session's broker takes none (P-47).
+// tracedCall returns the transport message of a call with the headers of Hooks.Inject, or nil if there are none or they
+// do not fit (P-47).
 func (s *session) tracedCall(m wire.RPCCallRequest, added []header) []byte {
-	if len(added) == 0 || !s.has(wire.CapCallHeaders) {
+	if len(added) == 0 {
 		return nil
 	}
 	limit := bounds.RPCRequestBodyMax - len(m.Route)
@@ -258,9 +257,6 @@ func (r *RPCClient) send(
 		}
 		if !s.servesCalls() {
 			return nil, errNoRPC
-		}
-		if m.HasHeaders && !s.has(wire.CapCallHeaders) {
-			return nil, s.require(wire.CapCallHeaders)
 		}
 		binary.BigEndian.PutUint64(call.id[:], s.hello.Lifecycle.SessionIncarnation)
 		binary.BigEndian.PutUint64(call.id[8:], r.calls.Add(1))

@@ -64,15 +64,9 @@ type callPipes struct {
 
 // open creates the pipes that a call needs, and names them in its request.
 func (cp *callPipes) open(ctx context.Context, c *engine, m *wire.RPCCallRequest, o *CallOptions) error {
-	limit, unsupported := bounds.RPCRequestBodyMax-len(m.Route)-headersSize(m.Headers), c.requires(wire.CapTransfer)
+	limit := bounds.RPCRequestBodyMax - len(m.Route) - headersSize(m.Headers)
 	if o.streams() {
 		limit -= bounds.AttachmentListBytes
-	}
-	switch {
-	case unsupported != nil && o.streams():
-		return unsupported
-	case unsupported != nil: // a body that is too large fails where it is encoded
-		return nil
 	}
 	m.Attachments, m.HasAttachments = o.Download != nil, o.Download != nil
 	var sources []io.Reader
@@ -190,7 +184,7 @@ func (r *RPCRequest) Upload(source io.Reader) error {
 
 // sendPipe sends a frame with a large body or an attachment, and writes that (T-48).
 func (r *RPCRequest) sendPipe(ctx context.Context, body []byte, source io.Reader) error {
-	if err := cmp.Or(ctx.Err(), r.session.require(wire.CapTransfer)); err != nil {
+	if err := ctx.Err(); err != nil {
 		return in(sdk.OpRPCSend, r.Route, err)
 	}
 	p, err := r.session.engine.openPipe(ctx, r.Route, body, source)
@@ -205,9 +199,7 @@ func (r *RPCRequest) sendPipe(ctx context.Context, body []byte, source io.Reader
 }
 
 // needsPipe reports whether the body of a frame travels in a pipe.
-func (r *RPCRequest) needsPipe(body []byte) bool {
-	return len(body) > bounds.RPCResponseBodyMax && r.session.require(wire.CapTransfer) == nil
-}
+func needsPipe(body []byte) bool { return len(body) > bounds.RPCResponseBodyMax }
 
 // serve runs a handler between fetching a large request and sending a large result, so that its slot covers both.
 func (r *RPCRequest) serve(handler RPCHandler) (result []byte, err error) {
@@ -227,7 +219,7 @@ func (r *RPCRequest) serve(handler RPCHandler) (result []byte, err error) {
 		Name: sdk.OpRPCProcess, Route: r.Route, Headers: r.Headers,
 	})
 	result, err = handler(ctx, r)
-	if err == nil && r.needsPipe(result) {
+	if err == nil && needsPipe(result) {
 		return nil, r.sendPipe(inBackground(r.ctx), result, nil)
 	}
 	return result, err

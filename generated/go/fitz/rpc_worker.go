@@ -73,8 +73,7 @@ type RPCWorker struct {
 	value   []byte // of its 300
 	handler RPCHandler
 	credit  int
-	needs   wire.Capabilities // beyond those of any call
-	life    context.Context   // of the handlers
+	life    context.Context // of the handlers
 	close   context.CancelFunc
 	serving context.Context // ends when it takes no new calls
 	stop    context.CancelFunc
@@ -114,9 +113,6 @@ func (r *RPCClient) Serve(
 	}
 	w := &RPCWorker{
 		engine: c, rpc: r, pattern: pattern, handler: handler, credit: concurrency, done: make(chan struct{}),
-	}
-	if attachments {
-		w.needs = wire.CapTransfer
 	}
 	if w.value, err = encode(&op, pattern, &wire.RPCSubscribeWorkerRequest{
 		Pattern: pattern, MaxConcurrent: uint32(concurrency), HasExt: true, Ext: wire.RPCWorkerExt{Cancellation: true},
@@ -159,9 +155,6 @@ func (w *RPCWorker) start(ctx context.Context) (err error) {
 func (w *RPCWorker) register(ctx context.Context, s *session) error {
 	if !s.servesCalls() {
 		return errNoRPC
-	}
-	if err := s.require(w.needs); err != nil {
-		return err
 	}
 	r := &request{typ: wire.TypeRPCSubscribeWorker, value: w.value, answer: make(chan answer, 1)}
 	e, err := w.enlist(s, r)
@@ -500,7 +493,7 @@ func (r *RPCRequest) finish(frames ...[]byte) {
 //
 // A body above 64 KiB is the exception: Send returns when the caller has read it.
 func (r *RPCRequest) Send(body []byte) error {
-	if r.needsPipe(body) {
+	if needsPipe(body) {
 		return r.sendPipe(r.ctx, body, nil)
 	}
 	return r.sendFrame(wire.RPCResponse{Body: body})

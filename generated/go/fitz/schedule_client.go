@@ -19,7 +19,7 @@ type ScheduleClient struct{ baseService }
 func (s *ScheduleClient) Subscribe(
 	ctx context.Context, selector string, o *SubscribeOptions,
 ) (*NoticeSubscription, error) {
-	return s.engine.subscribe(ctx, &sdk.ScheduleFeed, selector, o, false)
+	return s.engine.subscribe(ctx, &sdk.ScheduleFeed, selector, o)
 }
 
 func (*ScheduleClient) receivers() receivers {

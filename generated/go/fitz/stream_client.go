@@ -26,7 +26,7 @@ type StreamEntry struct {
 	Type     string // what the filter of a read or a consumer looks at
 
 	// Headers are strings that readers and consumers get with the record: at most 24 (stream_headers_max), of 3 KiB in
-	// all. Setting them fails with conn.unsupported if the broker lacks the capability stream_control.
+	// all.
 	Headers map[string]string
 }
 
@@ -42,7 +42,7 @@ func (s *StreamClient) Append(
 	return s.append(ctx, route, o, nil, entries)
 }
 
-var appendOperation = variant(sdk.StreamAppendBatchOperation, sdk.OpStreamAppend, wire.CapOneRequest)
+var appendOperation = sdk.StreamAppendBatchOperation.Named(sdk.OpStreamAppend)
 
 // errNeedsSession means that records do not fit one request.
 var errNeedsSession = errors.New("the records need an append session")
@@ -84,7 +84,7 @@ func (s *StreamClient) newRecords(ctx context.Context, route string, entries []S
 			return nil, invalid(err)
 		}
 	}
-	if len(records) > 0 && s.engine.injects(wire.CapStreamControl) {
+	if len(records) > 0 && s.engine.injects() {
 		traceRecords(route, records, s.engine.injected(ctx))
 	}
 	return records, nil
@@ -109,7 +109,7 @@ func traceRecords(route string, records []wire.StreamNewRecord, added []header) 
 
 // recordNeeds returns the capabilities that a broker must have for records.
 func recordNeeds(records []wire.StreamNewRecord) wire.Capabilities {
-	return sdk.StreamAppendBatchOperation.Needs(&wire.StreamAppendBatchRequest{Records: records})
+	return appendOperation.NeedsOf(&wire.StreamAppendBatchRequest{Records: records})
 }
 
 // uploadLargeRecords uploads the bodies that fit no record, and takes them out of the records.
@@ -174,10 +174,7 @@ func (s *StreamClient) appendBatch(
 		return 0, err
 	}
 	var reply wire.StreamAppendBatchReply
-	err = c.resend(ctx, op, size, func(s *session) error {
-		if err := s.require(recordNeeds(records)); err != nil {
-			return err
-		}
+	err = c.resend(ctx, recordNeeds(records), size, func(s *session) error {
 		if !s.fits(op.Type, d.encoded()) {
 			return errNeedsSession
 		}

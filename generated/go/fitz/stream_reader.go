@@ -27,8 +27,7 @@ type StreamRecord struct {
 	CreatedAt               time.Time   // wall clock of the broker at the commit
 	Attachment              *Attachment // nil unless the record has one
 
-	// Type and Headers are those of the record's entry. They are empty if it had none, or if the broker lacks the
-	// capability stream_control.
+	// Type and Headers are those of the record's entry. They are empty if it had none.
 	Type    string
 	Headers map[string]string
 }
@@ -185,7 +184,7 @@ func (r *StreamReader) All(ctx context.Context) iter.Seq2[StreamRecord, error] {
 	return sequence(func(yield func(StreamRecord) bool) error { return r.run(ctx, yield) })
 }
 
-var fetchOperation = variant(sdk.StreamFetchOperation, sdk.OpStreamRead, wire.CapOneRequest)
+var fetchOperation = sdk.StreamFetchOperation.Named(sdk.OpStreamRead)
 
 // run yields page after page: up to the end of the scope, or for a follower without end (S-61, S-62).
 func (r *StreamReader) run(ctx context.Context, yield func(StreamRecord) bool) error {

@@ -29,8 +29,8 @@ func (a *Attachment) id() (id uuid, err error) {
 }
 
 var (
-	uploadOperation   = variant(sdk.AttachmentWriteOperation, sdk.OpAttachmentUpload, wire.CapTransfer)
-	downloadOperation = variant(sdk.AttachmentReadOperation, sdk.OpAttachmentDownload, wire.CapTransfer)
+	uploadOperation   = sdk.AttachmentWriteOperation.Named(sdk.OpAttachmentUpload)
+	downloadOperation = sdk.AttachmentReadOperation.Named(sdk.OpAttachmentDownload)
 )
 
 // streamFailed is the error of a transfer whose source or sink has failed.

@@ -68,12 +68,6 @@ func mayNeedFiles(body []byte, attachment *Attachment) bool {
 // uploadLargeBodies uploads the bodies that do not fit a request, and empties their fields (T-44). place must put a
 // list of files into the request, and return why the request then cannot be sent. Its last call has the final list.
 func (c *engine) uploadLargeBodies(ctx context.Context, parcels []parcel, place func([]file) error) error {
-	if err := c.requires(wire.CapTransfer); err != nil {
-		if slices.ContainsFunc(parcels, func(i parcel) bool { return i.attachment != nil }) {
-			return err
-		}
-		return nil // a body that is too large fails where it is encoded
-	}
 	files, err := planFiles(parcels, place)
 	if err != nil {
 		return err

@@ -22,9 +22,6 @@ func (c *engine) download(
 		done(err)
 	}()
 	id, err := a.id()
-	if err == nil {
-		err = c.requires(wire.CapTransfer)
-	}
 	if err != nil {
 		return err
 	}

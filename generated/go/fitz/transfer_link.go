@@ -9,7 +9,6 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // link has a client's second sessions, which carry only blocks, so that renewals and small requests never queue behind
@@ -286,10 +285,6 @@ func (c *engine) dialLink() (s, issuer *session, err error) {
 		return nil, nil, err
 	default:
 		return nil, nil, guarded(sdk.CodeConnRefused, err, r.token)
-	}
-	if err := s.require(wire.CapTransfer); err != nil {
-		s.transport.close()
-		return nil, nil, err
 	}
 	s.second = true
 	s.start()

@@ -11,7 +11,6 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // bundle is a batch or commit whose items may not fit one record.
@@ -36,7 +35,7 @@ func (c *engine) uploadBundle(ctx context.Context, b bundle) (*draft, error) {
 		}
 		_, err := b.draft(files, nil)
 		movable := slices.ContainsFunc(b.parcels, func(p parcel) bool { return p.size() > smallBody })
-		if err == nil || movable || !c.latestSession().has(wire.CapWorkers) {
+		if err == nil || movable {
 			return err
 		}
 		if _, err := b.draft(files, &uuid{}); err != nil {
@@ -57,17 +56,6 @@ func (c *engine) uploadBundle(ctx context.Context, b bundle) (*draft, error) {
 	}
 	id, _ := stored.id() // as the broker sent it
 	return b.draft(files, &id)
-}
-
-// uploadNeeds returns the capability that a request needs if it has an upload. In a cluster that is being upgraded, a
-// later session may lack it.
-func uploadNeeds(request sdk.Message) wire.Capabilities {
-	batch, _ := request.(*wire.QueueEnqueueBatchRequest)
-	commit, _ := request.(*wire.CommitApplyRequest)
-	if batch != nil && batch.HasUpload || commit != nil && commit.HasUpload {
-		return wire.CapWorkers
-	}
-	return 0
 }
 
 // pack returns the content of the upload: one request for each item, preceded by its length.

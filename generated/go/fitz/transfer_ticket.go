@@ -14,7 +14,7 @@ import (
 // session with which it ends.
 func (c *engine) linkCredential(ctx context.Context) (credential string, issuer *session, err error) {
 	main := c.latestSession()
-	if main.token == "" || !main.has(wire.CapTickets) {
+	if main.token == "" {
 		credential, err = c.askToken(ctx)
 		return credential, nil, err
 	}

@@ -24,9 +24,6 @@ func (c *engine) upload(ctx context.Context, route string, what content, source 
 	if _, _, err := c.usable(); err != nil && !sendsWhileClosing(ctx) {
 		return Attachment{}, err
 	}
-	if err := c.requires(wire.CapTransfer); err != nil {
-		return Attachment{}, err
-	}
 	t := c.newTransfer(wire.TypeAttachmentWrite, false)
 	t.isValue = what == valueContent
 	defer t.close()
@@ -55,9 +52,6 @@ func (t *transfer) create(ctx context.Context, route string) error {
 	for err == nil {
 		if err = t.connect(ctx); err != nil {
 			break
-		}
-		if t.isValue && !t.session.Load().has(wire.CapJobHistory) { // that broker would ignore the flag
-			return t.session.Load().require(wire.CapJobHistory)
 		}
 		var reply wire.AttachmentCreateReply
 		if err = t.session.Load().create(ctx, value, &reply); err == nil {

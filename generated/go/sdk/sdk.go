@@ -455,52 +455,6 @@ const (
 	SpanPrefix      = TelemetrySystem + "."
 )
 
-// ClassParents has the parent of each error class but the root.
-var ClassParents = map[string]string{
-	ClassConfigError:        ClassFitzError,
-	ClassConnectionError:    ClassFitzError,
-	ClassConnectionLost:     ClassConnectionError,
-	ClassConnectionRefused:  ClassConnectionError,
-	ClassConnectionDraining: ClassConnectionError,
-	ClassConnectionClosed:   ClassConnectionError,
-	ClassAuthError:          ClassFitzError,
-	ClassTimeoutError:       ClassFitzError,
-	ClassProtocolError:      ClassFitzError,
-	ClassOverloadedError:    ClassFitzError,
-	ClassStaleHandleError:   ClassFitzError,
-	ClassSubscriptionLost:   ClassFitzError,
-	ClassLeaseLost:          ClassFitzError,
-	ClassInventoryTooLarge:  ClassFitzError,
-	ClassPayloadError:       ClassFitzError,
-	ClassJobSuspended:       ClassFitzError,
-	ClassServerError:        ClassFitzError,
-	ClassLeaseError:         ClassServerError,
-	ClassKvError:            ClassServerError,
-	ClassStreamError:        ClassServerError,
-	ClassNoticeError:        ClassServerError,
-	ClassQueueError:         ClassServerError,
-	ClassRpcError:           ClassServerError,
-	ClassScheduleError:      ClassServerError,
-	ClassCommitError:        ClassServerError,
-	ClassAttachmentError:    ClassServerError,
-	ClassLevelUnreachable:   ClassCommitError,
-	ClassKvVersionConflict:  ClassKvError,
-	ClassStorageCorrupt:     ClassServerError,
-	ClassSelectorInvalid:    ClassServerError,
-	ClassSubscriptionLimit:  ClassServerError,
-	ClassCursorInvalid:      ClassServerError,
-	ClassUnauthorized:       ClassServerError,
-	ClassRequestCancelled:   ClassServerError,
-	ClassBrokerUnavailable:  ClassServerError,
-	ClassLeaseHeld:          ClassLeaseError,
-	ClassLeaseFenced:        ClassLeaseError,
-	ClassLeaseExpired:       ClassLeaseError,
-	ClassLeaseNotFound:      ClassLeaseError,
-	ClassLeaseBadRequest:    ClassLeaseError,
-	ClassLeaseTimeout:       ClassLeaseError,
-	ClassLeaseQueueFull:     ClassLeaseError,
-}
-
 // CodeClasses are the classes of codes, and of refusals that name their domain alone (E-05).
 var CodeClasses = map[string]string{
 	CodeKVTransactionNotFound:              ClassKvError,
@@ -710,17 +664,6 @@ const (
 
 // Understood are the capabilities of the generated clients, and of the later fields that generated code reads.
 const Understood wire.Capabilities = wire.CapConsumerWatch | wire.CapFlowScope | wire.CapFlows | wire.CapJobControl | wire.CapJobEndings | wire.CapJobHistory | wire.CapJobStarts | wire.CapJobStates | wire.CapJobSteering | wire.CapStreamControl | wire.CapTransfer
-
-// envTLS has the variables that make an address without a scheme mean TLS, separated by spaces.
-const envTLS = "FITZ_CA_FILE FITZ_SERVER_NAME FITZ_CLIENT_CERT"
-
-// Scheme begins an address for TCP. A port and a path that an address leaves out are those of the default listeners.
-const (
-	Scheme        = "fitz"
-	TCPPort       = "4191"
-	WebSocketPort = "4190"
-	WebSocketPath = "/ws"
-)
 
 // LeaseFields are the fields of lease_item for which LeaseEntry has no form of its own, as they are on the wire.
 type LeaseFields struct{}

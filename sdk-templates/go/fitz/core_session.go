@@ -98,13 +98,11 @@ type answer struct {
 	err   error
 }
 
-// wanted are the capabilities that the SDK needs.
-const wanted = wire.CapCorrelation | wire.CapLifecycle | wire.CapLiveInventory
-
-// understood are the capabilities that the SDK asks for, but can connect without.
-const understood = wire.CapScheduleJobs | wire.CapSlowHandlers | wire.CapOneRequest | wire.CapCommits |
-	wire.CapTransfer | wire.CapLevels | wire.CapWorkers | wire.CapTickets | wire.CapTokenRefresh | wire.CapKVControl |
-	wire.CapCallHeaders | wire.CapKVUpdates | wire.CapJobEndings | wire.CapNoEcho | sdk.Understood
+// wanted are the capabilities that the SDK asks for.
+const wanted = wire.CapCorrelation | wire.CapLifecycle | wire.CapLiveInventory | wire.CapScheduleJobs |
+	wire.CapSlowHandlers | wire.CapOneRequest | wire.CapCommits | wire.CapTransfer | wire.CapLevels | wire.CapWorkers |
+	wire.CapTickets | wire.CapTokenRefresh | wire.CapKVControl | wire.CapCallHeaders | wire.CapKVUpdates |
+	wire.CapJobEndings | wire.CapNoEcho | sdk.Understood
 
 // openSession sends the first transport message, which holds CONNECT and directly behind it CLIENT_HELLO, and reads the
 // answer (W-31). On an error nothing of the session is left.
@@ -126,7 +124,7 @@ func (c *engine) openSession(t transport, token string) (*session, error) {
 	hello := &wire.ClientHello{
 		SDKName: sdk.Scheme + "/go", SDKVersion: wire.SpecVersion, SpecFingerprint: wire.SpecFingerprint, ClientKey: c.key,
 	}
-	hello.SetCapabilities(wanted | understood)
+	hello.SetCapabilities(wanted)
 	message := appendControl(appendRecord(nil, wire.TypeConnect, connect), wire.TypeClientHello, hello)
 	_ = t.write([][]byte{message}) // when it fails, the reader finds out why
 	received, err := t.read()
@@ -166,8 +164,9 @@ func (s *session) greeted(typ wire.MessageType, value []byte) error {
 	default:
 		return violation("the first record is neither a hello nor a rejection", nil)
 	}
-	if missing := wanted &^ s.hello.Capabilities; missing != 0 {
-		return local(sdk.CodeConnUnsupported, "the broker lacks "+missing.Names()[0]+", which this SDK needs", nil)
+	if missing := wire.RequiredCapabilities &^ s.hello.AllCapabilities(); missing != 0 {
+		text := "the broker lacks the capability " + missing.Names()[0] + ", which this SDK requires: upgrade the broker"
+		return local(sdk.CodeConnUnsupported, text, nil)
 	}
 	s.heartbeat = time.Duration(s.hello.Lifecycle.HeartbeatMs) * time.Millisecond
 	return nil

@@ -62,7 +62,7 @@ func (c *engine) transact(
 	if err != nil {
 		return err
 	}
-	t, err := c.openTransaction(ctx, op, begin, value, rollback)
+	t, err := c.openTransaction(ctx, begin, value, rollback)
 	if err != nil {
 		return err
 	}
@@ -72,9 +72,9 @@ func (c *engine) transact(
 
 // openTransaction sends BEGIN or BEGIN_WAIT, in the next session too if it is lost (K-31).
 func (c *engine) openTransaction(
-	ctx context.Context, op *sdk.Operation, begin step, value []byte, rollback func() step,
+	ctx context.Context, begin step, value []byte, rollback func() step,
 ) (t *transaction, err error) {
-	err = c.resend(ctx, op.NeedsOf(begin.message), len(value), func(s *session) error {
+	err = c.resend(ctx, 0, len(value), func(s *session) error {
 		t = &transaction{session: s, rollback: rollback}
 		return t.begin(ctx, begin, value)
 	})

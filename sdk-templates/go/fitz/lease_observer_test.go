@@ -78,7 +78,8 @@ func (b *scripted) dial(context.Context, string, string) (net.Conn, error) {
 	near, far := net.Pipe()
 	b.conn, b.watched, b.lists, b.lagging, b.wire = far, 0, map[uint64]listing{}, nil, nil
 	b.requests = make(chan []byte, 1000)
-	hello := &wire.ServerHello{Version: 1, Capabilities: wanted}
+	hello := &wire.ServerHello{Version: 1}
+	hello.SetCapabilities(wire.RequiredCapabilities)
 	hello.Lifecycle.BrokerLifetimeID[0] = b.lifetime
 	hello.Lifecycle.SessionIncarnation = 1
 	greeting, requests := b.record(wire.TypeServerHello, hello), b.requests

@@ -25,7 +25,7 @@ func (q *QueueClient) askWith(
 		return c.enqueue(ctx, e, m, attachment, m.HasKey || m.HasParent, reply)
 	case *wire.QueueEnqueueBatchRequest:
 		return c.enqueue(ctx, e, m, nil, m.HasKey || m.HasParent, reply)
-	case *wire.QueueSetStepRequest:
+	case *wire.QueueSetStepRequest, *wire.QueueAwaitStepRequest:
 		return c.askAcrossSessions(ctx, e.op, e.route, m, reply)
 	}
 	err := c.poll(ctx, e.op, e.route, request, reply, e.wait)

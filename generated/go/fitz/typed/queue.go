@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -100,24 +99,11 @@ type sender[T any] struct {
 	keep time.Duration // the DefaultKeepFinished of a job without one, or 0
 }
 
-// keeper gives a job the handle's default for keeping its record, through the job's two options.
-type keeper func(own **time.Duration, byDefault *time.Duration)
-
-// keeping calls send with a keeper. A broker without the capability job_endings knows no default, and the first call
-// sends it nothing. The second then makes the default the job's own time, so that its result is kept at all.
-func keeping[R any](keep time.Duration, send func(keeper) (R, error)) (R, error) {
-	usesDefault := false
-	reply, err := send(func(own **time.Duration, byDefault *time.Duration) {
-		if *own == nil && keep > 0 {
-			*byDefault, usesDefault = cmp.Or(*byDefault, keep), true
-		}
-	})
-	if !usesDefault || fitz.CodeOf(err) != fitz.CodeConnUnsupported || fitz.OutcomeOf(err) != fitz.OutcomeRejected {
-		return reply, err
+// keepByDefault gives a job the handle's default for keeping its record, unless its own options have a time.
+func (s sender[T]) keepByDefault(own *time.Duration, byDefault *time.Duration) {
+	if own == nil {
+		*byDefault = cmp.Or(*byDefault, s.keep)
 	}
-	return send(func(own **time.Duration, byDefault *time.Duration) {
-		*own, *byDefault = cmp.Or(*own, new(cmp.Or(*byDefault, keep))), 0
-	})
 }
 
 // Encode returns the body of a job, for a commit or an outbox.
@@ -131,11 +117,9 @@ func (s sender[T]) Send(ctx context.Context, job T, o *fitz.SendOptions) (uint64
 	if err != nil {
 		return 0, err
 	}
-	return keeping(s.keep, func(keep keeper) (uint64, error) {
-		options := *cmp.Or(o, &fitz.SendOptions{})
-		keep(&options.KeepFinished, &options.DefaultKeepFinished)
-		return s.client.Queue().Send(ctx, s.route, body, &options)
-	})
+	options := *cmp.Or(o, &fitz.SendOptions{})
+	s.keepByDefault(options.KeepFinished, &options.DefaultKeepFinished)
+	return s.client.Queue().Send(ctx, s.route, body, &options)
 }
 
 // Submit is Send with the reply of fitz.QueueClient.Submit, which says whether the job was stored.
@@ -144,11 +128,9 @@ func (s sender[T]) Submit(ctx context.Context, job T, o *fitz.QueueSubmitOptions
 	if err != nil {
 		return fitz.QueueSubmission{}, err
 	}
-	return keeping(s.keep, func(keep keeper) (fitz.QueueSubmission, error) {
-		options := *cmp.Or(o, &fitz.QueueSubmitOptions{})
-		keep(&options.KeepFinished, &options.DefaultKeepFinished)
-		return s.client.Queue().Submit(ctx, s.route, body, &options)
-	})
+	options := *cmp.Or(o, &fitz.QueueSubmitOptions{})
+	s.keepByDefault(options.KeepFinished, &options.DefaultKeepFinished)
+	return s.client.Queue().Submit(ctx, s.route, body, &options)
 }
 
 // SendMany stores jobs, all or none, and returns once they are durable.
@@ -175,15 +157,10 @@ func (s sender[T]) SendEntries(
 		if entry.Body, err = s.encodeEntry(fitz.OpQueueSendMany, i, entry.Value, entry.Body); err != nil {
 			return fitz.QueueReceipt{}, err
 		}
+		s.keepByDefault(entry.KeepFinished, &entry.DefaultKeepFinished)
 		encoded[i] = entry.QueueEntry
 	}
-	return keeping(s.keep, func(keep keeper) (fitz.QueueReceipt, error) {
-		kept := slices.Clone(encoded)
-		for i := range kept {
-			keep(&kept[i].KeepFinished, &kept[i].DefaultKeepFinished)
-		}
-		return s.client.Queue().SendMany(ctx, s.route, kept, o)
-	})
+	return s.client.Queue().SendMany(ctx, s.route, encoded, o)
 }
 
 // RetryDead requeues a dead letter, as fitz.QueueClient.RetryDead does.

@@ -15,8 +15,7 @@ import (
 //
 // If the result does not encode or exceeds 16 MiB (queue_value_bytes_max), the job becomes a dead letter, because a
 // retry would only repeat its effects. If the handler has settled the message itself, what it returns is not stored:
-// call ResultQueue.SetResult before the message's Commit or Complete. Without the broker's capability job_history, the
-// limit is 16 KiB.
+// call ResultQueue.SetResult before the message's Commit or Complete.
 type ResultHandler[T, R any] func(ctx context.Context, job T, message *fitz.QueueMessage) (R, error)
 
 // ResultQueue is a queue of jobs of the type T that have a result of the type R. A job that it sends is kept
@@ -67,10 +66,6 @@ func (q *ResultQueue[T, R]) storingResult(handler ResultHandler[T, R]) Handler[T
 		invalid, ok := errors.AsType[*fitz.Error](err)
 		if ok && invalid.Code == fitz.CodePayloadInvalid && ctx.Err() == nil {
 			return reject(ctx, m, invalid)
-		}
-		// The broker keeps no results, and the work is done. The consumer logs the error.
-		if errors.Is(err, fitz.ErrConnUnsupported) && ctx.Err() == nil {
-			return errors.Join(err, m.Complete(ctx))
 		}
 		if errors.Is(err, fitz.ErrHandleStale) { // the handler has settled the message
 			return nil

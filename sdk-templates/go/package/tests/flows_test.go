@@ -116,7 +116,8 @@ func TestFlowsRunInOneSlotWithOneAttempt(t *testing.T) {
 			return m.SetResult(bytes.ToUpper(m.Body))
 		})
 		approved, ignored := sendJob(t, q, &fitz.SendOptions{MaxAttempts: 1}), sendJob(t, q, &fitz.SendOptions{MaxAttempts: 1})
-		signalJob(t, q, approved, "approval", "yes")
+		_, err := q.Signal(t.Context(), jobs, approved, "approval", []byte("yes"), nil)
+		must(t, err)
 		wantSuspended(t, q, approved, "rest")
 		time.Sleep(10 * time.Minute) // virtual
 		wantResult(t, q, approved, "yesAB")
@@ -223,10 +224,12 @@ func TestHandlerThatReturnsDuringItsWaitCannotCompleteTheJob(t *testing.T) {
 	})
 }
 
-//
+// the worker learns of the cancellation only from its wait.
 func TestWaitOfACancelledJobFreesItsGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, grouped := connect(t, fitztest.Start(t)), &fitz.SendOptions{Group: "g"}
+		b := fitztest.Start(t)
+		c, grouped := connect(t, b), &fitz.SendOptions{Group: "g"}
+		b.Network().Drop(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeQueueRecall})
 		first, second := sendJob(t, c.Queue(), grouped), sendJob(t, c.Queue(), grouped)
 		slept, next := make(chan error, 1), make(chan uint64, 1)
 		consume(t, c, nil, inFlow(func(ctx context.Context, flow *fitz.Flow, m *fitz.QueueMessage) error {

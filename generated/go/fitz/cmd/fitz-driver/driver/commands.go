@@ -114,7 +114,7 @@ func init() {
 		"queue.pause":      onMessage(pauseMessage),
 		"queue.set_result": onMessage(setResult),
 		"queue.progress":   onMessage(reportProgress),
-		"queue.step":       stepCommand,
+		"queue.step":       askMessage(runStep),
 		"queue.wait_step":  askMessage(waitForStep),
 		"queue.sleep":      askMessage(sleepInStep),
 		"queue.results":    askMessage(stepResults),
@@ -193,9 +193,6 @@ func stats(_ context.Context, c *call) (result, error) {
 				out[name] = out[name].(uint64) + n
 			}
 		}
-	}
-	for _, deprecated := range []string{"subscriptions", "observers", "sockets"} {
-		delete(out, deprecated)
 	}
 	out["commands"], out["timers"] = len(c.calls)-1, c.time.clock().Pending()
 	out["tasks"] = max(0, runtime.NumGoroutine()-c.started-len(c.calls))

@@ -20,7 +20,7 @@ func applyCommit(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 		if !ok {
 			return nil, mistake("there is no such message: %d", c.Args.Message)
 		}
-		apply = m.(*fitz.QueueMessage).Commit
+		apply = m.(delivery).Commit
 	}
 	results, err := apply(ctx, commit)
 	return result{"results": results}, err

@@ -29,9 +29,15 @@ func (a *args) entry() (fitz.QueueEntry, error) {
 	return entry, nil
 }
 
+// delivery is a message with the client that has reserved it.
+type delivery struct {
+	*fitz.QueueMessage
+	queue *fitz.QueueClient
+}
+
 // keepMessage keeps the latest delivery of a message under its id.
-func (c *call) keepMessage(m *fitz.QueueMessage) result {
-	c.messages.Store(m.ID, m)
+func (c *call) keepMessage(x *fitz.Client, m *fitz.QueueMessage) result {
+	c.messages.Store(m.ID, delivery{m, x.Queue()})
 	return attached(result{
 		"message": m.ID, "route": m.Route, "bytes": hex.EncodeToString(m.Body), "attempt": m.Attempt,
 		"sent_at_ms": m.SentAt.UnixMilli(), "headers": m.Headers, "last_error": m.LastError, "max_attempts": m.MaxAttempts,
@@ -46,26 +52,24 @@ func receive(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	})
 	items := []result{}
 	for _, m := range messages {
-		items = append(items, c.keepMessage(m))
+		items = append(items, c.keepMessage(x, m))
 	}
 	return result{"items": items}, err
 }
 
 // onMessage makes a command of what is done to a message.
 func onMessage(do func(context.Context, *fitz.QueueMessage, *args) error) func(context.Context, *call) (result, error) {
-	return askMessage(func(ctx context.Context, m *fitz.QueueMessage, a *args) (result, error) { return nil, do(ctx, m, a) })
+	return askMessage(func(ctx context.Context, d delivery, a *args) (result, error) { return nil, do(ctx, d.QueueMessage, a) })
 }
 
 // askMessage is onMessage for a command that has a result.
-func askMessage(
-	do func(context.Context, *fitz.QueueMessage, *args) (result, error),
-) func(context.Context, *call) (result, error) {
+func askMessage(do func(context.Context, delivery, *args) (result, error)) func(context.Context, *call) (result, error) {
 	return func(ctx context.Context, c *call) (result, error) {
 		m, ok := c.messages.Load(uint64(c.Args.Message))
 		if !ok {
 			return nil, mistake("there is no such message: %d", c.Args.Message)
 		}
-		return do(ctx, m.(*fitz.QueueMessage), &c.Args)
+		return do(ctx, m.(delivery), &c.Args)
 	}
 }
 
@@ -110,7 +114,7 @@ type consumer struct {
 func consume(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
 	k, a := &consumer{}, &c.Args
 	c.keep(k) // a handler may begin at once
-	k.QueueConsumer, err = x.Queue().Consume(ctx, a.Selector, k.handler(c), &fitz.ConsumeOptions{
+	k.QueueConsumer, err = x.Queue().Consume(ctx, a.Selector, k.handler(c, x), &fitz.ConsumeOptions{
 		Concurrency: a.Concurrency, Reservation: a.ReservationMs.duration(), Prefetch: a.Prefetch,
 		Timeout: a.TimeoutMs.duration(), Attachments: a.Attachments,
 		CompleteOnReturn: a.CompleteOnReturn, StopWhenStuck: a.StopWhenStuck,
@@ -119,13 +123,13 @@ func consume(ctx context.Context, c *call, x *fitz.Client) (_ result, err error)
 }
 
 // handler returns a handler that reports its message, and ends as the runner asks.
-func (k *consumer) handler(c *call) fitz.QueueHandler {
+func (k *consumer) handler(c *call, x *fitz.Client) fitz.QueueHandler {
 	a := &c.Args
 	return func(ctx context.Context, m *fitz.QueueMessage) error {
 		end := make(chan *args, 1)
 		k.handlers.Store(m.ID, end)
 		defer k.handlers.CompareAndDelete(m.ID, end)
-		c.emit(c.As, "queue.message", c.keepMessage(m))
+		c.emit(c.As, "queue.message", c.keepMessage(x, m))
 		for cancelled := ctx.Done(); ; cancelled = nil {
 			select {
 			case how := <-end:

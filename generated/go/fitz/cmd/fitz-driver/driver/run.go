@@ -52,7 +52,7 @@ type driver struct {
 	started int             // goroutines that are no work of a client
 	group   sync.WaitGroup
 
-	messages sync.Map // *fitz.QueueMessage by its id
+	messages sync.Map // delivery by the id of its message
 	recorder Recorder // nil without the feature opentelemetry
 
 	mu      sync.Mutex

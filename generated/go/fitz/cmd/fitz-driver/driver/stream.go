@@ -38,7 +38,7 @@ func consumeStream(ctx context.Context, c *call, x *fitz.Client) (_ result, err 
 		o.Since = time.UnixMilli(int64(*a.SinceMs))
 	}
 	c.keep(k) // a handler may begin at once
-	k.QueueConsumer, err = x.Stream().Consume(ctx, a.Selector, a.Queue.route, k.handler(c), o)
+	k.QueueConsumer, err = x.Stream().Consume(ctx, a.Selector, a.Queue.route, k.handler(c, x), o)
 	return nil, err
 }
 

@@ -13,21 +13,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
-// Call calls lease.query with positional values.
-//
-// Deprecated: Use CallNamed, which knows every generated method.
-func Call(ctx context.Context, c *fitz.Client, name string, v []string) ([]any, error) {
-	if name != "lease.query" || len(v) != 1 {
-		return nil, fmt.Errorf("there is no method %s with %d arguments", name, len(v))
-	}
-	r, err := c.Lease().Query(ctx, v[0])
-	out := []any{fmt.Sprint(r.Held), nil, nil, fmt.Sprint(r.PendingWaiters)}
-	if r.Held {
-		out[1], out[2] = r.OwnerID, fmt.Sprint(r.TTLRemaining.Milliseconds())
-	}
-	return out, err
-}
-
 // Item is an item of a generated subscription in the form of a method's result, or a gap.
 type Item struct {
 	Values any
