@@ -63,10 +63,11 @@ func TestInterruptedStepBlocksTheOthersAndSnoozesTheJob(t *testing.T) {
 			lost := loseStepRequests(b)
 			shipErr := flow.Step(ctx, "ship", forbidden(t), nil)
 			lost.Remove()
+			send := func(ctx context.Context, _ *fitz.QueueParent) error { return forbidden(t)(ctx) }
 			for call, err := range map[string]error{
 				"Step":  flow.Step(ctx, "refund", forbidden(t), nil),
 				"Sleep": flow.Sleep(ctx, "nap", time.Hour),
-				"Send":  flow.Send(ctx, "child", func(ctx context.Context, _ *fitz.QueueParent) error { return forbidden(t)(ctx) }),
+				"Send":  flow.Send(ctx, "child", send),
 			} {
 				if err != shipErr || !errors.Is(err, fitz.ErrRequestTimeout) {
 					t.Errorf("%s: %v", call, err)

@@ -34,19 +34,22 @@ func TestAwaitStepSuspendsAReceivedJobAndReturnsALargeValue(t *testing.T) {
 	})
 }
 
-// the first request suspends the job, so the second finds that its reservation has ended.
+// the first request suspends the job, and the second gets the same answer.
 func TestAwaitStepIsResentAfterALostSession(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
 		q, network := x.client.Queue(), x.broker.Network()
 		m := receiveJob(x.T, q)
 		lost := network.Drop(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeQueueAwaitStep, Count: 1})
-		awaited := inBackground(func() error {
-			_, err := q.AwaitStep(x.Context(), m.Route, m.ID, m.ReservationToken(), "review", nil)
+		var step fitz.QueueAwaitedStep
+		awaited := inBackground(func() (err error) {
+			step, err = q.AwaitStep(x.Context(), m.Route, m.ID, m.ReservationToken(), "review", nil)
 			return err
 		})
 		must(x.T, lost.Await(x.Context(), 1))
 		network.Cut()
-		wantCode(x, <-awaited, fitz.ErrQueueInflightExpired)
+		if err := <-awaited; err != nil || step.State != fitz.QueueAwaitStateSuspended {
+			x.Errorf("%+v, %v", step, err)
+		}
 		x.wantRequests(wire.TypeQueueAwaitStep, 2)
 		wantSuspended(x.T, q, x.id, "review")
 	})
