@@ -59,7 +59,9 @@ func receive(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 
 // onMessage makes a command of what is done to a message.
 func onMessage(do func(context.Context, *fitz.QueueMessage, *args) error) func(context.Context, *call) (result, error) {
-	return askMessage(func(ctx context.Context, d delivery, a *args) (result, error) { return nil, do(ctx, d.QueueMessage, a) })
+	return askMessage(func(ctx context.Context, d delivery, a *args) (result, error) {
+		return nil, do(ctx, d.QueueMessage, a)
+	})
 }
 
 // askMessage is onMessage for a command that has a result.
