@@ -76,7 +76,6 @@ defaults:
   flow_test_timeout: {value: 30, unit: s, clause: Q-179}          # how long a test kit runs a flow
   flow_test_poll: {value: 10, unit: ms, clause: Q-179}            # how often it looks at the flow's jobs
   flow_test_skip_min: {value: 250, unit: ms, clause: Q-179}       # it does not skip a shorter time, or it might end the next wait instead
-  queue_undecodable_attempts: {value: 24, unit: attempts, clause: Q-90}   # about an hour of backoff, for a broker without job_endings
   queue_keyed_resend: {value: 10, unit: s, clause: Q-30}          # how long after its first write a send with a key may be resent
   result_keep: {value: 86400, unit: s}                            # how long a typed queue with a result type keeps a finished job
   redial_fraction: {value: 4, unit: parts of the time left, clause: K-39}   # the longest reconnect delay while a key is held
@@ -233,8 +232,6 @@ telemetry:                          # what traces, metrics and events are called
     queue_stalled: {name: fitz.queue.stalled, doc: "A blocked event loop or process missed a renewal, and the consumer raises its reservation."}
     queue_stuck: {name: fitz.queue.stuck, doc: Overdue handlers hold every slot of a consumer; the count is how many.}
     queue_consumer_failed: {name: fitz.queue.consumer_failed, doc: A consumer stopped with an error.}
-    queue_step_repeated: {name: fitz.queue.step_repeated, doc: "A handler used the name of a step twice, and got the first result again."}
-    queue_step_after_failure: {name: fitz.queue.step_after_failure, doc: "A handler began a step after another had failed, although a retry runs the failed step again."}
     queue_step_overdue: {name: fitz.queue.step_overdue, doc: "A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again."}
     queue_step_unreached: {name: fitz.queue.step_unreached, doc: "A flow has returned or waits without having reached a stored step, so its handler has changed or is not deterministic."}
     outbox_resent: {name: fitz.outbox.resent, doc: An outbox resends messages that may already be stored; the count is how many.}

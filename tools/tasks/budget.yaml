@@ -6,7 +6,7 @@ groups:
   docs: [docs/, README.md, CHANGELOG.md, CONTRIBUTING.md, SECURITY.md]
   ci: [.ci/, tools/tasks/budget.yaml] # their effect on a part is in its variables and its list of files
   go-tests: ["*_test.go"]
-  # The manifest has a hash of each generated file, so it changes with every SDK. Those files count themselves.
+  # The manifest lists the generated files, so it changes when an SDK gains or loses one. Those files count themselves.
   # The page's script is a bundle of the TypeScript SDK, which the broker only serves.
   typescript: [sdk-templates/typescript/, generated/typescript/, &manifest generated/MANIFEST.gen.json,
     &bundle broker/page/static/page.js]
