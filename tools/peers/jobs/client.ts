@@ -62,15 +62,16 @@ async function fitz(address: string, route: string): Promise<Side> {
       let finished = 0;
       let whole = 0;
       const runParent = async (message: QueueMessage): Promise<void> => {
-        await jobs.sendMany(childRoute, children, { parent: message.asParent('children') });
-        await message.wait('children');
-        let results = 0;
-        for await (const child of message.results('children')) if (child.result.length > 0) results++;
-        if (results === batch) whole++;
+        const results = await message.flow(async (flow) => {
+          await flow.send('children', (parent) => jobs.sendMany(childRoute, children, { parent }));
+          await flow.wait('children');
+          return await flow.results<string>('children');
+        });
+        if (results.filter(({ result }) => result === childResult).length === batch) whole++;
         finished++;
         if (finished === wanted) void parents.drain();
       };
-      const runChild = async (message: QueueMessage): Promise<void> => message.setResult(childResult);
+      const runChild = async (message: QueueMessage): Promise<void> => message.setResult(JSON.stringify(childResult));
       const workers = await jobs.consume(childRoute, runChild, { concurrency });
       const parents = await jobs.consume(route, runParent, { concurrency });
       await jobs.sendMany(route, randomJobs(wanted));
