@@ -9,7 +9,6 @@ import type { Engine } from './core/engine.js';
 import { type HolderKind, Holders } from './core/holders.js';
 import type { Session } from './core/session.js';
 import { drainHolderFactor } from './gen/defaults.js';
-import { Capability } from './gen/session.js';
 import type { Claims } from './kv/claims.js';
 import type { Held } from './lease/handle.js';
 import { LeaseService } from './lease/service.js';
@@ -78,7 +77,7 @@ export async function drain(engine: Engine, signal: AbortSignal | undefined): Pr
   if (session !== undefined) {
     await orAbort(Promise.race([session.quiet(), session.ended.promise]), signal).catch(() => {});
   }
-  if (engine.offers(Capability.transfer)) await orAbort(transfersEnded(engine), signal).catch(() => {});
+  await orAbort(transfersEnded(engine), signal).catch(() => {});
   await orAbort(close(engine), signal);
 }
 

@@ -20,10 +20,10 @@ export {
   type TypedQueue,
   type TypedSignalOptions,
   type TypedStepJob,
+  type TypedStepOptions,
   typedQueue,
 } from './typed/queue.js';
 export type { StandardSchema } from './typed/schema.js';
-export { step, type TypedStepOptions, type TypedWaitOptions, wait } from './typed/steps.js';
 export {
   type TypedReader,
   type TypedRecord,

@@ -1,41 +1,57 @@
 import { type Client, connect, type Receiver } from '@fitzwire/client';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
+import { ManualClock } from '@fitzwire/client/testing';
 import { encodeRecord } from '../src/base/codec.js';
-import { leaseAcquire, leaseChanged } from '../src/gen/lease.js';
-import { RawSession } from '../test/raw.js';
+import { type LeaseItem, leaseChanged, leaseList, leaseSubscribe, leaseUnsubscribe } from '../src/gen/lease.js';
+import { ScriptedPeer } from '../test/peer.js';
 import { readByHand } from './codec.js';
 import { compare, rounds } from './compare.js';
 
 const items = 100_000;
+const pageSize = 100;
 const selector = 'lease://a/b/*';
 
-/** A client of a broker in memory, and what hands it a message. */
-async function world(): Promise<{ broker: TestBroker; client: Client; receiver: Receiver }> {
-  const clock = new ManualClock(); // nothing is due meanwhile
-  const broker = new TestBroker({ clock });
-  const receivers: Receiver[] = [];
-  const client = await connect(broker.url, {
-    clock,
-    dial: (address, receiver, options) => {
-      receivers.push(receiver);
-      return broker.dial(address, receiver, options);
-    },
-  });
-  return { broker, client, receiver: receivers[0] as Receiver };
-}
-
-let revision = BigInt(items);
-
-/** Makes a message that gives a route to another holder. The registration is the first one of its broker. */
-function change(i: number): Uint8Array {
-  const item = {
+function itemOf(i: number, ownerId: string): LeaseItem {
+  return {
     route: `lease://a/b/${i % items}`,
-    ownerId: 'worker-7',
+    ownerId,
     holderIncarnation: BigInt(i + 1),
     acquiredAt: '2030-01-02T03:04:05.678Z',
     expiresIn: 30n,
     renewals: 0,
   };
+}
+
+/** A client whose peer lists all the leases, and what hands the client a message. */
+async function world(): Promise<{ client: Client; receiver: Receiver }> {
+  const clock = new ManualClock(); // nothing is due meanwhile
+  const peer = new ScriptedPeer();
+  peer.on(leaseSubscribe, () => ({ subscriptionId: 1n }));
+  peer.on(leaseUnsubscribe, () => ({}));
+  peer.on(leaseList, ({ cursor }) => {
+    const first = cursor?.offset ?? 0;
+    const offset = first + pageSize;
+    return {
+      items: Array.from({ length: pageSize }, (_, i) => itemOf(first + i, 'worker-6')),
+      next: offset < items ? { snapshotId: 1n, offset } : undefined,
+      live: { revision: BigInt(items) },
+    };
+  });
+  const receivers: Receiver[] = [];
+  const client = await connect('fitz://peer', {
+    clock,
+    dial: (address, receiver, options) => {
+      receivers.push(receiver);
+      return peer.dial(address, receiver, options);
+    },
+  });
+  return { client, receiver: receivers[0] as Receiver };
+}
+
+let revision = BigInt(items);
+
+/** Makes a message that gives a route to another holder. */
+function change(i: number): Uint8Array {
+  const item = itemOf(i, 'worker-7');
   const value = leaseChanged.encode({ subscriptionId: 1n, revision: ++revision, change: { kind: 'held', item } });
   return encodeRecord(leaseChanged.type, value);
 }
@@ -62,11 +78,7 @@ export async function subscription(): Promise<void> {
 }
 
 export async function view(): Promise<void> {
-  const { broker, client, receiver } = await world();
-  const holder = await RawSession.open(broker.dialDirect);
-  for (let i = 0; i < items; i++) {
-    await holder.request(leaseAcquire, { route: `lease://a/b/${i}`, ownerId: 'worker-6', ttl: 3600n });
-  }
+  const { client, receiver } = await world();
   const observer = client.lease.observe(selector);
   await observer.ready();
 

@@ -1,9 +1,9 @@
 import type { Hooks } from '@fitzwire/client';
-import type { QueueMessage } from '@fitzwire/client/queue';
 import { specVersion } from '@fitzwire/client/testing';
 import { Call, type Handles, type Line, type Result } from './call.js';
 import { commands } from './commands.js';
 import { describe, Failure } from './failure.js';
+import type { Delivery } from './queue.js';
 import { Time } from './time.js';
 
 /** Keeps what the OpenTelemetry hooks report. */
@@ -33,7 +33,7 @@ export class Driver {
   /** How scoped forms end whose bodies run, by handle. */
   readonly bodies: Map<string, (fail: Error | undefined) => void> = new Map();
   /** The latest delivery of each id. */
-  readonly messages: Map<string, QueueMessage> = new Map();
+  readonly messages: Map<string, Delivery> = new Map();
   readonly running: Map<number, AbortController> = new Map();
   readonly #counts: Map<string, number> = new Map(); // events of each handle
 

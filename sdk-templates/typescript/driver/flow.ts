@@ -1,36 +1,28 @@
-import { FitzError } from '@fitzwire/client';
 import type { CommitSendOptions } from '@fitzwire/client/commit';
-import { queue } from '@fitzwire/client/queue';
+import { type QueueClient, queue } from '@fitzwire/client/queue';
 import { type Arguments, argumentsOf, bodyOf, hex } from './arguments.js';
-import type { Commands, Result } from './call.js';
-import { messageOf } from './queue.js';
+import type { Call, Commands, Result } from './call.js';
+import { deliveryOf, messageOf } from './queue.js';
 
+/** The commands of a flow, from the plain requests that a program which uses `receive` makes. */
 export const flowCommands: Commands = {
   'queue.step': async (call) => {
-    const failure = new Error('the step has failed');
-    let ran = false;
-    const run = async (): Promise<Uint8Array> => {
-      ran = true;
-      const { delayMs } = call.args;
-      if (delayMs) await new Promise<void>((resolve) => call.driver.time.clock.setTimer(delayMs, resolve));
-      if (call.args.fail !== undefined) throw failure;
-      return bodyOf(call.args);
-    };
-    try {
-      const value = await messageOf(call).step(call.args.name ?? '', run, call);
-      return { bytes: hex(value), ran };
-    } catch (error) {
-      if (error !== failure) throw error;
-      return { ran, failed: true };
+    const { message, jobs } = deliveryOf(call);
+    const [{ route, id }, name, { signal }] = [message, call.args.name ?? '', call];
+    for await (const step of jobs.steps(route, id, { name, signal })) {
+      if (step.state === 'done') return { bytes: hex(step.value), ran: false };
     }
+    if (call.args.fail !== undefined) return { ran: true, failed: true };
+    const { value } = await jobs.setStep(route, id, name, bodyOf(call.args), { signal });
+    return { bytes: hex(value), ran: true };
   },
-  'queue.wait_step': (call) => {
-    const waiting = messageOf(call).wait(call.args.name ?? '', { timeoutMs: call.args.timeoutMs, signal: call.signal });
-    return waiting.then((value) => (value ? { state: 'done', bytes: hex(value) } : { state: 'timed_out' }), suspended);
+  'queue.wait_step': async (call) => {
+    const { state, value } = await awaitStep(call, call.args.timeoutMs);
+    return state === 'done' ? { state, bytes: hex(value) } : { state };
   },
-  'queue.sleep': (call) => {
-    const sleeping = messageOf(call).sleep(call.args.name ?? '', call.args.delayMs ?? 0, call);
-    return sleeping.then(() => ({ state: 'done' }), suspended);
+  'queue.sleep': async (call) => {
+    const { state } = await awaitStep(call, call.args.delayMs ?? 0);
+    return { state: state === 'suspended' ? state : 'done' };
   },
   'queue.results': async (call) => {
     const items: Result[] = [];
@@ -41,14 +33,16 @@ export const flowCommands: Commands = {
   },
   'queue.send_child': async (call) => {
     const { route = '', name = '', allowFailure } = call.args;
-    const options = { parent: messageOf(call).asParent(name), allowFailure, signal: call.signal };
+    const parent = messageOf(call);
+    const options = { parent: { route: parent.route, id: parent.id, step: name }, allowFailure, signal: call.signal };
     return { message: await queue(call.handle('client')).send(route, bodyOf(call.args), options) };
   },
 };
 
-function suspended(error: unknown): Result {
-  if (error instanceof FitzError && error.code === 'job.suspended') return { state: 'suspended' };
-  throw error;
+function awaitStep(call: Call, timeoutMs: number | undefined): ReturnType<QueueClient['awaitStep']> {
+  const { message, jobs } = deliveryOf(call);
+  const options = { timeoutMs, signal: call.signal };
+  return jobs.awaitStep(message.route, message.id, message.reservationToken, call.args.name ?? '', options);
 }
 
 /** Returns the options of a commit's send. */

@@ -20,7 +20,6 @@ interface Op {
   readonly allow_failure?: boolean;
   readonly forget_parent?: boolean;
   readonly one_by_one?: boolean;
-  readonly old?: boolean;
 }
 
 interface Answer {
@@ -98,10 +97,10 @@ class Run {
         return void trace.push(...(await Promise.race(branches)));
       }
       case 'sleep':
-        return await (op.old ? this.#job : this.#flow).sleep(name, timeoutMs ?? 0);
+        return await this.#flow.sleep(name, timeoutMs ?? 0);
       case 'wait': {
-        const value = await this.#wait(op, name);
-        return void trace.push(value === undefined ? `${name} timed out` : `${name}=${value}`);
+        const signal = await this.#flow.wait(name, { timeoutMs });
+        return void trace.push(signal ? `${name}=${signal.value ?? ''}` : `${name} timed out`);
       }
       case 'first': {
         const signal = await this.#flow.first(op.names ?? [], { timeoutMs });
@@ -124,23 +123,13 @@ class Run {
   }
 
   async #step(op: Op, name: string, trace: string[]): Promise<string> {
-    const work = async (signal?: AbortSignal): Promise<string> => {
+    const work = async (signal: AbortSignal): Promise<string> => {
       await this.ops(op.body, trace);
       const { value, error, final } = await this.ask({ step: name, trace }, op.stubborn ? undefined : signal);
       if (error !== undefined) throw final ? new FinalError(error) : new Error(error);
       return value;
     };
-    if (op.old) return text.decode(await this.#job.step(name, work));
     return await this.#flow.step(name, work, { attempts: op.attempts, timeoutMs: op.timeout_ms });
-  }
-
-  async #wait({ old, timeout_ms: timeoutMs }: Op, name: string): Promise<string | undefined> {
-    if (old) {
-      const value = await this.#job.wait(name, { timeoutMs });
-      return value && text.decode(value);
-    }
-    const signal = await this.#flow.wait(name, { timeoutMs });
-    return signal && String(signal.value ?? '');
   }
 
   async #try(op: Op, trace: string[]): Promise<void> {

@@ -1,10 +1,16 @@
-import { type QueueEntry, type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
+import { type QueueClient, type QueueEntry, type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
 import { parseQueueEntry } from '@fitzwire/client/testing';
 import { type Arguments, bodyOf, given, hex } from './arguments.js';
 import { attached, attachmentOf } from './attachment.js';
 import type { Call, Commands, Handles, Result } from './call.js';
 import { Failure } from './failure.js';
 import { subscribeToNotices } from './streams.js';
+
+/** A message, and the client that has received it. */
+export interface Delivery {
+  readonly message: QueueMessage;
+  readonly jobs: QueueClient;
+}
 
 export const queueCommands: Commands = {
   'queue.send': async (call) => {
@@ -15,8 +21,9 @@ export const queueCommands: Commands = {
   'queue.receive': async (call) => {
     const { selector = '', count, waitMs, reservationMs, attachments } = call.args;
     const options = { count, waitMs, reservationMs, attachments, signal: call.signal };
-    const messages = await queue(call.handle('client')).receive(selector, options);
-    return { items: messages.map((message) => keep(call, message)) };
+    const jobs = queue(call.handle('client'));
+    const messages = await jobs.receive(selector, options);
+    return { items: messages.map((message) => keep(call, jobs, message)) };
   },
   'queue.extend': (call) => messageOf(call).extend(call.args.reservationMs ?? 0, call),
   'queue.complete': (call) => messageOf(call).complete(call),
@@ -52,8 +59,8 @@ export function queueEntryOf(args: Arguments): QueueEntry {
 }
 
 /** Keeps the latest delivery of a message under its id. */
-function keep({ driver }: Call, message: QueueMessage): Result {
-  driver.messages.set(String(message.id), message);
+function keep(call: Call, jobs: QueueClient, message: QueueMessage): Result {
+  call.driver.messages.set(String(message.id), { message, jobs });
   const { id, route, body, attempt, maxAttempts = 0, sentAt, headers, lastError, group, unique, priority } = message;
   const history = { attempt, sent_at_ms: BigInt(sentAt.getTime()), headers, last_error: lastError };
   return {
@@ -69,15 +76,20 @@ function keep({ driver }: Call, message: QueueMessage): Result {
   };
 }
 
-export function messageOf({ driver, args }: Call): QueueMessage {
-  const message = driver.messages.get(args.message ?? '');
-  if (message === undefined) throw new Failure(`there is no such message: ${args.message}`);
-  return message;
+export function deliveryOf({ driver, args }: Call): Delivery {
+  const delivery = driver.messages.get(args.message ?? '');
+  if (delivery === undefined) throw new Failure(`there is no such message: ${args.message}`);
+  return delivery;
+}
+
+export function messageOf(call: Call): QueueMessage {
+  return deliveryOf(call).message;
 }
 
 /** Makes a handler that does what the runner asks for, and the functions that end its runs. */
 export function scriptedHandler(call: Call): { handle: QueueHandler; deliveries: Handles['deliveries'] } {
   const { stuck, naive } = call.args;
+  const jobs = queue(call.handle('client'));
   const deliveries = new Map<string, (how: Arguments) => void>();
   const handle: QueueHandler = (message, signal) =>
     new Promise<void>((resolve, reject) => {
@@ -95,7 +107,7 @@ export function scriptedHandler(call: Call): { handle: QueueHandler; deliveries:
       };
       deliveries.set(id, finish);
       signal.addEventListener('abort', cancelled);
-      call.emit('queue.message', keep(call, message));
+      call.emit('queue.message', keep(call, jobs, message));
     });
   return { handle, deliveries };
 }

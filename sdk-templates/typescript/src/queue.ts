@@ -18,7 +18,6 @@ export type { StoredJson } from './queue/flow_values.js';
 export type { QueueHandler } from './queue/job.js';
 export type { PauseOptions, QueueMessage, RetryOptions } from './queue/message.js';
 export type { Outbox, OutboxCounts, OutboxFull, OutboxInDoubt, OutboxOptions } from './queue/outbox.js';
-export type { StepFunction, WaitOptions } from './queue/steps.js';
 export type { QueueClient };
 
 /** Returns the operations on queues of a client. */

@@ -10,10 +10,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { connect, type Dial } from '@fitzwire/client';
-import { BrokerProcess, ManualClock, TestBroker } from '@fitzwire/client/testing';
+import { BrokerProcess, ManualClock } from '@fitzwire/client/testing';
 import { connect as connectBrowser } from '../src/browser.js';
 import { endpointOf, parseAddresses, type Target } from '../src/core/address.js';
 import { buildBroker, root } from './fitzd.js';
+import { lockstep } from './lockstep.js';
 
 const binary = buildBroker('fitzd');
 const pin = `sha256:${'aB'.repeat(32)}@`;
@@ -141,8 +142,7 @@ test('the backoff starts over after a failover, but not in a crash loop', async 
     ['restart', 999, [125, 250, 500]],
     ['cut', 1000, [125, 250, 500]],
   ] as const) {
-    const clock = new ManualClock();
-    const broker = new TestBroker({ clock });
+    const { clock, broker } = await lockstep();
     const client = await clock.until(connect(broker.url, { dial: broker.dial, clock, random: () => 0 }));
     for (const delayMs of want) {
       await clock.pass(lastsMs);

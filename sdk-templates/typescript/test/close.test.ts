@@ -4,15 +4,23 @@ import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { type Client, connect, type Dial, FitzError, type Hooks } from '@fitzwire/client';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
+import { ManualClock } from '@fitzwire/client/testing';
+import { LeaseGrantKind, leaseAcquire, leaseRelease, leaseRenew } from '../src/gen/lease.js';
+import { type FaultyBroker, lockstep } from './lockstep.js';
+import { ScriptedPeer } from './peer.js';
 
 const ttlMs = 60_000;
 
-/** A client with a clock of its own, so that all timers are its own, and the number of its connections. */
+/** Makes clients, which own all timers of the clock, and counts their connections. */
 class World {
-  readonly clock: ManualClock = new ManualClock();
-  readonly broker: TestBroker = new TestBroker({ clock: new ManualClock() });
+  readonly clock: ManualClock;
+  readonly broker: FaultyBroker;
   connections = 0;
+
+  constructor({ clock, broker }: { clock: ManualClock; broker: FaultyBroker }) {
+    this.clock = clock;
+    this.broker = broker;
+  }
 
   readonly dial: Dial = async (address, receiver, options) => {
     const transport = await this.broker.dial(
@@ -36,7 +44,7 @@ class World {
 }
 
 /** Begins everything that a program can wait for. The result waits for all of it. */
-async function everything(client: Client, broker: TestBroker): Promise<() => Promise<unknown>> {
+async function everything(client: Client, broker: FaultyBroker): Promise<() => Promise<unknown>> {
   const rival = await connect(broker.url, { dial: broker.dialDirect, clock: new ManualClock() });
   await rival.lease.acquire('lease://a/b/rival', { ttlMs });
   await client.lease.acquire('lease://a/b/mine', { ttlMs });
@@ -88,7 +96,7 @@ const ways: Readonly<Record<string, (world: World) => Promise<void> | void>> = {
 
 for (const [when, prepare] of Object.entries(ways)) {
   test(`close leaves nothing: ${when}`, async () => {
-    const world = new World();
+    const world = new World(await lockstep());
     const client = await world.connect();
     const waiting = await everything(client, world.broker);
     await prepare(world);
@@ -121,7 +129,7 @@ test('an exception in a hook or in a listener loses no lease, and nobody hides i
     throw mistake;
   };
   for (const hooks of [{ begin: fail }, { begin: () => fail }, { event: fail }, {}]) {
-    const world = new World();
+    const world = new World(await lockstep());
     const errors = await uncaught(async () => {
       const client = await world.connect(hooks);
       const [lease, other] = [
@@ -131,7 +139,7 @@ test('an exception in a hook or in a listener loses no lease, and nobody hides i
       other.signal.addEventListener('abort', fail);
       await other.release();
       await client.lease.acquire('lease://a/b/2', { ttlMs });
-      await world.clock.pass(10 * ttlMs);
+      await world.clock.pass(3 * ttlMs);
       assert.equal(lease.state, 'held');
       assert.equal(client.stats().leases, 2);
       await client.close();
@@ -144,8 +152,11 @@ setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
 test('leases that have ended leave no memory behind, although a signal outlives them', async () => {
-  const broker = new TestBroker();
-  const client = await connect(broker.url, { dial: broker.dialDirect });
+  const peer = new ScriptedPeer(); // it spares 16,000 round trips
+  peer.on(leaseAcquire, () => ({ kind: LeaseGrantKind.acquired, fencingToken: 1n }));
+  peer.on(leaseRenew, () => ({ fencingToken: 1n }));
+  peer.on(leaseRelease, () => ({}));
+  const client = await connect('fitz://peer', { dial: peer.dial });
   const program = new AbortController();
   const { signal } = program;
   const use = async (times: number): Promise<number> => {
@@ -171,7 +182,7 @@ test('leases that have ended leave no memory behind, although a signal outlives 
 });
 
 test('waits for an observer that were given up leave no memory behind', async () => {
-  const world = new World();
+  const world = new World(await lockstep());
   const client = await world.connect();
   world.broker.blackHole(true);
   const observer = client.lease.observe('lease://**');
@@ -188,7 +199,7 @@ test('waits for an observer that were given up leave no memory behind', async ()
 });
 
 test('loops that end by themselves leave no listener behind', async () => {
-  const world = new World();
+  const world = new World(await lockstep());
   const client = await world.connect();
   const observer = client.lease.observe('lease://**');
   await observer.ready();
@@ -205,7 +216,7 @@ test('loops that end by themselves leave no listener behind', async () => {
 
 // L-104.
 test('a lease is over when its time is, although no timer comes', async () => {
-  const broker = new TestBroker();
+  const { broker } = await lockstep();
   let now = 0;
   const clock = { now: () => now, setTimer: () => () => {} };
   const client = await connect(broker.url, { dial: broker.dialDirect, clock });
@@ -224,7 +235,7 @@ test('a lease is over when its time is, although no timer comes', async () => {
 });
 
 test('a source that returns no token is a failed attempt', async () => {
-  const world = new World();
+  const world = new World(await lockstep());
   let token: unknown = 'good';
   const client = await connect(world.broker.url, {
     dial: world.dial,
@@ -247,7 +258,7 @@ test('a source that returns no token is a failed attempt', async () => {
 });
 
 test('a lease that the program has lost sight of is reported', async () => {
-  const world = new World();
+  const world = new World(await lockstep());
   let leaked = '';
   const client = await world.connect({
     event: ({ name, route = '' }) => {
@@ -264,7 +275,7 @@ test('a lease that the program has lost sight of is reported', async () => {
 });
 
 test('a program that gives up its connection gets its own reason', async () => {
-  const world = new World();
+  const world = new World(await lockstep());
   world.broker.refuse(true);
   const giveUp = new AbortController();
   const reason = new Error('enough');

@@ -8,7 +8,6 @@ import { ManualClock } from '@fitzwire/client/testing';
 import { Deferred } from '../src/base/clock.js';
 import { sdkCloseTimeoutMs } from '../src/gen/bounds.js';
 import { queueClosing, queueTake } from '../src/gen/queue.js';
-import { Capability } from '../src/gen/session.js';
 import { startBroker } from './fitzd.js';
 import { type Fate, Interceptor } from './intercepted.js';
 import { engineOf, reserved, world } from './scripted.js';
@@ -76,18 +75,13 @@ test('close awaits the reply to CLOSING within its timeout', async () => {
   await closed;
 });
 
-test('CLOSING goes neither to a broker without the capability nor into a session after GOAWAY', async (t) => {
-  for (const [capability, goaway, expected] of [
-    [Capability.orderlyClose, 0, true],
-    [0n, 0, false],
-    [Capability.orderlyClose, 1, false],
-  ] as const) {
-    const { client, on, types } = await world(t, {}, capability);
+test('CLOSING does not go into a session after GOAWAY', async (t) => {
+  for (const goaway of [0, 1]) {
+    const { client, on, types } = await world(t);
     on(queueTake, () => reserved(1));
-    on(queueClosing, () => ({}));
     await queue(client).receive('queue://a/b/c');
     Object.assign(engineOf(client).live ?? assert.fail('no session'), { goaway });
     await client.close();
-    assert.equal(types.includes(queueClosing.type), expected);
+    assert.equal(types.includes(queueClosing.type), goaway === 0);
   }
 });

@@ -10,7 +10,8 @@ import { type CommitApplyReply, commitApply } from '../src/gen/commit.js';
 import { queueKeepAfterMs } from '../src/gen/defaults.js';
 import type { ErrorCode } from '../src/gen/errors.js';
 import { queueKeep, queueTake } from '../src/gen/queue.js';
-import { reserved, type Unanswered, world } from './scripted.js';
+import type { Unanswered } from './peer.js';
+import { reserved, world } from './scripted.js';
 
 const [keyspace, jobs, log] = ['kv://a/b/c', 'queue://a/b/c', 'stream://a/b/c'];
 
@@ -31,11 +32,9 @@ test('an invalid commit is not sent, and its error names the part', async (t) =>
   on(commitApply, () => committed());
   const many = new Commit();
   for (let i = 0; i <= commitPartsMax; i++) many.delete(keyspace, String(i));
-  const half = new Uint8Array(33_000);
   const rows: [Commit, number | undefined, RegExp][] = [
     [new Commit(), undefined, /at least one part/],
     [many, undefined, /commit_parts_max/],
-    [one().put(keyspace, 'b', half).send(jobs, { body: half }), undefined, /one record/],
     [one().put(keyspace, '\ud800', ''), 1, /part 1: key/],
     [one().insert(keyspace, 'b', '', { ttlMs: -1 }), 1, /ttlMs/],
     [one().check(keyspace, 'b', 1 as never), 1, /version/],

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Client, connect, type Dial, FitzError } from '@fitzwire/client';
-import { ManualClock, splitRecords, TestBroker } from '@fitzwire/client/testing';
+import { type ManualClock, splitRecords } from '@fitzwire/client/testing';
 import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import { correlated } from '../src/gen/session.js';
+import { type FaultyBroker, lockstep } from './lockstep.js';
 import { type Chance, runSeeds, sleep } from './schedule.js';
 
 const callers = 1000;
+const contestedRoutes = 25; // enough that no route's wait queue fills up
 const requests = Number(process.env.FITZ_REQUESTS ?? 5000);
 
 /** Lets replies arrive in a random order, as a broker may send them, but for those with one label (W-44). */
@@ -43,16 +45,20 @@ async function call(client: Client, chance: Chance, route: string, signal: Abort
   }
   const contested = chance.one(2);
   const lease = contested
-    ? await client.lease.acquire(`lease://a/contested/${chance.below(5)}`, { ttlMs: 3_600_000, ownerId: route, signal })
+    ? await client.lease.acquire(`lease://a/contested/${chance.below(contestedRoutes)}`, {
+        ttlMs: 3_600_000,
+        ownerId: route,
+        signal,
+      })
     : await client.lease.tryAcquire(route, { ttlMs: 3_600_000, signal });
   assert(lease !== undefined);
   await lease.release(); // the broker refuses the token of another
 }
 
-async function run(clock: ManualClock, chance: Chance): Promise<void> {
-  const broker = new TestBroker({ clock });
+async function run(clock: ManualClock, broker: FaultyBroker, chance: Chance): Promise<void> {
   const owner = await connect(broker.url, { dial: broker.dialDirect, clock });
-  for (let i = 0; i < callers; i++) await owner.lease.acquire(owned(i), { ttlMs: 3_600_000, ownerId: owned(i) });
+  const own = (_: unknown, i: number) => owner.lease.acquire(owned(i), { ttlMs: 3_600_000, ownerId: owned(i) });
+  await Promise.all(Array.from({ length: callers }, own));
   const client = await connect(broker.url, { dial: shuffled(broker.dial, clock, chance), clock, random: chance.next });
   let cancelled = 0;
   let left = requests;
@@ -84,8 +90,8 @@ async function run(clock: ManualClock, chance: Chance): Promise<void> {
 // W-44, W-57, W-58, L-73. FITZ_REQUESTS=100000 for more.
 test('no caller gets the answer of another, whatever the order of replies and whoever gives up', async () => {
   await runSeeds(1, async (chance) => {
-    const clock = new ManualClock();
-    await clock.until(run(clock, chance));
+    const { clock, broker } = await lockstep();
+    await clock.until(run(clock, broker, chance));
     assert.equal(clock.pending, 0);
   });
 });

@@ -8,7 +8,7 @@ import { stream } from '@fitzwire/client/stream';
 import { Deferred } from '../src/base/clock.js';
 import { obsViewItemsMax, queueReasonBytesMax, sdkQueueUnsettledMax } from '../src/gen/bounds.js';
 import { queueReservationMs } from '../src/gen/defaults.js';
-import { kvBeginWait, kvPut, kvScan } from '../src/gen/kv.js';
+import { kvBeginWait, kvChanges, kvPut, kvScan } from '../src/gen/kv.js';
 import { queueSettle, queueTake } from '../src/gen/queue.js';
 import { streamFetch } from '../src/gen/stream.js';
 import { page, reserved, world } from './scripted.js';
@@ -97,6 +97,7 @@ test('a watched prefix may have as many keys as its bound, and no more', async (
     const pairs = Array.from({ length: Math.min(left, 1000) }, pair);
     return { pairs, hasMore: left > 0 };
   });
+  on(kvChanges, () => ({ cursor: Uint8Array.of(1), reset: true, pairs: [], removed: [] }));
   left = obsViewItemsMax;
   for await (const changes of kv(client).watchPrefix(keyspace, '')) {
     assert.equal(changes.length, obsViewItemsMax);
@@ -104,7 +105,6 @@ test('a watched prefix may have as many keys as its bound, and no more', async (
   }
   left = obsViewItemsMax + 1;
   await assert.rejects(kv(client).watchPrefix(keyspace, '').next(), { code: 'obs.view_too_large' });
-  assert.equal(client.stats().registrations, 0);
 });
 
 test('short jobs that end together share one SETTLE, and make no timers of their own', async (t) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
 import * as esm from '@fitzwire/client';
-import { TestBroker } from '@fitzwire/client/testing';
+import { lockstep } from './lockstep.js';
 
 const require = createRequire(import.meta.url);
 const commonjs: typeof esm = require('@fitzwire/client');
@@ -13,7 +13,7 @@ test('errors of one build of the package are instances of the classes of the oth
     [esm, commonjs],
     [commonjs, esm],
   ] as const) {
-    const broker = new TestBroker();
+    const { broker } = await lockstep();
     const client = await thrower.connect(broker.url, { dial: broker.dial });
     const lease = await client.lease.acquire('lease://a/b/c', { ttlMs: 3_600_000 });
     broker.cut();

@@ -34,7 +34,7 @@ export async function startBroker(name: 'fitzd' | 'fitzd-test', ...flags: string
     const broker = await BrokerProcess.start({ binary: buildBroker(name), args });
     const addresses = {
       tcp: new URL(broker.url).host,
-      http: new URL(broker.webSocketUrl).host,
+      http: broker.webSocketUrl && new URL(broker.webSocketUrl).host,
       control: controlled ? readFileSync(file, 'utf8') : '',
     };
     const stop = (): Promise<void> => broker.stop();

@@ -75,12 +75,12 @@ export async function shop(t: TestContext) {
   };
   /** Stores a step's failure, as an earlier run would. */
   const storeFailure = async (name: string, abandoned = false): Promise<void> => {
-    const [job] = await jobs.receive(route);
+    const [job = assert.fail('no job')] = await jobs.receive(route);
     const { engine } = operator as unknown as { engine: Engine };
-    const { token } = (job as unknown as { delivery: { token: bigint } }).delivery;
+    const token = job.reservationToken;
     const failure = { errorType: '', reason: '', timedOut: false, stillRunning: false, abandoned, ranFor: 2000n };
     await engine.exchange(queueFailStep, { route, messageId: id, token, name, failure });
-    await job?.snooze(0);
+    await job.snooze(0);
   };
   return {
     client,

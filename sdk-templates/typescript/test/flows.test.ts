@@ -3,16 +3,23 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, on } from 'node:events';
 import { after, type TestContext, test } from 'node:test';
+import { inspect } from 'node:util';
 import { connect, type FitzError, type FitzEvent } from '@fitzwire/client';
 import { Commit } from '@fitzwire/client/commit';
-import { type ConsumeOptions, type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
-import { json, step, typedQueue, wait } from '@fitzwire/client/typed';
+import { type ConsumeOptions, type Flow, type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
+import { json, typedQueue } from '@fitzwire/client/typed';
 import * as z from 'zod';
 import { Deferred, sleep } from '../src/base/clock.js';
-import { queueValueBytesMax } from '../src/gen/bounds.js';
 import { requestTimeoutMs } from '../src/gen/defaults.js';
-import { QueueAwaitState, QueueOutcome, queueAwaitStep, queueKeep, queueSettle, queueTake } from '../src/gen/queue.js';
-import { Capability } from '../src/gen/session.js';
+import {
+  QueueAwaitState,
+  QueueOutcome,
+  queueAwaitStep,
+  queueKeep,
+  queueSettle,
+  queueSteps,
+  queueTake,
+} from '../src/gen/queue.js';
 import { startBroker } from './fitzd.js';
 import { reserved, world } from './scripted.js';
 
@@ -22,6 +29,7 @@ after(() => broker.stop());
 const waitMs = 30_000;
 const newRoute = (): string => `queue://flows/shop/${randomUUID()}`;
 const text = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
+const stepOf = ({ route, id }: QueueMessage, step: string) => ({ route, id, step });
 
 /** Returns hooks that collect the names of the consumers' reports. */
 function reporting() {
@@ -73,15 +81,17 @@ test('a parent leaves the only slot to its children, and each kind of step funct
   let runs = 0;
   await consume(async (job) => {
     if (text(job.body) !== '17') return job.setResult(job.body);
-    const values = [
-      await job.step('sync', () => `${++runs}`),
-      await job.step('async', async () => `${++runs}`),
-      await job.step('nothing', () => void ++runs),
-    ];
-    await jobs.sendMany(job.route, [{ body: 'tea' }, { body: 'cups' }], { parent: job.asParent('pack') });
-    await job.wait('pack');
-    await job.sleep('cool-off', 0.5);
-    job.setResult([...values, ...(await all(job.results('pack'), ({ result }) => result))].map(text).join());
+    await job.flow(async (flow) => {
+      const values = [
+        await flow.step('sync', () => `${++runs}`),
+        await flow.step('async', async () => `${++runs}`),
+        await flow.step('nothing', () => void ++runs),
+      ];
+      await flow.send('pack', (parent) => jobs.sendMany(job.route, [{ body: 'tea' }, { body: 'cups' }], { parent }));
+      await flow.wait('pack');
+      await flow.sleep('cool-off', 0.5);
+      job.setResult([...values, ...(await all(job.results('pack'), ({ result }) => text(result)))].join());
+    });
   });
   assert.deepEqual([text((await finished()).result), runs, reports], ['1,2,,tea,cups', 3, []]);
 });
@@ -90,13 +100,13 @@ test('a handler that swallows its suspension can do nothing more', async (t) => 
   const { consume, suspendedAt, reports } = await shop(t);
   let codes: unknown[] = [];
   await consume(async (job, signal) => {
-    await job.wait('go').catch(() => {});
-    const calls = [job.complete(), job.commit(new Commit()), job.step('late', assert.fail), job.sleep('nap', 1)];
+    await job.flow((flow) => flow.wait('go')).catch(() => {});
+    const calls = [job.complete(), job.commit(new Commit())];
     codes = await Promise.all([signal.reason.code, ...calls.map((call) => call.catch(({ code }: FitzError) => code))]);
     throw new Error('wrapped');
   });
   assert.equal(await suspendedAt(), 'go');
-  assert.deepEqual([codes, reports], [['job.suspended', ...Array(4).fill('handle.stale')], []]);
+  assert.deepEqual([codes, reports], [['job.suspended', ...Array(2).fill('handle.stale')], []]);
 });
 
 test('the next delivery runs while the old handler unwinds', async (t) => {
@@ -104,38 +114,28 @@ test('the next delivery runs while the old handler unwinds', async (t) => {
   const resumed = new Deferred<void>();
   const handle: QueueHandler = async (job) => {
     try {
-      await job.wait('go');
+      await job.flow(async (flow) => {
+        await flow.wait('go');
+        resumed.resolve();
+        await ends.next();
+        job.setResult(await flow.step('then', () => `attempt ${job.attempt}`));
+      });
     } catch {
       await signal('go');
-      return await resumed.promise;
+      await resumed.promise;
     }
-    resumed.resolve();
-    await ends.next();
-    job.setResult(await job.step('then', () => `attempt ${job.attempt}`));
   };
   await consume(handle, { concurrency: 2, completeOnReturn: true });
   assert.deepEqual([text((await finished()).result), reports], ['attempt 1', []]);
 });
 
-test('concurrent waits take turns after a concurrent step, and none is an unhandled rejection', async (t) => {
-  const { consume, signal, suspendedAt, finished, reports } = await shop(t);
-  let asked = 0;
-  await consume(async (job) => {
-    const ask = () => job.step('draft', () => {}).then(() => job.step('ask', () => `${++asked}`));
-    const both = Promise.all([job.wait('a'), ask(), job.wait('b')]);
-    const last = job.wait('c');
-    job.setResult([...(await both), await last, await job.step('nested', () => job.wait('a'))].map(text).join());
-  });
-  for (const name of 'abc') {
-    assert.deepEqual([await suspendedAt(), asked], [name, 1]);
-    await signal(name);
-  }
-  assert.deepEqual([text((await finished()).result), reports], ['a,1,b,c,a', ['fitz.queue.step_repeated']]);
-});
-
 test('a concurrent wait does not hide the error of a step', async (t) => {
   const { consume, finished } = await shop(t);
-  await consume((job) => Promise.all([job.step('ask', () => assert.fail('no approver')), job.wait('approval')]));
+  await consume((job) =>
+    job.flow((flow) =>
+      Promise.all([flow.step('ask', () => assert.fail('no approver'), { attempts: 1 }), flow.wait('approval')]),
+    ),
+  );
   const { state, lastError } = await finished();
   assert.equal(state, 'dead');
   assert.match(lastError, /no approver/);
@@ -146,43 +146,42 @@ for (const how of ['suspends', 'fails']) {
     const { jobs, consume, finished } = await shop(t);
     const started = new Deferred<void>();
     const states: string[] = [];
-    await consume(async (job) => {
+    const code = async (flow: Flow, job: QueueMessage): Promise<void> => {
       const pay = async (): Promise<void> => {
         started.resolve();
         // Each round trip gives the other branch time to end the delivery.
         for (let i = 0; i < 5; i++) await jobs.get(job.route, job.id);
-        if (how === 'suspends') await job.sleep('nested', 0);
         states.push(`paid after ${(await jobs.get(job.route, job.id)).attempts} failures`);
       };
       const other = async (): Promise<void> => {
         await started.promise;
-        if (how === 'suspends') await job.wait('go').catch(() => jobs.setStep(job.route, job.id, 'go', ''));
+        if (how === 'suspends') await flow.sleep('nap', 1);
         else assert.equal(job.attempt, 2);
       };
-      const paying = job.step('pay', () => pay().finally(() => states.push('ended')));
+      const paying = flow.step('pay', () => pay().finally(() => states.push('ended')));
       await Promise.all([paying, other()]);
-    });
+    };
+    await consume((job) => job.flow((flow) => code(flow, job)));
     assert.deepEqual([(await finished()).state, states], ['completed', ['paid after 0 failures', 'ended']]);
   });
 }
 
 test('a deadline in the past has passed', async (t) => {
-  const job = await (await shop(t)).receive();
-  await job.sleep('until', -5);
-  assert.equal(await job.wait('late', { timeoutMs: -5 }), undefined);
-});
-
-test('a catch block cannot send children after a suspension', async (t) => {
-  const job = await (await shop(t)).receive();
-  await assert.rejects(job.wait('go'), { code: 'job.suspended' });
-  assert.throws(() => job.asParent('refund'), { code: 'handle.stale' });
+  const { consume, finished } = await shop(t);
+  await consume((job) =>
+    job.flow(async (flow) => {
+      await flow.sleep('until', -5);
+      job.setResult(String(await flow.wait('late', { timeoutMs: -5 })));
+    }),
+  );
+  assert.equal(text((await finished()).result), 'undefined');
 });
 
 test('a misplaced after or parent sends nothing', async (t) => {
   const { client, jobs, receive } = await shop(t);
   const [job, route] = [await receive(), newRoute()];
   const last = { body: '', after: [0] };
-  const child = { body: '', parent: job.asParent('pack') };
+  const child = { body: '', parent: stepOf(job, 'pack') };
   for (const call of [
     async () => client.commit(new Commit().send(route, { body: '' }).send(route, last)),
     async () => client.commit(new Commit().send(route, child)),
@@ -195,21 +194,6 @@ test('a misplaced after or parent sends nothing', async (t) => {
   assert.deepEqual(await jobs.receive(route), []);
 });
 
-test('a value that cannot be stored is not made again', async (t) => {
-  const handlers: QueueHandler[] = [
-    (job) => job.step('pay', () => 'x'.repeat(queueValueBytesMax + 1)),
-    (job) => job.step('pay', () => ({}) as string),
-    (job) => step(job, 'pay', () => Number.NaN),
-  ];
-  for (const handler of handlers) {
-    const { consume, finished } = await shop(t);
-    await consume(handler);
-    const { state, attempts, lastError } = await finished();
-    assert.deepEqual([state, attempts], ['dead', 1]);
-    assert.match(lastError, /step "pay"/);
-  }
-});
-
 for (const { count, size } of [
   { count: 0, size: 0 },
   { count: 2, size: 100_000 },
@@ -219,37 +203,40 @@ for (const { count, size } of [
     const { client, jobs, receive } = await shop(t);
     const [job, children, body, chain] = [await receive(), newRoute(), new Uint8Array(size), new Commit()];
     for (let i = 0; i <= count; i++) {
-      chain.send(children, { body }, { parent: job.asParent('chain'), after: i > 0 ? [i - 1] : [] });
+      chain.send(children, { body }, { parent: stepOf(job, 'chain'), after: i > 0 ? [i - 1] : [] });
     }
     for (let run = 0; run < 2; run++) {
-      await jobs.sendMany(children, Array(count).fill({ body }), { parent: job.asParent('many') });
-      await jobs.send(children, body, { parent: job.asParent('one') });
+      await jobs.sendMany(children, Array(count).fill({ body }), { parent: stepOf(job, 'many') });
+      await jobs.send(children, body, { parent: stepOf(job, 'one') });
       await client.commit(chain);
     }
     const steps = await all(jobs.steps(job.route, job.id), (one) => [one.name, one.jobs]);
     assert.deepEqual(Object.fromEntries(steps), { many: count, one: 1, chain: count + 1 });
     assert.deepEqual(await all(job.results('chain'), ({ state }) => state), ['ready', ...Array(count).fill('blocked')]);
     assert.equal(Number((await jobs.info(children)).ready), count + 2);
-    if (count === 0) assert.equal((await job.wait('many'))?.length, 0);
+    const { state } = await jobs.awaitStep(job.route, job.id, job.reservationToken, 'many');
+    assert.equal(state, count === 0 ? 'done' : 'suspended');
   });
 }
 
-test('invalid arguments leave a received message open, and a suspension ends it', async (t) => {
+test('a program that uses receive waits with the token of its reservation', async (t) => {
+  const { jobs, receive, signal } = await shop(t);
+  const waitFor = (job: QueueMessage, name: string, options = {}) =>
+    jobs.awaitStep(job.route, job.id, job.reservationToken, name, options);
+  const job = await receive();
+  assert.equal((await waitFor(job, 'late', { timeoutMs: 0 })).state, 'timed_out');
+  assert.equal((await waitFor(job, 'go')).state, 'suspended');
+  await signal('go');
+  const { state, value } = await waitFor(await receive(), 'go');
+  assert.deepEqual([state, text(value)], ['done', 'go']);
+});
+
+test('a message that is printed or serialised does not show its token', async (t) => {
   const job = await (await shop(t)).receive();
-  assert.equal(await job.wait('late', { timeoutMs: 0 }), undefined);
-  for (const call of [
-    () => job.step('', assert.fail),
-    () => job.step('late', assert.fail),
-    () => job.step('a', Promise.resolve() as never),
-    () => job.wait('x'.repeat(129)),
-    () => job.wait('a', 1000 as never),
-    () => wait(job, 'a', 1000 as never),
-    () => job.sleep('a', undefined as never),
-  ]) {
-    await assert.rejects(call, { code: 'config.invalid' });
+  for (const shown of [inspect(job, { depth: null }), JSON.stringify(job), inspect({ ...job })]) {
+    assert.match(shown, /sentAt/);
+    assert(!shown.includes(String(job.reservationToken)), shown);
   }
-  await assert.rejects(job.wait('go'), { code: 'job.suspended' });
-  await assert.rejects(job.complete(), { code: 'handle.stale' });
 });
 
 test('typed steps, signals and results', async (t) => {
@@ -257,26 +244,27 @@ test('typed steps, signals and results', async (t) => {
   const orders = typedQueue(client, newRoute(), z.string(), json<unknown[]>());
   const packing = typedQueue(client, newRoute(), z.string(), z.int());
   await packing.consume((item) => item.length);
-  await orders.consume(async (item, job) => {
-    const paidAt = await step(job, 'charge', async () => new Date(5), { type: z.date() });
-    await step(job, 'nothing', () => {});
-    await packing.sendMany([{ body: item }, { body: 'cups' }], { parent: job.asParent('pack') });
-    await wait(job, 'pack');
-    await assert.rejects(wait(job, 'charge', { type: z.int() }), /payload.invalid: step "charge"/);
-    const signals = [await wait(job, 'tip'), (await wait(job, 'late', { timeoutMs: 1 })) ?? 'timed out'];
-    return [paidAt.getTime(), await all(packing.results(job, 'pack'), ({ result }) => result), ...signals];
-  });
+  await orders.consume((item, job) =>
+    job.flow(async (flow) => {
+      const paidAt = await flow.step('charge', async () => new Date(5), { type: z.date() });
+      await flow.send('pack', (parent) => packing.sendMany([{ body: item }, { body: 'cups' }], { parent }));
+      await flow.wait('pack');
+      const signals = [(await flow.wait('tip'))?.value, (await flow.wait('late', { timeoutMs: 1 })) ?? 'timed out'];
+      return [paidAt.getTime(), await all(packing.results(job, 'pack'), ({ result }) => result), ...signals];
+    }),
+  );
   const id = await orders.send('tea');
   await orders.setStep(id, 'tip', null);
-  assert.deepEqual((await orders.wait(id, waitMs)).result, [5, [3, 4], { value: null }, 'timed out']);
-  assert.deepEqual(reports, ['fitz.queue.step_repeated']); // the wait for "charge"
+  assert.deepEqual((await orders.wait(id, waitMs)).result, [5, [3, 4], null, 'timed out']);
+  assert.deepEqual(reports, []);
 });
 
 /** A scripted broker with one job, which notes the outcomes that it gets. */
 async function scripted(t: TestContext) {
   const { reports, hooks } = reporting();
-  const made = await world(t, { hooks }, Capability.flows);
+  const made = await world(t, { hooks });
   const outcomes: QueueOutcome[] = [];
+  made.on(queueSteps, () => ({ steps: [] }));
   let takes = 0;
   made.on(queueTake, (_, later) => {
     takes++;
@@ -290,6 +278,7 @@ async function scripted(t: TestContext) {
   });
   const run = async (handler: QueueHandler): Promise<void> => {
     await queue(made.client).consume(newRoute(), handler, { concurrency: 1 });
+    while (!made.sent.includes(queueAwaitStep.name)) await made.clock.pass(0);
     await made.clock.pass(2 * requestTimeoutMs);
     await made.clock.until(made.client.close());
     await made.clock.pass(1000);
@@ -297,30 +286,25 @@ async function scripted(t: TestContext) {
   return { ...made, reports, outcomes, run };
 }
 
-for (const awaited of [true, false]) {
-  test(`a slow suspension ends the renewals and settles nothing, ${awaited ? 'awaited' : 'not awaited'}`, async (t) => {
-    const { on, clock, run, reports, outcomes, sent } = await scripted(t);
-    on(queueKeep, () => 'queue.inflight_expired');
-    on(queueAwaitStep, (_, later) => {
-      clock.setTimer(1500, () => {
-        sent.push('suspended');
-        later.reply({ state: QueueAwaitState.suspended, value: new Uint8Array() });
-      });
-      return undefined;
+test('a slow suspension ends the renewals and settles nothing', async (t) => {
+  const { on, clock, run, reports, outcomes, sent } = await scripted(t);
+  on(queueKeep, () => 'queue.inflight_expired');
+  on(queueAwaitStep, (_, later) => {
+    clock.setTimer(1500, () => {
+      sent.push('suspended');
+      later.reply({ state: QueueAwaitState.suspended, value: new Uint8Array() });
     });
-    await run(async (job) => {
-      const waiting = job.wait('go');
-      if (awaited) await waiting.catch(() => sleep(clock, requestTimeoutMs));
-    });
-    assert(sent.includes(queueKeep.name) && sent.lastIndexOf(queueKeep.name) < sent.indexOf('suspended'));
-    assert.deepEqual([reports, outcomes], [[], []]);
+    return undefined;
   });
-}
+  await run((job) => job.flow((flow) => flow.wait('go')).catch(() => sleep(clock, requestTimeoutMs)));
+  assert(sent.includes(queueKeep.name) && sent.lastIndexOf(queueKeep.name) < sent.indexOf('suspended'));
+  assert.deepEqual([reports, outcomes], [[], []]);
+});
 
 test('a wait without an answer releases its job, although the handler returns', async (t) => {
   const { on, run, outcomes } = await scripted(t);
   on(queueKeep, ({ reservation }) => ({ granted: reservation * 1000n }));
   on(queueAwaitStep, () => undefined);
-  await run((job) => job.wait('go').catch(() => {}));
+  await run((job) => job.flow((flow) => flow.wait('go')).catch(() => {}));
   assert.deepEqual(outcomes, [QueueOutcome.release]);
 });

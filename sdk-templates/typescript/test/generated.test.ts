@@ -1,7 +1,7 @@
 // The hand-written code under generated methods, for the kinds of fields and methods that a specification can add.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { notice } from '@fitzwire/client/notice';
+import { connect } from '@fitzwire/client';
 import { codec, Reader, Writer } from '../src/base/codec.js';
 import { invalid } from '../src/base/failures.js';
 import { carry, merge } from '../src/base/later.js';
@@ -15,6 +15,7 @@ import { type QueueEnqueueBatchRequest, queueEnqueueBatch, queueKeyLimits } from
 import { Capability, cancel } from '../src/gen/session.js';
 import { uploadLargeBodies } from '../src/transfer/bodies.js';
 import { type Bulk, sendBulk } from '../src/transfer/packing.js';
+import { allCapabilities, ScriptedPeer } from './peer.js';
 import { engineOf, world } from './scripted.js';
 
 test("signed integers are in two's complement, and one that does not fit is rejected", () => {
@@ -68,15 +69,26 @@ test('a carrier is merged by rising index, and is otherwise out of range at its 
   }
 });
 
+/** No SDK requires it, so it can stand for a later one. */
+const optional = Capability.kvScanExclusive;
+
 test('capabilities above bit 31 come from the second word of the hello', async (t) => {
-  const { client } = await world(t, {}, (1n << 63n) | (1n << 47n));
-  const offered = [31n, 32n, 47n, 62n, 63n].filter((bit) => engineOf(client).offers(1n << bit));
-  assert.deepEqual(offered, [47n, 63n]);
+  const { client } = await world(t, {}, allCapabilities | (1n << 63n) | (1n << 55n));
+  const offered = [54n, 55n, 62n, 63n].filter((bit) => engineOf(client).offers(1n << bit));
+  assert.deepEqual(offered, [55n, 63n]);
+});
+
+test('connecting fails with the lowest required capability that the broker lacks (C-61)', async () => {
+  const { dial } = new ScriptedPeer(allCapabilities & ~(Capability.jobStarts | Capability.jobHistory));
+  await assert.rejects(connect('fitz://peer', { dial }), {
+    code: 'conn.unsupported',
+    message: /lacks the capability job_starts.*upgrade the broker/,
+  });
 });
 
 test('nothing is uploaded for a request whose items need a capability that the broker lacks', async (t) => {
-  const engine = engineOf((await world(t, {}, Capability.transfer | Capability.workers)).client);
-  const needs = ({ entries }: QueueEnqueueBatchRequest): bigint => (entries.length > 0 ? Capability.tickets : 0n);
+  const engine = engineOf((await world(t, {}, allCapabilities & ~optional)).client);
+  const needs = ({ entries }: QueueEnqueueBatchRequest): bigint => (entries.length > 0 ? optional : 0n);
   const op = { ...queueEnqueueBatch, needs };
   const request: QueueEnqueueBatchRequest = { route: 'queue://a/b/c', entries: [{ body: new Uint8Array(100_000) }] };
   const bulk: Bulk<QueueEnqueueBatchRequest> = {
@@ -85,7 +97,7 @@ test('nothing is uploaded for a request whose items need a capability that the b
     values: () => [Uint8Array.of(0)],
     naming: (whole, upload) => ({ ...whole, entries: [], upload }),
   };
-  const lacking = { code: 'conn.unsupported', message: /tickets/ };
+  const lacking = { code: 'conn.unsupported', message: /kv_scan_exclusive/ };
   const signal = AbortSignal.abort(); // an upload would fail with its reason
   const tooLarge = (): Promise<void> => Promise.reject(invalid('the request does not fit'));
   await assert.rejects(sendBulk(engine, bulk, request, signal, tooLarge), lacking);
@@ -93,7 +105,7 @@ test('nothing is uploaded for a request whose items need a capability that the b
 });
 
 test('a long poll outlasts the request timeout by its wait, and is then cancelled', async (t) => {
-  const { client, clock, on, types } = await world(t, {}, Capability.workers);
+  const { client, clock, on, types } = await world(t);
   const [route, waitMs] = ['queue://a/b/c', 60_000];
   on(queueKeyLimits, () => undefined);
   const poll = ask(engineOf(client), { ...queueKeyLimits, waitMs: () => waitMs }, route, () => ({ route }), undefined);
@@ -117,11 +129,12 @@ const source = {
 };
 
 test('generated subscriptions share a registration, but not the memory of their items', async (t) => {
-  const { client } = await world(t);
+  const { client, on, push } = await world(t);
+  on(noticeSubscribe, () => ({ subscriptionId: 1n }));
   const open = () => subscribeTo(engineOf(client), source, 'notice://a/*', {});
   const [first, second] = [await open(), await open()];
   assert.equal(client.stats().registrations, 1);
-  await notice(client).publish('notice://a/b', Uint8Array.of(1));
+  push(noticeNotify, { subscriptionId: 1n, concreteRoute: 'notice://a/b', body: Uint8Array.of(1) });
   const { value } = await first.next();
   assert(value?.kind === 'notice');
   value.parts[0].fill(0);
@@ -129,8 +142,8 @@ test('generated subscriptions share a registration, but not the memory of their 
 });
 
 test('a generated subscription sends nothing to a broker without its capability', async (t) => {
-  const { client, clock, types } = await world(t);
-  const feed = { ...noticeFeed, byId: false, subscribe: { ...noticeSubscribe, needs: () => Capability.tickets } };
+  const { client, clock, types } = await world(t, {}, allCapabilities & ~optional);
+  const feed = { ...noticeFeed, byId: false, subscribe: { ...noticeSubscribe, needs: () => optional } };
   await assert.rejects(subscribeTo(engineOf(client), { ...source, feed }, 'notice://a/*', {}), {
     code: 'conn.unsupported',
   });

@@ -6,8 +6,8 @@ import { type TestContext, test } from 'node:test';
 import type { FitzEvent } from '@fitzwire/client';
 import { kv } from '@fitzwire/client/kv';
 import { requestTimeoutMs } from '../src/gen/defaults.js';
-import { kvExtend, kvHold, kvPermanent, kvRelease, kvWrite } from '../src/gen/kv.js';
-import { Capability, cancel } from '../src/gen/session.js';
+import { kvExtend, kvHold, kvPermanent, kvRelease } from '../src/gen/kv.js';
+import { cancel } from '../src/gen/session.js';
 import { world } from './scripted.js';
 
 const route = 'kv://shop/locks/leaders';
@@ -17,7 +17,7 @@ const lost = { code: 'kv.hold_lost' };
 async function locks(t: TestContext) {
   const events: string[] = [];
   const event = ({ name, route: at }: FitzEvent): void => void (at === route && events.push(name));
-  const made = await world(t, { random: () => 0.5, hooks: { event } }, Capability.kvControl);
+  const made = await world(t, { random: () => 0.5, hooks: { event } });
   const released: string[] = [];
   made.on(kvHold, () => ({ version: 7n }));
   made.on(kvExtend, () => ({}));
@@ -182,7 +182,7 @@ test('invalid arguments of a hold send nothing', async (t) => {
 
 test('without an event hook the loss of a key is logged, unless its client was closed (K-39)', async (t) => {
   const warn = t.mock.method(console, 'warn', () => {});
-  const { client, on, clock } = await world(t, {}, Capability.kvControl);
+  const { client, on, clock } = await world(t);
   on(kvHold, () => ({ version: 7n }));
   on(kvExtend, () => 'kv.hold_lost');
   on(kvRelease, () => ({ released: true }));
@@ -194,21 +194,14 @@ test('without an event hook the loss of a key is logged, unless its client was c
   assert.match(logged, /^fitz: held key was lost: route="kv:.*leaders" key="key" error=".*kv.hold_lost.*"$/);
 });
 
-test('a new value is not sent to a broker that would end the hold for it', async (t) => {
-  const { hold, sent, on } = await locks(t);
-  on(kvWrite, () => ({ version: 8n }));
-  await using held = await hold();
-  await assert.rejects(held.setValue('new'), { code: 'conn.unsupported', operation: 'kv.put' });
-  assert.deepEqual([sent, held.state], [['kv.hold'], 'held']);
-});
-
 test('the warning about a permanent key is logged on one line', async (t) => {
   const warned = t.mock.method(console, 'warn', () => {});
-  const { client, on, push } = await world(t, {}, Capability.kvControl | Capability.kvUpdates);
+  const { client, clock, on, push } = await world(t);
   on(kvHold, () => 'kv.key_exists');
   on(kvRelease, () => ({ released: false }));
   await assert.rejects(kv(client).hold(route, 'a\nb', '', 30_000, { waitMs: 0 }), { code: 'kv.key_exists' });
   push(kvPermanent, { concreteRoute: route, key: Buffer.from('a\nb') });
+  await clock.pass(0);
   assert.deepEqual(warned.mock.calls[0]?.arguments, [
     `fitz: key is permanent: nobody can hold it until it is deleted: route="${route}" key="a\\nb"`,
   ]);

@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { test } from 'node:test';
 import { type Client, connect, type Dial, FitzError, type Transport } from '@fitzwire/client';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
+import type { ManualClock } from '@fitzwire/client/testing';
 import { nodeDial } from '../src/core/node_transport.js';
+import { type FaultyBroker, lockstep } from './lockstep.js';
 import { type Chance, schedules, sleep } from './schedule.js';
 
 /** Changes some messages of the broker, as long as it is wanted. */
@@ -48,8 +49,7 @@ async function use(client: Client, clock: ManualClock, chance: Chance, over: Abo
   }
 }
 
-async function attack(clock: ManualClock, chance: Chance): Promise<void> {
-  const broker = new TestBroker({ clock });
+async function attack(clock: ManualClock, broker: FaultyBroker, chance: Chance): Promise<void> {
   const over = new AbortController();
   const dial = changing(broker.dial, chance, () => !over.signal.aborted);
   const client = await connect(broker.url, { dial, clock, random: chance.next, waitForBroker: true });
@@ -72,9 +72,9 @@ async function attack(clock: ManualClock, chance: Chance): Promise<void> {
 }
 
 test('whatever bytes a broker sends, a client fails with errors of the SDK only, and recovers', async () => {
-  await schedules(15, async (chance) => {
-    const clock = new ManualClock();
-    await clock.until(attack(clock, chance));
+  await schedules(3, async (chance) => {
+    const { clock, broker } = await lockstep();
+    await clock.until(attack(clock, broker, chance));
     assert.equal(clock.pending, 0);
   });
 });

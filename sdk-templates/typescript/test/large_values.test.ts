@@ -8,7 +8,7 @@ import { connect, type FitzError, type FitzEvent } from '@fitzwire/client';
 import { Commit } from '@fitzwire/client/commit';
 import { type ConsumeOptions, FinalError, type QueueHandler, queue } from '@fitzwire/client/queue';
 import { ManualClock, runFlow } from '@fitzwire/client/testing';
-import { json, typedQueue } from '@fitzwire/client/typed';
+import { bytes, json, typedQueue } from '@fitzwire/client/typed';
 import { z } from 'zod';
 import { Deferred } from '../src/base/clock.js';
 import type { Engine } from '../src/core/engine.js';
@@ -116,13 +116,13 @@ for (const winner of ['large', 'small']) {
 for (const races of [true, false]) {
   test(`a slow fetch restarts the time of an abandoned step that ${races ? 'loses' : 'is awaited'}`, async (t) => {
     const { client, wire, clock, route, id, consume, outcome } = await shop(t);
-    const [job] = await jobs.receive(route);
+    const [job = assert.fail('no job')] = await jobs.receive(route);
     const { engine } = operator as unknown as { engine: Engine };
-    const { token } = (job as unknown as { delivery: { token: bigint } }).delivery;
+    const token = job.reservationToken;
     const failure = { errorType: '', reason: '', timedOut: false, stillRunning: false, abandoned: true, ranFor: 0n };
     await engine.exchange(queueFailStep, { route, messageId: id, token, name: 'loser', failure });
     await jobs.setStep(route, id, 'winner', JSON.stringify(large));
-    await job?.snooze(0);
+    await job.snooze(0);
     /** Lets the broker answer heartbeats in between. */
     const pass = async (ms: number): Promise<void> => {
       for (let left = ms; left > 0; left -= 1000) {
@@ -154,17 +154,20 @@ for (const races of [true, false]) {
   });
 }
 
-test('first and the deprecated calls return large values', async (t) => {
-  const [scoped, plain] = [await shop(t), await shop(t)];
-  await jobs.signal(scoped.route, scoped.id, 'yes', large);
-  await scoped.consume((job) => job.flow(async (flow) => job.setResult(`${(await flow.first(['yes', 'no']))?.value}`)));
-  assert.equal(decode((await scoped.record()).result), large);
-  await jobs.setStep(plain.route, plain.id, 'review', large);
-  await plain.consume(async (job) => {
-    const values = [await job.step('draft', () => large), await job.step('draft', () => ''), await job.wait('review')];
-    job.setResult(values.map(decode).join());
-  });
-  assert.equal(decode((await plain.record()).result), [large, large, large].join());
+test('first returns a large value', async (t) => {
+  const { route, id, consume, record } = await shop(t);
+  await jobs.signal(route, id, 'yes', large);
+  await consume((job) => job.flow(async (flow) => job.setResult(`${(await flow.first(['yes', 'no']))?.value}`)));
+  assert.equal(decode((await record()).result), large);
+});
+
+test('setStep and awaitStep return a large value to a program that uses receive', async (t) => {
+  const { client, route, id } = await shop(t);
+  const [job = assert.fail('no job')] = await queue(client).receive(route);
+  await jobs.setStep(route, id, 'review', huge);
+  assert.ok(decode((await queue(client).setStep(route, id, 'review', '')).value) === huge);
+  const { state, value } = await queue(client).awaitStep(route, id, job.reservationToken, 'review');
+  assert.ok(state === 'done' && decode(value) === huge);
 });
 
 test("a child's large result is read by results, and by a listing when the loop reaches it", async (t) => {
@@ -272,27 +275,25 @@ for (const [code, expected] of [
   ['attachment.not_found', QueueOutcome.snooze],
   ['attachment.corrupt', QueueOutcome.reject],
 ] as const) {
-  for (const api of ['the scope', 'the deprecated step']) {
-    test(`a fetch of ${api} that fails with ${code} uses no attempt, and no catch can act on it`, async (t) => {
-      const { wire, route, id, consume, outcome } = await shop(t);
-      await jobs.setStep(route, id, 'draft', large);
-      wire.on(attachmentRead, () => code);
-      const ran: string[] = [];
-      const charge = (calls: { step(name: string, fn: () => void): Promise<unknown> }) => {
-        const step = (name: string) => calls.step(name, () => void ran.push(name));
+  test(`a fetch that fails with ${code} uses no attempt, and no catch can act on it`, async (t) => {
+    const { wire, route, id, consume, outcome } = await shop(t);
+    await jobs.setStep(route, id, 'draft', large);
+    wire.on(attachmentRead, () => code);
+    const ran: string[] = [];
+    await consume((job) =>
+      job.flow((flow) => {
+        const step = (name: string) => flow.step(name, () => void ran.push(name));
         return step('draft').catch(() => step('refund'));
-      };
-      await consume((job) => (api === 'the scope' ? job.flow(charge) : charge(job)));
-      assert.deepEqual([(await outcome()).outcome, ran], [expected, []]);
-    });
-  }
+      }),
+    );
+    assert.deepEqual([(await outcome()).outcome, ran], [expected, []]);
+  });
 }
 
 test('a value above queue_value_bytes_max makes a dead letter, and is no signal', async (t) => {
   const excess = 'x'.repeat(queueValueBytesMax + 1);
   const handlers: QueueHandler[] = [
     (job) => job.flow((flow) => flow.step('draft', () => excess)),
-    (job) => job.step('draft', () => excess),
     (job) => job.setResult(excess),
   ];
   for (const handler of handlers) {
@@ -308,7 +309,7 @@ test('an upload that is not permitted makes a dead letter, and a value at the li
   const { wire, consume, record } = await shop(t);
   wire.on(attachmentCreate, () => 'attachment.unauthorized');
   await consume(async (job) => {
-    await job.step('fits', () => new Uint8Array(queueResultBytesMax));
+    await job.flow((flow) => flow.step('fits', () => new Uint8Array(queueResultBytesMax), { type: bytes }));
     job.setResult(large);
   });
   const { state, lastError } = await record();

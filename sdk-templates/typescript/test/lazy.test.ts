@@ -54,7 +54,7 @@ test('concurrent first calls share an attempt and its error, and keep their orde
   assert.deepEqual([bodies, broker.connections, client.status.state], [[1, 2, 3], 2, 'ready']);
 });
 
-test('any call can be the first, also one that depends on what the broker offers', async (t) => {
+test('any call can be the first', async (t) => {
   await using broker = await lateBroker();
   await using other = await connect(broker.directUrl);
   await rpc(other).serve('rpc://a/b/c', ({ body }) => String(body.length));

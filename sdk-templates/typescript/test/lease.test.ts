@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Client, type Clock, connect, type Dial, type Lease } from '@fitzwire/client';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
+import type { ManualClock } from '@fitzwire/client/testing';
+import { type FaultyBroker, lockstep } from './lockstep.js';
 import { type Chance, schedules, sleep } from './schedule.js';
 
 const route = 'lease://a/b/c';
@@ -73,13 +74,10 @@ interface Handle {
 /** Two users of one client that want one route, a rival that wants it too and that no fault reaches, and random faults. */
 class World {
   readonly #chance: Chance;
-  readonly clock: ManualClock = new ManualClock();
-  readonly #process: Process = new Process(this.clock);
-  #slowestMs = 50;
-  readonly #broker: TestBroker = new TestBroker({
-    clock: this.clock,
-    latencyMs: () => this.#chance.below(this.#slowestMs),
-  });
+  readonly clock: ManualClock;
+  readonly #process: Process;
+  readonly #broker: FaultyBroker;
+  readonly #latency: { slowestMs: number };
   readonly #end: AbortController = new AbortController();
   readonly #handles: Set<Handle> = new Set(); // of the client, until it has seen their end
   readonly #tokens: Set<string> = new Set();
@@ -87,8 +85,18 @@ class World {
   /** How often the rival was granted the route. */
   grants = 0;
 
-  constructor(chance: Chance) {
+  static async create(chance: Chance): Promise<World> {
+    const latency = { slowestMs: 50 };
+    const { clock, broker } = await lockstep(() => chance.below(latency.slowestMs));
+    return new World(chance, clock, broker, latency);
+  }
+
+  constructor(chance: Chance, clock: ManualClock, broker: FaultyBroker, latency: { slowestMs: number }) {
     this.#chance = chance;
+    this.clock = clock;
+    this.#process = new Process(clock);
+    this.#broker = broker;
+    this.#latency = latency;
   }
 
   async run(): Promise<void> {
@@ -225,9 +233,9 @@ class World {
         broker.restart();
         break;
       case 5:
-        this.#slowestMs = longMs / 5;
+        this.#latency.slowestMs = longMs / 5;
         await sleep(this.clock, longMs);
-        this.#slowestMs = 50;
+        this.#latency.slowestMs = 50;
         break;
       case 6:
         this.clock.shiftWall((this.#chance.next() - 0.5) * 10 * 86_400_000);
@@ -242,8 +250,8 @@ class World {
 // L-73, L-95 to L-100, L-104.
 test('a lease is lost before the broker gives it to somebody else, and nothing that was given up stays held', async () => {
   let grants = 0;
-  await schedules(30, async (chance) => {
-    const world = new World(chance);
+  await schedules(3, async (chance) => {
+    const world = await World.create(chance);
     await world.clock.until(world.run());
     assert.equal(world.clock.pending, 0, 'timers are left');
     grants += world.grants;

@@ -18,12 +18,13 @@ import { kv } from '@fitzwire/client/kv';
 import { notice } from '@fitzwire/client/notice';
 import { queue } from '@fitzwire/client/queue';
 import { rpc } from '@fitzwire/client/rpc';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
+import { ManualClock } from '@fitzwire/client/testing';
 import { keepingLog } from '../src/base/telemetry.js';
 import { sdkRefusalsMax } from '../src/gen/bounds.js';
 import { outageLogAfterMs, outageLogIntervalMs, queueLogIntervalMs, tokenBackoff } from '../src/gen/defaults.js';
 import { Control } from './control_port.js';
 import { jwtWith, startTokenBroker } from './jwt.js';
+import { lockstep } from './lockstep.js';
 
 const everything = ['lease://**#*', 'kv://**#*', 'queue://**#*', 'rpc://**#*', 'notice://**#*'];
 const [rejected, outage, restored, expired, denied] = [
@@ -209,8 +210,7 @@ for (const kind of ['source', 'file']) {
 
 test('a short outage logs nothing, and a long one is logged at intervals until it ends', async (t) => {
   const { lines, messages } = captureLog(t);
-  const clock = new ManualClock();
-  const broker = new TestBroker({ clock });
+  const { clock, broker } = await lockstep();
   let problem: Error | undefined;
   const token = (): Promise<string> => (problem ? Promise.reject(problem) : Promise.resolve(''));
   await using client = await connect(broker.url, { dial: broker.dial, clock, token });
@@ -240,19 +240,19 @@ test('a short outage logs nothing, and a long one is logged at intervals until i
 test('a client that waits for its first session logs the outage, unless a hook or its calls get the errors', async (t) => {
   const { messages } = captureLog(t);
   const clock = new ManualClock();
-  const broker = new TestBroker({ clock });
+  const url = 'fitz://broker';
   const options = { clock, dial: () => Promise.reject(new Error('down')) };
   const [giveUp, events]: [AbortController, string[]] = [new AbortController(), []];
   const hooks = { event: ({ name }: { name: string }) => void events.push(name) };
   const waiting = [{}, { hooks }].map((more) =>
-    assert.rejects(connect(broker.url, { ...options, ...more, waitForBroker: true, signal: giveUp.signal })),
+    assert.rejects(connect(url, { ...options, ...more, waitForBroker: true, signal: giveUp.signal })),
   );
   await clock.pass(outageLogIntervalMs);
   giveUp.abort();
   await Promise.all(waiting);
   assert.deepEqual([messages, events.includes('fitz.connection_outage')], [[outage], true]);
 
-  await using lazy = lazyClient(broker.url, options);
+  await using lazy = lazyClient(url, options);
   for (let i = 0; i < 2; i++) {
     await assert.rejects(notice(lazy).publish('notice://a/b', 'tea'), { code: 'conn.refused' });
     await clock.pass(outageLogIntervalMs);

@@ -6,7 +6,7 @@ import os from 'node:os';
 import { test } from 'node:test';
 import { createServer } from 'node:tls';
 import { connect } from '@fitzwire/client';
-import { TestBroker } from '@fitzwire/client/testing';
+import { startBroker } from './fitzd.js';
 
 test('TLS names the server, which proxies route by', async (t) => {
   const names: string[] = [];
@@ -31,6 +31,7 @@ test('TLS names the server, which proxies route by', async (t) => {
 test('the clock counts a sleep of the machine, and a pause of the process only once', {
   skip: process.platform !== 'linux',
 }, async (t) => {
+  await using broker = await startBroker('fitzd');
   let awakeMs = performance.now();
   let uptimeMs = os.uptime() * 1000 + 60_000; // more than the error of any earlier reading
   let pauseMs = 0;
@@ -46,8 +47,7 @@ test('the clock counts a sleep of the machine, and a pause of the process only o
   });
   syncBuiltinESMExports();
   pass(10);
-  const broker = new TestBroker();
-  await using client = await connect(broker.url, { dial: broker.dial });
+  await using client = await connect(broker.addresses.tcp);
   const lease = await client.lease.acquire('lease://a/b/1', { ttlMs: 10_000 });
   pass(10);
   pauseMs = 5000;

@@ -2,15 +2,16 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { connect, type Dial } from '@fitzwire/client';
 import { type NoticeClient, type NoticeSubscription, notice } from '@fitzwire/client/notice';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
 import { sdkPublishWindowBytes } from '../src/gen/bounds.js';
+import { noticeFeed } from '../src/gen/notice.js';
+import { endingSubscriptions } from './ended_subscriptions.js';
+import { lockstep } from './lockstep.js';
 
 const route = 'notice://a/b';
 
 /** A client that faults reach, and another one with a subscription that they do not. */
 async function world(t: TestContext) {
-  const clock = new ManualClock();
-  const broker = new TestBroker({ clock });
+  const { clock, broker } = await lockstep();
   let held: (() => void)[] | undefined;
   const dial: Dial = (address, receiver, options) => {
     const received = (message: Uint8Array): void => {
@@ -27,13 +28,15 @@ async function world(t: TestContext) {
     for (const arrive of held) arrive();
     held = undefined;
   };
-  const client = await connect(broker.url, { dial: broker.dial, clock });
+  const subscriptions = endingSubscriptions(broker.dial, noticeFeed);
+  const client = await connect(broker.url, { dial: subscriptions.dial, clock });
   const other = await connect(broker.url, { dial, clock });
   t.after(async () => {
     await clock.until(Promise.all([client.close(), other.close()]));
     assert.equal(clock.pending, 0);
   });
-  return { clock, broker, client, other, burst, notices: notice(client), seen: await notice(other).subscribe(route) };
+  const seen = await notice(other).subscribe(route);
+  return { clock, broker, client, other, burst, subscriptions, notices: notice(client), seen };
 }
 
 async function read(subscription: NoticeSubscription, count: number): Promise<string[]> {
@@ -92,8 +95,8 @@ test('a burst of notices overflows only the reader that does not keep up', async
 
 test('a burst of changes of leases overflows only the reader that does not keep up', async (t) => {
   const { clock, broker, client, other, burst } = await world(t);
-  const leases = [];
-  for (let i = 0; i < 3000; i++) leases.push(await client.lease.acquire(`lease://a/b/${i}`, { ttlMs: 60_000 }));
+  const acquire = (_: unknown, i: number) => client.lease.acquire(`lease://a/b/${i}`, { ttlMs: 60_000 });
+  const leases = await Promise.all(Array.from({ length: 3000 }, acquire));
   const fast = await other.lease.subscribe('lease://a/b/*');
   const slow = await other.lease.subscribe('lease://a/b/*', { buffer: 1 });
   void burst(() => broker.cut());
@@ -146,9 +149,9 @@ test('all flushes that wait for a session learn of its end', async (t) => {
 });
 
 test('close ends a publish that waits and a subscription that is being restored', async (t) => {
-  const { broker, client, notices } = await world(t);
+  const { broker, client, notices, subscriptions } = await world(t);
   const subscription = await notices.subscribe(route);
-  broker.endSubscriptions();
+  subscriptions.end();
   assert.deepEqual(await read(subscription, 1), ['subscription_ended 0']);
   broker.cut();
   await Promise.all([assert.rejects(notices.publish(route, ''), { code: 'conn.closed' }), client.close()]);

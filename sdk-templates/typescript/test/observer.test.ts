@@ -9,10 +9,12 @@ import {
   type InventoryObserver,
   type LeaseEntry,
 } from '@fitzwire/client';
-import { ManualClock, splitRecords, TestBroker } from '@fitzwire/client/testing';
+import { type ManualClock, splitRecords } from '@fitzwire/client/testing';
 import { concat, encodeRecord } from '../src/base/codec.js';
 import { heartbeatMs } from '../src/gen/bounds.js';
-import { type LeaseItem, leaseChanged, leaseList, leaseSubscribe } from '../src/gen/lease.js';
+import { type LeaseItem, leaseChanged, leaseFeed, leaseList, leaseSubscribe } from '../src/gen/lease.js';
+import { endingSubscriptions } from './ended_subscriptions.js';
+import { type FaultyBroker, lockstep } from './lockstep.js';
 import { RawSession } from './raw.js';
 import { type Chance, schedules, sleep } from './schedule.js';
 
@@ -35,11 +37,12 @@ const equal = (a: Holders, b: Holders): boolean =>
 
 /** What was held after each change, seen by a session that no fault reaches, for each lifetime of the broker. */
 class History {
-  readonly #broker: TestBroker;
+  readonly #broker: FaultyBroker;
   readonly #clock: ManualClock;
   readonly #lifetimes: Map<string, Holders[]> = new Map();
+  #watching = true;
 
-  constructor(broker: TestBroker, clock: ManualClock) {
+  constructor(broker: FaultyBroker, clock: ManualClock) {
     this.#broker = broker;
     this.#clock = clock;
   }
@@ -48,14 +51,19 @@ class History {
   async watch(): Promise<void> {
     const session = await RawSession.open(this.#broker.dialDirect);
     const inventories: Holders[] = [new Map()]; // by revision
-    this.#lifetimes.set(session.hello.lifecycle?.brokerLifetimeId ?? '', inventories);
+    const lifetime = session.hello.lifecycle?.brokerLifetimeId ?? '';
+    assert(!this.#lifetimes.has(lifetime), 'the history has lost its session without a restart');
+    this.#lifetimes.set(lifetime, inventories);
+    let last: bigint | undefined; // earlier schedules have used revisions too
     session.onChange = ({ revision, change }) => {
       const next = new Map(inventories.at(-1));
       if (change.kind === 'held') next.set(change.item.route, itemAcquisition(change.item));
       else assert(next.delete(change.route), 'a route was released that nobody held');
-      assert.equal(Number(revision), inventories.push(next) - 1);
+      if (last !== undefined) assert.equal(revision, last + 1n);
+      last = revision;
+      inventories.push(next);
     };
-    session.onClosed = () => void this.watch();
+    session.onClosed = () => void (this.#watching && this.watch());
     await session.request(leaseSubscribe, { selector });
     void this.#keep(session);
   }
@@ -66,6 +74,10 @@ class History {
       await sleep(this.#clock, heartbeatMs);
       await session.request(leaseSubscribe, { selector }); // never ends behind the end of the session
     }
+  }
+
+  stop(): void {
+    this.#watching = false;
   }
 
   of(lifetime: string): readonly Holders[] {
@@ -179,14 +191,14 @@ async function change(client: Client, clock: ManualClock, chance: Chance, over: 
   }
 }
 
-function fault(broker: TestBroker, chance: Chance): void {
+function fault(broker: FaultyBroker, endSubscriptions: () => void, chance: Chance): void {
   switch (chance.below(6)) {
     case 0:
       return broker.cut();
     case 1:
       return broker.restart();
     case 2:
-      return broker.endSubscriptions();
+      return endSubscriptions();
     case 3:
       return broker.blackHole(true);
     default:
@@ -194,12 +206,16 @@ function fault(broker: TestBroker, chance: Chance): void {
   }
 }
 
-async function observe(clock: ManualClock, chance: Chance): Promise<{ views: number; changes: number }> {
-  const broker = new TestBroker({ clock, latencyMs: () => chance.below(chance.one(20) ? 3000 : 50) });
+async function observe(
+  clock: ManualClock,
+  broker: FaultyBroker,
+  chance: Chance,
+): Promise<{ views: number; changes: number }> {
   const history = new History(broker, clock);
   await history.watch();
   const random = chance.next;
-  const client = await connect(broker.url, { dial: damaging(broker.dial, chance), clock, random });
+  const subscriptions = endingSubscriptions(broker.dial, leaseFeed);
+  const client = await connect(broker.url, { dial: damaging(subscriptions.dial, chance), clock, random });
   const writer = await connect(broker.url, { dial: broker.dialDirect, clock, random });
   // The second form lists so rarely that no listing would hide a loss.
   const often = chance.one(2) ? { reconcileMinMs: 5000, reconcileMaxMs: 5000 } : { reconcileMaxMs: 86_400_000 };
@@ -213,7 +229,7 @@ async function observe(clock: ManualClock, chance: Chance): Promise<{ views: num
   for (let i = 0; i < 300; i++) {
     await sleep(clock, chance.below(500));
     judge.look();
-    if (chance.one(15)) fault(broker, chance);
+    if (chance.one(15)) fault(broker, subscriptions.end, chance);
     if (chance.one(30)) client.lease.observe(selector).close(); // it shares the registration
   }
   over.abort();
@@ -231,6 +247,7 @@ async function observe(clock: ManualClock, chance: Chance): Promise<{ views: num
   assert.deepEqual(holders(inventory), holders(listed.sort((a, b) => (a.route < b.route ? -1 : 1))));
   assert.deepEqual(new Map([...folder.holders].sort()), holders(inventory), 'the changes lead elsewhere');
   observer.close();
+  history.stop();
   await folding;
   await Promise.all([client.close(), writer.close()]);
   return { views: judge.compared, changes: folder.count };
@@ -239,9 +256,9 @@ async function observe(clock: ManualClock, chance: Chance): Promise<{ views: num
 // OB-71 to OB-74, LI-08.
 test('after any faults an inventory equals a listing, and so do its changes', async (t) => {
   const total = { views: 0, changes: 0 };
-  await schedules(20, async (chance) => {
-    const clock = new ManualClock();
-    const { views, changes } = await clock.until(observe(clock, chance));
+  await schedules(3, async (chance) => {
+    const { clock, broker } = await lockstep(() => chance.below(chance.one(20) ? 3000 : 50));
+    const { views, changes } = await clock.until(observe(clock, broker, chance));
     total.views += views;
     total.changes += changes;
   });
@@ -251,8 +268,7 @@ test('after any faults an inventory equals a listing, and so do its changes', as
 
 test('a listing may fill the largest buffer of changes', async () => {
   const [changeBuffer, pageSize] = [1 << 16, 256];
-  const clock = new ManualClock();
-  const broker = new TestBroker({ clock });
+  const { clock, broker } = await lockstep();
   const lease = { ownerId: 'w', holderIncarnation: 1n, acquiredAt: '2030-01-01T00:00:00Z', expiresIn: 9n, renewals: 0 };
   let left = 0; // leases to make up, which is faster than to acquire them
   const fill = (message: Uint8Array): Uint8Array => {

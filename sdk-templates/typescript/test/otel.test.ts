@@ -203,10 +203,13 @@ test('one trace runs through a flow, whose suspension is no error', async () => 
   exporter.reset();
   await queue(client).send(orders, '');
   await queue(client).consume(orders, async (job) => {
-    await job.step('charge', () => 'paid');
-    await queue(client).sendMany(packing, [{ body: '' }], { parent: job.asParent('batch') });
-    await client.commit(new Commit().send(packing, { body: '' }, { parent: job.asParent('commit') }));
-    await job.wait('commit').finally(() => suspended.resolve());
+    const flowing = job.flow(async (flow) => {
+      await flow.step('charge', () => 'paid');
+      await flow.send('batch', (parent) => queue(client).sendMany(packing, [{ body: '' }], { parent }));
+      await flow.send('commit', (parent) => client.commit(new Commit().send(packing, { body: '' }, { parent })));
+      await flow.wait('commit');
+    });
+    await flowing.finally(() => suspended.resolve());
     resumed.resolve();
   });
   await suspended.promise;

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigError, LeaseLostError } from '@fitzwire/client';
 import { kv } from '@fitzwire/client/kv';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
+import { ManualClock } from '@fitzwire/client/testing';
+import { lockstep } from './lockstep.js';
 
 /** A clock whose timers do not come, as in a page in the background. */
 class ThrottledClock extends ManualClock {
@@ -20,16 +21,15 @@ test('a page refuses leases that it could lose in the background, and looks at t
   Object.assign(globalThis, { document: page }); // before the browser entry looks for it
   const { connect } = await import(new URL('../esm/browser.js', import.meta.url).href);
   const clock = new ThrottledClock();
-  const broker = new TestBroker({ clock });
+  const { broker } = await lockstep();
   const client = await connect('ws://broker', { dial: broker.dial, clock });
   await assert.rejects(client.runUntilSignal(), ConfigError);
   const route = 'lease://acme/renderers/1';
   await assert.rejects(client.lease.acquire(route, { ttlMs: 179_000 }), ConfigError);
   const hold = (ttlMs: number, options = {}) => kv(client).hold('kv://acme/locks/a', 'key', '', ttlMs, options);
   await assert.rejects(hold(179_000), { code: 'config.invalid', message: /allowThrottledRenewal/ });
-  // These pass the check, and then find that the test kit has no held keys.
-  await assert.rejects(hold(180_000), { code: 'conn.unsupported' });
-  await assert.rejects(hold(30_000, { allowThrottledRenewal: true }), { code: 'conn.unsupported' });
+  await (await hold(180_000)).release();
+  await (await hold(30_000, { allowThrottledRenewal: true })).release();
   const lease = await client.lease.acquire(route, { ttlMs: 30_000, allowThrottledRenewal: true });
   const { signal } = lease;
   let heard: unknown; // reading signal.aborted would itself look at the clock

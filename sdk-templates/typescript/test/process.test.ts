@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect, type Dial } from '@fitzwire/client';
-import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
-import { BrokerProcess, TestBroker } from '@fitzwire/client/testing';
+import { BrokerProcess } from '@fitzwire/client/testing';
+import { nodeDial } from '../src/core/node_transport.js';
 import { buildBroker } from './fitzd.js';
 
 const jobs = 'queue://a/b/c';
@@ -31,29 +31,6 @@ test('the broker process ignores FITZ_ variables and is gone after stop', async 
   await assert.rejects(connect(broker.url), { code: 'conn.refused' });
 });
 
-test('an operation that the in-memory broker lacks says so and leaves the session alone', async () => {
-  const broker = new TestBroker();
-  await using client = await connect(broker.url, { dial: broker.dial });
-  const lease = await client.lease.acquire('lease://a/b/c', { ttlMs: 60_000 });
-  const lacking = { retry: 'never', message: /does not implement this operation.*BrokerProcess/ };
-  await assert.rejects(queue(client).send(jobs, 'tea'), lacking);
-  await assert.rejects(
-    queue(client).consume(jobs, async () => {}),
-    lacking,
-  );
-  await assert.rejects(kv(client).get('kv://a/b/c', 'key'), lacking);
-  assert.equal(lease.state, 'held');
-});
-
-test('an oversized body names its size and limit', async () => {
-  const broker = new TestBroker();
-  await using client = await connect(broker.url, { dial: broker.dial });
-  await assert.rejects(queue(client).send(jobs, new Uint8Array(70_000)), {
-    code: 'config.invalid',
-    message: /body: 70000 bytes, but at most 65482 bytes fit \(queue_body_max is 65495, shared with route\)/,
-  });
-});
-
 test('FITZ_TOKEN_FILE is the default of the token', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'fitz-token-'));
   process.env.FITZ_TOKEN_FILE = join(folder, 'token');
@@ -62,10 +39,10 @@ test('FITZ_TOKEN_FILE is the default of the token', async (t) => {
     rmSync(folder, { recursive: true });
   });
   writeFileSync(join(folder, 'token'), '\ufefffrom-the-file\r\n', 'utf16le'); // as PowerShell saves it
-  const broker = new TestBroker();
+  await using broker = await BrokerProcess.start({ binary });
   let sent = '';
   const dial: Dial = async (...args) => {
-    const transport = await broker.dial(...args);
+    const transport = await nodeDial(undefined)(...args);
     const send = (messages: readonly Uint8Array[]): void => {
       sent += Buffer.concat(messages).toString();
       transport.send(messages);

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, type Dial } from '@fitzwire/client';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
+import { lockstep } from './lockstep.js';
 
 const route = 'lease://a/b/1';
 
 test('a renewal that becomes due during extend keeps the new ttl', async () => {
-  const clock = new ManualClock();
-  const broker = new TestBroker({ clock });
+  const { clock, broker } = await lockstep();
   const client = await connect(broker.url, { dial: broker.dial, clock });
   const lease = await client.lease.acquire(route, { ttlMs: 9000 });
   broker.blackHole(true);
@@ -21,8 +20,7 @@ test('a renewal that becomes due during extend keeps the new ttl', async () => {
 });
 
 test('a call is not tried again when the reason of its signal is an error of the SDK', async () => {
-  const clock = new ManualClock();
-  const broker = new TestBroker({ clock });
+  const { clock, broker } = await lockstep();
   const client = await connect(broker.url, { dial: broker.dial, clock });
   const lease = await client.lease.acquire(route, { ttlMs: 9000 });
   await lease.release();
@@ -44,8 +42,7 @@ test('a call is not tried again when the reason of its signal is an error of the
 
 test('close ends a session whose hello arrives at the same moment', async () => {
   for (let turns = 0; turns < 10; turns++) {
-    const clock = new ManualClock();
-    const broker = new TestBroker({ clock });
+    const { clock, broker } = await lockstep();
     let onMessage = async (): Promise<void> => {};
     const dial: Dial = (address, receiver, options) => {
       const received = (message: Uint8Array): void => {
@@ -67,8 +64,7 @@ test('close ends a session whose hello arrives at the same moment', async () => 
 
 test('a connect that is given up as the hello arrives leaves nothing, or a client that works', async () => {
   for (let turns = 0; turns < 10; turns++) {
-    const clock = new ManualClock();
-    const broker = new TestBroker({ clock });
+    const { clock, broker } = await lockstep();
     const giveUp = new AbortController();
     const { signal } = giveUp;
     const dial: Dial = (address, receiver, options) => {
@@ -92,8 +88,7 @@ test('a connect that is given up as the hello arrives leaves nothing, or a clien
 
 test('a loop that is behind ends as soon as its signal aborts', async () => {
   for (const closed of [false, true]) {
-    const clock = new ManualClock();
-    const broker = new TestBroker({ clock });
+    const { clock, broker } = await lockstep();
     const client = await connect(broker.url, { dial: broker.dial, clock });
     const observer = client.lease.observe(route);
     const giveUp = new AbortController();

@@ -6,7 +6,6 @@ import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import { type LeaseChanged, leaseChanged } from '../src/gen/lease.js';
 import {
   Capability,
-  cancel,
   clientHello,
   connect,
   correlate,
@@ -26,9 +25,9 @@ export class RawSession implements Receiver {
   readonly #calls: Map<bigint, (value: Uint8Array) => void> = new Map();
   #greeted!: () => void;
 
-  static async open(dial: Dial, port = 1): Promise<RawSession> {
+  static async open(dial: Dial): Promise<RawSession> {
     const session = new RawSession();
-    const address = { webSocket: false, tls: false, host: 'localhost', port, url: '' };
+    const address = { webSocket: false, tls: false, host: 'localhost', port: 1, url: '' };
     const greeted = new Promise<void>((resolve) => {
       session.#greeted = resolve;
     });
@@ -44,24 +43,12 @@ export class RawSession implements Receiver {
     return session;
   }
 
-  /** Sends a request. Each reply to it is given to `replied`, first or second. */
-  send<Q, A>(op: Operation<Q, A>, request: Q, replied: (reply: A | Refusal) => void): bigint {
-    const id = ++this.#labels;
-    this.#calls.set(id, (value) => replied(decodeRefusal(value) ?? op.reply.decode(value)));
-    this.#transport.send([concat([record(correlate, { id }), encodeRecord(op.type, op.request.encode(request))])]);
-    return id;
-  }
-
   request<Q, A>(op: Operation<Q, A>, request: Q): Promise<A | Refusal> {
-    return new Promise((resolve) => this.send(op, request, resolve));
-  }
-
-  cancel(correlationId: bigint): void {
-    this.#transport.send([record(cancel, { correlationId })]);
-  }
-
-  close(): void {
-    this.#transport.leave();
+    const id = ++this.#labels;
+    return new Promise((resolve) => {
+      this.#calls.set(id, (value) => resolve(decodeRefusal(value) ?? op.reply.decode(value)));
+      this.#transport.send([concat([record(correlate, { id }), encodeRecord(op.type, op.request.encode(request))])]);
+    });
   }
 
   received(message: Uint8Array): void {

@@ -3,17 +3,16 @@ import { type TestContext, test } from 'node:test';
 import { connect } from '@fitzwire/client';
 import { notice } from '@fitzwire/client/notice';
 import { rpc } from '@fitzwire/client/rpc';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
 import { Deferred } from '../src/base/clock.js';
 import { rpcCancelGraceMs, sdkAnswerBytesMax, sdkFrameOverhead, sdkPublishWindowBytes } from '../src/gen/bounds.js';
+import { lockstep } from './lockstep.js';
 
 const route = 'rpc://a/b';
 const large = new Uint8Array(sdkPublishWindowBytes / 16);
 
 /** A client that faults reach (near), and one that they do not (far). */
 async function world(t: TestContext) {
-  const clock = new ManualClock();
-  const broker = new TestBroker({ clock });
+  const { clock, broker } = await lockstep();
   const client = await connect(broker.url, { dial: broker.dial, clock });
   const other = await connect(broker.url, { dial: broker.dialDirect, clock });
   t.after(async () => {
@@ -60,17 +59,15 @@ test('a cancelled handler keeps its credit until it has ended', async (t) => {
 });
 
 test('a loop of sends lets the event loop run, and ends when its caller leaves', async (t) => {
-  const { clock, near, far } = await world(t);
+  const { near, far } = await world(t);
+  const most = 200_000; // a loop that kept the event loop would reach it
   let sent = 0;
   const worker = await far.serve(route, async ({ send }) => {
-    for (; sent < 5000; sent++) await send('');
+    for (; sent < most; sent++) await send('');
   });
-  for await (const _ of near.stream(route, '')) {
-    await clock.pass(0);
-    break;
-  }
+  for await (const _ of near.stream(route, '')) break;
   await worker.drain();
-  assert(sent < 5000);
+  assert(sent < most);
 });
 
 test('concurrent sends keep their order and their bodies beyond the window', async (t) => {

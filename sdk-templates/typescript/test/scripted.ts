@@ -1,18 +1,16 @@
-// A client whose requests to the durable domains are answered by the test.
+// A client whose requests are answered by the test, with errors, delays and orders that a real broker does not offer.
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { type Client, type ConnectOptions, connect, type Dial } from '@fitzwire/client';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
-import { concat, encodeRecord, splitRecords } from '../src/base/codec.js';
-import { coded } from '../src/base/failures.js';
-import type { Message, Operation } from '../src/base/operation.js';
+import { type Client, type ConnectOptions, connect } from '@fitzwire/client';
+import { ManualClock } from '@fitzwire/client/testing';
+import type { Operation } from '../src/base/operation.js';
 import type { Engine } from '../src/core/engine.js';
-import { recordsPerFrameMax } from '../src/gen/bounds.js';
-import type { ErrorCode } from '../src/gen/errors.js';
-import { kvBegin, kvBeginWait, kvCommit, kvGet, kvPut, kvRollback, kvSubscribe, kvUnsubscribe } from '../src/gen/kv.js';
-import { queueSettle } from '../src/gen/queue.js';
-import { Capability, correlate, correlated, parked, serverHello } from '../src/gen/session.js';
+import { kvBegin, kvBeginWait, kvCommit, kvGet, kvPut, kvRollback } from '../src/gen/kv.js';
+import { noticeUnsubscribe } from '../src/gen/notice.js';
+import { queueClosing, queueSettle } from '../src/gen/queue.js';
 import type { StreamFetchReply } from '../src/gen/stream.js';
+import { FaultyNetwork } from './faults.js';
+import { type Script, ScriptedPeer } from './peer.js';
 
 const empty = new Uint8Array();
 
@@ -21,78 +19,31 @@ export function engineOf(client: Client): Engine {
   return (client as unknown as { engine: Engine }).engine;
 }
 
-/** What a test can do later with a request that it has not answered. */
-export interface Unanswered<A> {
-  reply(answer: A | ErrorCode): void;
-  park(): void;
-}
-
-/** A client of the broker in memory, in front of which the test answers the requests of the durable domains. */
-export async function world(t: TestContext, options: ConnectOptions = {}, moreCapabilities = 0n) {
-  const clock = new ManualClock();
-  const broker = new TestBroker({ clock });
+/** A client of a scripted peer, behind a network with faults. */
+export async function world(t: TestContext, options: ConnectOptions = {}, capabilities?: bigint) {
+  const [clock, peer] = [new ManualClock(), new ScriptedPeer(capabilities)];
+  const broker = new FaultyNetwork(peer.dial, clock);
   const sent: string[] = [];
-  const types: number[] = []; // of all records that the client has sent
-  const answers = new Map<number, (request: Uint8Array, label: Uint8Array, send: (m: Uint8Array) => void) => void>();
-  /** Answers with a success, a refusal, or not at once. */
-  const on = <Q, A extends object>(
-    op: Operation<Q, A>,
-    answer: (request: Q, later: Unanswered<A>) => A | ErrorCode | undefined,
-  ): void => {
-    answers.set(op.type, (request, label, send) => {
+  const on = <Q, A extends object>(op: Operation<Q, A>, script: Script<Q, A>): void =>
+    peer.on(op, (request, later) => {
       sent.push(op.name);
-      const reply = (result: A | ErrorCode): void => {
-        const value = typeof result === 'string' ? coded(result, '') : op.reply.encode(result);
-        send(concat([encodeRecord(correlated.type, label), encodeRecord(op.type, value)]));
-      };
-      const result = answer(op.request.decode(request), { reply, park: () => send(encodeRecord(parked.type, label)) });
-      if (result !== undefined) reply(result);
+      return script(request, later);
     });
-  };
-  let deliver: (message: Uint8Array) => void; // in the latest session
-  /** Sends a record that answers no request. */
-  const push = <T>(message: Message<T>, value: T): void => deliver(encodeRecord(message.type, message.encode(value)));
-  const dial: Dial = async (address, receiver, dialling) => {
-    deliver = (message) => receiver.received(message);
-    const received = (message: Uint8Array): void => {
-      const [first] = splitRecords(message, recordsPerFrameMax);
-      if (first?.type !== serverHello.type) return receiver.received(message);
-      const hello = serverHello.decode(first.value);
-      const capabilities = Number(
-        BigInt(hello.capabilities) | Capability.kvScanExclusive | (moreCapabilities & 0xffffffffn),
-      );
-      const lifecycle = hello.lifecycle && { ...hello.lifecycle, moreCapabilities: Number(moreCapabilities >> 32n) };
-      receiver.received(encodeRecord(first.type, serverHello.encode({ ...hello, capabilities, lifecycle })));
-    };
-    const transport = await broker.dial(address, { received, closed: (cause) => receiver.closed(cause) }, dialling);
-    const send = (message: Uint8Array): void => {
-      const [label, request] = splitRecords(message, recordsPerFrameMax);
-      for (const record of [label, request]) if (record) types.push(record.type);
-      if (label?.type !== correlate.type || !request || !answers.has(request.type)) return transport.send([message]);
-      answers.get(request.type)?.(request.value, label.value, (reply) =>
-        queueMicrotask(() => receiver.received(reply)),
-      );
-    };
-    return { ...transport, send: (messages) => messages.forEach(send) };
-  };
+  // A client sends these of its own accord.
+  peer.on(queueClosing, () => ({}));
+  peer.on(noticeUnsubscribe, () => ({}));
   on(kvBegin, () => ({ tx: 1n }));
   on(kvBeginWait, () => ({ tx: 1n }));
   for (const op of [kvCommit, kvRollback]) on(op, () => ({}));
   on(kvPut, () => ({}));
   on(kvGet, () => ({}));
-  on(kvSubscribe, () => ({ subscriptionId: 1n }));
-  on(kvUnsubscribe, () => ({}));
   on(queueSettle, () => ({ stale: [] }));
-  const client = await connect(broker.url, { dial, clock, ...options });
+  const client = await connect('fitz://peer', { dial: broker.dial, clock, ...options });
   t.after(async () => {
     await client.drain(); // which never ends while a transaction is counted
     assert.equal(clock.pending, 0);
   });
-  /** Replaces the further capabilities, for the sessions to come. */
-  const offer = (capabilities: bigint): void => {
-    moreCapabilities = capabilities;
-  };
-  return { broker, clock, client, offer, on, push, sent, types };
+  return { broker, clock, client, on, push: peer.push.bind(peer), sent, types: peer.types };
 }
 
 /** The reply to a TAKE with so many messages. */

@@ -3,15 +3,14 @@ import { createRequire } from 'node:module';
 import { type TestContext, test } from 'node:test';
 import { connect, type LeaseState } from '@fitzwire/client';
 import { rpc } from '@fitzwire/client/rpc';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
 import { Deferred } from '../src/base/clock.js';
+import { lockstep } from './lockstep.js';
 
 const route = 'rpc://a/b';
 
 /** A client that faults reach, and one that calls its workers. */
 async function world(t: TestContext) {
-  const clock = new ManualClock();
-  const broker = new TestBroker({ clock });
+  const { clock, broker } = await lockstep();
   const client = await connect(broker.url, { dial: broker.dial, clock });
   const caller = await connect(broker.url, { dial: broker.dialDirect, clock });
   t.after(() => clock.until(Promise.all([client.close(), caller.close()])));
@@ -53,4 +52,12 @@ test('a drain waits for a worker of the CommonJS build', async (t) => {
   finish.resolve('done');
   assert.equal(new TextDecoder().decode(await answer), 'done');
   await drained;
+});
+
+test('the hook extract runs around the handler of a call', async () => {
+  const { clock, broker } = await lockstep();
+  const extract = () => async (handler: () => unknown) => `(${await handler()})`;
+  await using client = await connect(broker.url, { dial: broker.dial, clock, hooks: { extract } });
+  await rpc(client).serve(route, ({ headers }) => JSON.stringify(headers));
+  assert.equal(new TextDecoder().decode(await rpc(client).call(route, '')), '({})');
 });

@@ -3,12 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Commit } from '@fitzwire/client/commit';
 import { type KvChange, kv } from '@fitzwire/client/kv';
-import { type RpcRequest, rpc } from '@fitzwire/client/rpc';
+import type { RpcRequest } from '@fitzwire/client/rpc';
 import { type StreamRecord, stream } from '@fitzwire/client/stream';
 import { obsViewItemsMax, streamHeadersMax, streamRecordBytesMax } from '../src/gen/bounds.js';
 import { commitApply } from '../src/gen/commit.js';
 import { kvChanges, kvGetMany, kvIncrement, kvScan } from '../src/gen/kv.js';
-import { Capability } from '../src/gen/session.js';
 import { type StreamNewRecord, streamAppendBatch, streamCreateConsumer } from '../src/gen/stream.js';
 import { View } from '../src/kv/view.js';
 import { world } from './scripted.js';
@@ -42,20 +41,6 @@ test('pages take effect with the last one, unless a scan comes between', () => {
   assert.deepEqual(view.apply([], []), []);
 });
 
-test('a watch asks for pages only while the broker knows them', async (t) => {
-  const { client, on, clock, broker, offer } = await world(t, {}, Capability.kvControl | Capability.kvUpdates);
-  const asked: unknown[] = [];
-  on(kvChanges, ({ paged }) => void asked.push(paged));
-  const watch = kv(client).watchPrefix(route, '');
-  void watch.next();
-  await clock.pass(1);
-  offer(Capability.kvControl);
-  broker.cut();
-  await clock.pass(2000);
-  assert.deepEqual(asked, [true, undefined]);
-  await watch.return?.();
-});
-
 test('changes cannot grow a view beyond its limit', () => {
   const view = new View();
   const value = new Uint8Array();
@@ -68,30 +53,25 @@ test('changes cannot grow a view beyond its limit', () => {
   assert.throws(() => view.apply([pair('new2', '')], []), { code: 'obs.view_too_large' });
 });
 
-test('a watch keeps its cursor until a scan succeeds, and uses hints after a reconnect to an older broker', async (t) => {
-  const { client, on, clock, broker, offer, sent } = await world(t, {}, Capability.kvControl);
+test('a watch keeps its cursor until a scan succeeds', async (t) => {
+  const { client, on, clock } = await world(t);
   const cursors: string[] = [];
   on(kvChanges, ({ cursor }) => {
     cursors.push(text(cursor));
     return cursor.length === 0 ? { cursor: bytes('c'), reset: true, pairs: [], removed: [] } : undefined;
   });
-  let pairs = [pair('a', '1'), pair('b', '1')];
+  const pairs = [pair('a', '1'), pair('b', '1')];
   on(kvScan, () => (cursors.length === 1 ? 'kv.busy' : { pairs, hasMore: false }));
   const watch = kv(client).watchPrefix(route, '');
   assert.deepEqual(shown((await clock.until(watch.next())).value), ['a=1', 'b=1']);
-  const next = watch.next();
+  void watch.next();
   await clock.pass(1);
   assert.deepEqual(cursors, ['', '', 'c']);
-  pairs = [pair('a', '1')];
-  offer(0n);
-  broker.cut();
-  assert.deepEqual(shown((await clock.until(next)).value), ['b=-']);
-  assert(sent.includes('kv.subscribe'));
   await watch.return?.();
 });
 
 test('a waiting watch does not delay a drain, and ends like a subscription', async (t) => {
-  const { client, on, clock } = await world(t, {}, Capability.kvControl);
+  const { client, on, clock } = await world(t);
   on(kvChanges, (_, later) => void later.park());
   const ended = assert.rejects(kv(client).watchPrefix(route, '').next(), { code: 'sub.lost', reason: 'client_closed' });
   await clock.pass(1);
@@ -100,7 +80,7 @@ test('a waiting watch does not delay a drain, and ends like a subscription', asy
 });
 
 test('entries that exceed one reply are all read again in one transaction', async (t) => {
-  const { client, on, sent } = await world(t, {}, Capability.kvControl);
+  const { client, on, sent } = await world(t);
   on(kvGetMany, ({ keys, tx }) => ({
     entries: keys.slice(0, 2).map(({ key }) => ({ version: key.length ? (tx ?? 9n) : 0n, value: key, expiresAt: 0n })),
   }));
@@ -116,7 +96,7 @@ test('entries that exceed one reply are all read again in one transaction', asyn
 });
 
 test('an increment is resent to a busy broker, but not after a lost session', async (t) => {
-  const { client, on, sent, clock, broker } = await world(t, {}, Capability.kvControl);
+  const { client, on, sent, clock, broker } = await world(t);
   on(kvIncrement, ({ amount }) => (sent.length < 3 ? 'kv.busy' : { value: amount }));
   assert.equal(await clock.until(kv(client).increment(route, 'n', -2n)), -2n);
   on(kvIncrement, () => void broker.cut());
@@ -125,7 +105,7 @@ test('an increment is resent to a busy broker, but not after a lost session', as
 });
 
 test('of the results of a commit, only an increment has a sign', async (t) => {
-  const { client, on } = await world(t, {}, Capability.kvControl);
+  const { client, on } = await world(t);
   const high = 2n ** 64n - 3n;
   on(commitApply, () => ({ verdict: { kind: 'committed', results: [high, high] } }) as const);
   assert.deepEqual(await client.commit(new Commit().increment(route, 'n', -3n).put(route, 'k', '')), [-3n, high]);
@@ -134,7 +114,7 @@ test('of the results of a commit, only an increment has a sign', async (t) => {
 
 test('a record gets the headers of the hook only if it stays within its limits', async (t) => {
   const hooks = { inject: (headers: Record<string, string>) => void Object.assign(headers, { trace: 'hook' }) };
-  const { client, on } = await world(t, { hooks }, Capability.streamControl);
+  const { client, on } = await world(t, { hooks });
   const seen: StreamNewRecord[] = [];
   on(streamAppendBatch, ({ records }) => ({ firstOffset: BigInt(seen.push(...records)) }));
   const full = Object.fromEntries(Array.from({ length: streamHeadersMax }, (_, i) => [`h${i}`, '']));
@@ -147,7 +127,7 @@ test('a record gets the headers of the hook only if it stays within its limits',
 
 test('an append that only the headers of the hook make too large goes without them', async (t) => {
   const hooks = { inject: (headers: Record<string, string>) => void Object.assign(headers, { trace: 'hook' }) };
-  const { client, on } = await world(t, { hooks }, Capability.streamControl);
+  const { client, on } = await world(t, { hooks });
   on(streamAppendBatch, ({ records }) => (records[0]?.headers ? 'stream.record_too_large' : { firstOffset: 7n }));
   assert.equal(await stream(client).append(log, [{ body: '' }]), 7n);
 });
@@ -157,15 +137,8 @@ type Optional<T, K extends keyof T> = Omit<T, K> extends T ? true : false;
 true satisfies Optional<StreamRecord, 'type' | 'headers'>;
 true satisfies Optional<RpcRequest, 'headers'>;
 
-test('the hook extract runs around the handler of a call', async (t) => {
-  const extract = () => async (handler: () => unknown) => `(${await handler()})`;
-  const { client } = await world(t, { hooks: { extract } });
-  await rpc(client).serve('rpc://shop/a', ({ headers }) => JSON.stringify(headers));
-  assert.equal(text(await rpc(client).call('rpc://shop/a', '')), '({})');
-});
-
 test('consume checks its options first, and retries the creation until the request timeout', async (t) => {
-  const { client, on, sent, clock } = await world(t, {}, Capability.streamControl);
+  const { client, on, sent, clock } = await world(t);
   const consume = (options = {}) => stream(client).consume(log, jobs, () => {}, options);
   on(streamCreateConsumer, () => 'stream.busy');
   for (const options of [{ concurrency: 0 }, { reservationMs: 1500 }, { prefetch: -1 }, { order: 'key' }]) {

@@ -27,7 +27,6 @@ async function resultsOf(client: Client, area: string, processed: Promise<unknow
     attachment,
     submitted,
     job,
-    parent: job?.asParent('children'),
     peeked: await first(queues.peek(jobs)),
     jobRecord: await queues.get(jobs, submitted.messageId),
     entry: await values.getEntry(keys, 'key'),
@@ -41,8 +40,16 @@ async function resultsOf(client: Client, area: string, processed: Promise<unknow
     typedRecord: await first(typedStream(client, log).withRejectUndecodable().read()),
     held: await values.hold(keys, 'held', '1', 30_000),
   };
-  await queues.consume(jobs, () => {});
-  return { ...results, processed: await processed };
+  const parent = await new Promise((resolve) => {
+    void queues.consume(jobs, (message) =>
+      message.flow((flow) =>
+        flow.send('children', (made) =>
+          queues.sendMany(`${jobs}-children`, [], { parent: made }).then(() => resolve(made)),
+        ),
+      ),
+    );
+  });
+  return { ...results, parent, processed: await processed };
 }
 
 test('keepBigInts shows a replacer every bigint, and changes no other client', async () => {

@@ -5,10 +5,7 @@ import { type Client, connect } from '@fitzwire/client';
 import { type ConsumeOptions, type QueueHandler, queue } from '@fitzwire/client/queue';
 import { typedQueue } from '@fitzwire/client/typed';
 import { queueReasonBytesMax, queueTraceBytesMax } from '../src/gen/bounds.js';
-import { type QueueSettlement, queueSettle, queueTake } from '../src/gen/queue.js';
-import { Capability } from '../src/gen/session.js';
 import { startBroker } from './fitzd.js';
-import { reserved, world } from './scripted.js';
 
 const broker = await startBroker('fitzd');
 const quiet = { hooks: { event: () => {} } };
@@ -171,31 +168,4 @@ test('a thrown value that is no error is readable in the reason, the log and a s
     const { reason } = await fail((message) => message.flow((flow) => flow.step('call', throwing(thrown))));
     assert.equal(reason, `StepFailed: step "call" failed: ${text}`);
   }
-});
-
-test('a failure is resent without its trace after a reconnect to an earlier release', async (t) => {
-  const earlier = Capability.levels | Capability.jobControl | Capability.jobEndings;
-  const { broker, client, clock, offer, on } = await world(t, quiet, earlier | Capability.jobHistory);
-  const settled: QueueSettlement[] = [];
-  let takes = 0;
-  on(queueTake, (_, later) => {
-    if (takes++ === 0) return reserved(1);
-    clock.setTimer(1000, () => later.reply(reserved(0)));
-    return undefined;
-  });
-  on(queueSettle, ({ settlements }) => (settled.push(...settlements) === 1 ? undefined : { stale: [] }));
-  await queue(client).consume(newRoute(), throwing(new Error('top', { cause: 'inner' })));
-  await clock.pass(10);
-  offer(earlier);
-  broker.cut();
-  await clock.pass(5000);
-  await clock.until(client.close());
-  await clock.pass(1000);
-  assert.deepEqual(
-    settled.map(({ reason, causes, trace }) => [reason, causes, trace !== undefined]),
-    [
-      ['top', 'String: inner', true],
-      ['top', undefined, false],
-    ],
-  );
 });

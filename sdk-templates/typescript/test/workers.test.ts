@@ -17,14 +17,13 @@ import {
   queueSettle,
   queueTake,
 } from '../src/gen/queue.js';
-import { Capability } from '../src/gen/session.js';
 import { reserved, world } from './scripted.js';
 
 const route = 'queue://shop/jobs/emails';
 
 /** A client whose first TAKE gets so many jobs. Later ones come back empty after a second. */
 async function shop(t: TestContext, jobs: number) {
-  const made = await world(t, {}, Capability.levels);
+  const made = await world(t);
   const [log, outcomes, reservations]: [string[], unknown[], bigint[]] = [[], [], []];
   t.mock.method(console, 'warn', (line: string) => void log.push(line));
   t.mock.method(console, 'error', () => {});

@@ -8,7 +8,8 @@ import { recordValueMax, sdkInFlightMax, sdkPublishWindowBytes, sdkRequestTimeou
 import { type KvWriteReply, kvRead, kvWrite } from '../src/gen/kv.js';
 import { noticeUnsubscribe } from '../src/gen/notice.js';
 import { streamAppend, streamAppendBatch, streamBeginWait, streamCommit, streamFetch } from '../src/gen/stream.js';
-import { page, type Unanswered, world } from './scripted.js';
+import type { Unanswered } from './peer.js';
+import { page, world } from './scripted.js';
 
 const [keyspace, log] = ['kv://a/b/c', 'stream://a/b/c'];
 const large = new Uint8Array(60_000);

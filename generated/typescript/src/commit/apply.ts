@@ -11,7 +11,7 @@ import type { Engine } from '../core/engine.js';
 import { encode, waitOf } from '../core/session.js';
 import { type Header, sendTraced, withHeaders } from '../durable/propagation.js';
 import { writeOnce } from '../durable/writing.js';
-import { commitPartsMax, queueBodyMax, recordValueMax } from '../gen/bounds.js';
+import { commitPartsMax, queueBodyMax } from '../gen/bounds.js';
 import {
   type CommitApplyRequest,
   type CommitFence,
@@ -22,7 +22,6 @@ import {
 } from '../gen/commit.js';
 import type { OperationName } from '../gen/names.js';
 import { kvRoutes, leaseRoutes, queueRoutes, streamRoutes } from '../gen/routes.js';
-import { Capability } from '../gen/session.js';
 import { itemOf as valueItem } from '../kv/entry.js';
 import { itemOf as recordItem, tracedRecord } from '../stream/append.js';
 import type { Attachment } from '../transfer/attachment.js';
@@ -54,9 +53,6 @@ const grammars: Readonly<Record<Kind, Grammar>> = {
   complete: queueRoutes,
 };
 
-/** The most that a COMMIT takes besides its parts and its fence. */
-const requestBytes = 9;
-
 /** Sends one COMMIT, and returns one result for each part. */
 export function applyCommit(
   engine: Engine,
@@ -67,33 +63,31 @@ export function applyCommit(
   return engine.operation(op, '', (info) => {
     const parts = partsOf(drafts);
     const plain = !parts.some((part) => mayNeedFiles(bodyIn(part), part.attachment));
-    if (plain) checkSizes(engine, drafts, parts);
+    if (plain) checkParts(drafts, parts);
     const made = { parts, fence: fence && fenceOf(fence), wait: waitOf(engine) };
     return whenUploaded(
-      plain ? made : uploadLargeBodies(engine, draftOf(engine, drafts, made), signal),
+      plain ? made : uploadLargeBodies(engine, draftOf(drafts, made), signal),
       (request: CommitApplyRequest) => {
         const send = (sent: readonly CommitPart[]): Promise<bigint[]> =>
           sendBulk(engine, bulkOf(drafts), { ...request, parts: sent }, signal, (whole) =>
             writeOnce(engine, op, whole, signal, ({ verdict }) => resultsOf(drafts, parts, verdict)),
           );
         const inline = request.parts;
-        if (engine.hooks?.inject === undefined || !inline.some((part) => takesTrace(engine, part))) return send(inline);
-        return sendTraced(engine, info, (added) =>
-          send(added === undefined ? inline : tracedParts(engine, request, added)),
-        );
+        if (engine.hooks?.inject === undefined || !inline.some(takesTrace)) return send(inline);
+        return sendTraced(engine, info, (added) => send(added === undefined ? inline : tracedParts(request, added)));
       },
     );
   });
 }
 
-function takesTrace(engine: Engine, part: CommitPart): part is Extract<CommitPart, { kind: 'send' | 'append' }> {
-  return part.kind === 'send' || (part.kind === 'append' && engine.offers(Capability.streamControl));
+function takesTrace(part: CommitPart): part is Extract<CommitPart, { kind: 'send' | 'append' }> {
+  return part.kind === 'send' || part.kind === 'append';
 }
 
 /** Adds the headers of the hook `inject` to the messages and records of a commit. */
-function tracedParts(engine: Engine, { parts, files }: CommitApplyRequest, added: readonly Header[]): CommitPart[] {
+function tracedParts({ parts, files }: CommitApplyRequest, added: readonly Header[]): CommitPart[] {
   return parts.map((part) => {
-    if (!takesTrace(engine, part)) return part;
+    if (!takesTrace(part)) return part;
     return part.kind === 'send' ? withHeaders(part, added) : tracedRecord(part.route, part, added, files);
   });
 }
@@ -121,12 +115,10 @@ function partsOf(drafts: readonly PartDraft[]): Part[] {
   });
 }
 
-function checkSizes(engine: Engine, drafts: readonly PartDraft[], parts: readonly CommitPart[]): void {
+/** Encodes each part, so that an error names the one that is invalid. */
+function checkParts(drafts: readonly PartDraft[], parts: readonly CommitPart[]): void {
   const w = new Writer();
   eachPart(drafts, (_, index) => writeCommitPart(w, parts[index] as CommitPart));
-  const bytes = requestBytes + w.finish().length;
-  if (bytes <= recordValueMax || engine.offers(Capability.workers)) return;
-  throw invalid(`a commit must fit one record of ${recordValueMax} bytes (record_value_max), but takes ${bytes}`);
 }
 
 function isWrite(part: CommitPart): part is Extract<CommitPart, { kind: 'put' | 'insert' }> {
@@ -154,7 +146,7 @@ function bulkOf(drafts: readonly PartDraft[]): Bulk<CommitApplyRequest> {
   };
 }
 
-function draftOf(engine: Engine, drafts: readonly PartDraft[], request: CommitApplyRequest): Draft<CommitApplyRequest> {
+function draftOf(drafts: readonly PartDraft[], request: CommitApplyRequest): Draft<CommitApplyRequest> {
   return {
     items: (request.parts as readonly Part[]).map(itemOf),
     needs: needsOf(op, request),
@@ -164,8 +156,8 @@ function draftOf(engine: Engine, drafts: readonly PartDraft[], request: CommitAp
     },
     check: (built) => encode(op, built),
     checkBulk(built): void {
-      checkSizes(engine, drafts, built.parts);
-      pack(engine, bulkOf(drafts), built);
+      checkParts(drafts, built.parts);
+      pack(bulkOf(drafts), built);
     },
     blame: (error, index) => ofPart(error, index, drafts[index] as PartDraft),
   };

@@ -87,7 +87,7 @@ export interface ConnectOptions {
    */
   readonly transfers?: number;
 
-  /** Opens connections in place of the platform, for example to a broker in memory. */
+  /** Opens connections in place of the platform, for example through a tunnel. */
   readonly dial?: Dial;
   /** Clock of everything that the client measures. */
   readonly clock?: Clock;
@@ -197,7 +197,7 @@ export interface SubscribeOptions extends CallOptions {
   readonly buffer?: number;
   /**
    * Leaves out the notices that this client publishes, also after a reconnect. Only a subscription to notices accepts
-   * it. The subscription fails with `conn.unsupported` on a broker that lacks the capability no_echo.
+   * it.
    */
   readonly noEcho?: boolean;
 }

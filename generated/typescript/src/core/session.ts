@@ -46,6 +46,7 @@ import {
   parked,
   ping,
   pong,
+  requiredCapabilities,
   type ServerHello,
   serverHello,
   sessionMetadata,
@@ -56,9 +57,6 @@ import type { Engine } from './engine.js';
 import { Registrations } from './registration.js';
 import type { Receiver, Transport } from './transport.js';
 import { windowOf } from './window.js';
-
-/** The capabilities that the SDK needs. */
-const wanted = Capability.correlation | Capability.lifecycle | Capability.liveInventory;
 
 /** The capabilities that a client uses without asking for them. It asks for all others of the specification. */
 const unasked = Capability.sessionMetadata | Capability.kvScanExclusive | Capability.rpcCancellation | Capability.jobs;
@@ -473,11 +471,16 @@ export class Session implements Receiver {
 
   /** Throws unless the broker has these capabilities. */
   require(capabilities: bigint): void {
-    if (this.offers(capabilities)) return;
-    const missing = Object.entries(Capability).find(([, bit]) => !this.offers(capabilities & bit));
-    if (missing === undefined) return;
-    const name = missing[0].replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-    throw failure('conn.unsupported', `the broker lacks the capability ${name}`);
+    const name = this.#lowestMissing(capabilities);
+    if (name !== undefined) throw failure('conn.unsupported', `the broker lacks the capability ${name}`);
+  }
+
+  /** Returns the name that the specification has for the lowest of these capabilities that the broker lacks. */
+  #lowestMissing(capabilities: bigint): string | undefined {
+    const missing = capabilities & ~this.capabilities;
+    if (missing === 0n) return undefined;
+    const [name] = Object.entries(Capability).find(([, bit]) => bit === (missing & -missing)) ?? [];
+    return name?.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   }
 
   // Reading and writing.
@@ -517,10 +520,10 @@ export class Session implements Receiver {
     this.hello = decode(serverHello, value, 'hello');
     const { capabilities, lifecycle } = this.hello;
     this.capabilities = BigInt(capabilities) | (BigInt(lifecycle?.moreCapabilities ?? 0) << 32n);
-    for (const [name, bit] of Object.entries(Capability)) {
-      if (!this.offers(wanted & bit)) {
-        throw failure('conn.unsupported', `the broker lacks ${name}, which this SDK needs`);
-      }
+    const name = this.#lowestMissing(requiredCapabilities);
+    if (name !== undefined) {
+      const text = `the broker lacks the capability ${name}, which this SDK needs: upgrade the broker`;
+      throw failure('conn.unsupported', text);
     }
     this.#heartbeat = lifecycle?.heartbeatMs ?? 0;
     this.#keep();

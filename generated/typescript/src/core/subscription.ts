@@ -21,7 +21,7 @@ export interface Notice {
   readonly body: Uint8Array;
   /** Only a hint of a queue has it. */
   readonly backlog?: QueueBacklog;
-  /** The minute for which a schedule fired. Other notices, and occurrences from a 0.1.0 broker, have none. */
+  /** The minute for which a schedule fired. Other notices have none. */
   readonly due?: Date;
 }
 
@@ -61,17 +61,16 @@ export function notices<T extends { readonly subscriptionId: bigint; readonly co
 
 const empty = new Uint8Array();
 
-/** Opens a subscription. If it is merged, one unread item stands for all behind it: it only says when to read again. */
+/** Opens a subscription. */
 export function subscribe(
   engine: Engine,
   source: Source<NoticeEvent>,
   pattern: string,
   options: SubscribeOptions,
-  merged = false,
 ): Promise<NoticeSubscription> {
   const copy = (notice: Notice): Notice => ({ ...notice, body: notice.body.slice() });
-  const make = (buffer: number) => new NoticeSubscription(engine, source, pattern, { buffer, merged, copy });
-  return open(engine, source, pattern, options, make, merged);
+  const make = (buffer: number) => new NoticeSubscription(engine, source, pattern, { buffer, copy });
+  return open(engine, source, pattern, options, make);
 }
 
 /** Opens the subscription of a generated client. */
@@ -83,7 +82,7 @@ export function subscribeTo<T extends Pushed>(
 ): Promise<EventSubscription<T>> {
   const copy = (item: T): T => structuredClone(item);
   return open(engine, source, pattern, options, (buffer) => {
-    return new EventSubscription(engine, source, pattern, { buffer, merged: false, copy });
+    return new EventSubscription(engine, source, pattern, { buffer, copy });
   });
 }
 
@@ -93,13 +92,12 @@ function open<T extends Pushed, S extends EventSubscription<T>>(
   pattern: string,
   options: SubscribeOptions,
   make: (buffer: number) => S,
-  background = false,
 ): Promise<S> {
   const start = (): Promise<S> => {
     checkSubject(feed.subscribe, pattern);
     return make(bufferOf(options, feed.subscribe.domain)).start(options.signal);
   };
-  return engine.operation(feed.subscribe, pattern, start, background);
+  return engine.operation(feed.subscribe, pattern, start);
 }
 
 /** What a subscription yields besides gaps. */
@@ -111,8 +109,6 @@ export interface Pushed {
 interface Keeping<T> {
   /** How many unread items it keeps at most. */
   readonly buffer: number;
-  /** One unread item stands for all later ones. */
-  readonly merged: boolean;
   /** Returns an item that shares no memory with those of the registration's other readers. */
   readonly copy: (item: T) => T;
 }
@@ -179,11 +175,9 @@ export class EventSubscription<T extends Pushed>
     // Checked first, because a broker without the capability would end the session for the UNSUBSCRIBE after a failure.
     session.require(needsOf(feed.subscribe, feed.begin(this.pattern)));
     const { registrations } = session;
-    const { merged, copy } = this.#keeping;
+    const { copy } = this.#keeping;
     const items = this.#items;
-    const add = (item: T | NoticeGap): void => {
-      if (!merged || items.unread === 0) items.offer(item, gapFor);
-    };
+    const add = (item: T | NoticeGap): void => items.offer(item, gapFor);
     const watcher: Watcher<T | NoticeGap> = {
       source: this.#source,
       began: () => {

@@ -87,9 +87,9 @@ export async function sendTraced<A>(
   try {
     return await send(injected);
   } catch (error) {
-    // Nothing was stored: the headers do not fit, or the broker has none. Tracing must not make a send fail.
+    // Nothing was stored: the headers do not fit. Tracing must not make a send fail.
     if (!(error instanceof FitzError) || error.outcome === 'unknown') throw error;
-    if (!['config.invalid', 'conn.unsupported', 'stream.record_too_large'].includes(error.code)) throw error;
+    if (!['config.invalid', 'stream.record_too_large'].includes(error.code)) throw error;
     return send();
   }
 }

@@ -71,7 +71,7 @@ export function askSending<Q extends Sending, A>(
     engine.count(info, 'entries' in made ? made.entries.length : 1);
     const plain = !messagesOf(made).some(({ body }) => mayNeedFiles(body, attachment));
     const bulk = messagesOf(made).length > 1 ? bulkOf(op) : undefined;
-    const checks = bulk && { checkBulk: (built: Q) => pack(engine, bulk, built) };
+    const checks = bulk && { checkBulk: (built: Q) => pack(bulk, built) };
     const exchange = (request: Q): Promise<A> =>
       (request.key ?? request.parent) === undefined
         ? engine.exchange(op, request, signal)

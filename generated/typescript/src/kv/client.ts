@@ -7,7 +7,7 @@ import { bigintOf, checked, copyOf, optionalBigint } from '../core/method.js';
 import type { CallOptions, SubscribeOptions } from '../core/options.js';
 import { insist } from '../core/requests.js';
 import { waitOf } from '../core/session.js';
-import { type NoticeSubscription, subscribe } from '../core/subscription.js';
+import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import { type Terms, transact, type WriteOptions } from '../durable/transaction.js';
 import { writeOnce } from '../durable/writing.js';
@@ -21,12 +21,15 @@ import {
   kvBegin,
   kvBeginWait,
   kvCommit,
+  kvFeed,
+  kvNotify,
   kvRead,
   kvRollback,
   kvWrite,
 } from '../gen/kv.js';
 import { KvMethods } from '../gen/kv_methods.js';
 import type { OperationName } from '../gen/names.js';
+import { kvRoutes } from '../gen/routes.js';
 import { checkNoAttachment } from '../transfer/attachment.js';
 import { whenUploaded } from '../transfer/bodies.js';
 import { entryOf, type KvEntry, uploadLargeValue } from './entry.js';
@@ -36,7 +39,9 @@ import { getMany } from './many.js';
 import { type KvPair, KvTransaction, type ScanOptions, scanOf } from './transaction.js';
 import { ttlOf } from './ttl.js';
 import type { KvChange } from './view.js';
-import { hints, PrefixWatch } from './watch.js';
+import { PrefixWatch } from './watch.js';
+
+const hints = { feed: kvFeed, decoders: notices(kvNotify, kvRoutes) };
 
 /** Options of `set`. */
 export interface SetOptions extends WriteOptions {
@@ -271,7 +276,7 @@ export class KvClient extends KvMethods {
    * reconnects and restarts, and ends only with an error or when it is left.
    *
    * It keeps the prefix in memory, at most obs_view_items_max keys. A write costs what it has changed; a deleted range
-   * costs a scan. Only a broker without the capability kv_control is asked for the whole prefix each time.
+   * costs a scan.
    */
   watchPrefix(
     route: string,

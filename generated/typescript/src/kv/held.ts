@@ -4,7 +4,6 @@ import { orAbort } from '../base/clock.js';
 import type { FitzError } from '../base/error.js';
 import { codeOf, failure, ownRefusal, textOf } from '../base/failures.js';
 import { quote, quoteKey } from '../base/logging.js';
-import { needsOf } from '../base/operation.js';
 import { jsonOf } from '../base/stringify.js';
 import { replacesLog } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
@@ -17,17 +16,12 @@ import { signalOf } from '../core/unknown.js';
 import { writeOnce } from '../durable/writing.js';
 import { KvVerb, kvExtend, kvHold, kvRelease, kvWrite } from '../gen/kv.js';
 import type { LeaseState, OperationName } from '../gen/names.js';
-import { Capability } from '../gen/session.js';
 import { whenUploaded } from '../transfer/bodies.js';
 import { aboutKey, type Claim, Claims } from './claims.js';
 import { uploadLargeValue } from './entry.js';
 
-/** The WRITE of a holder. To a broker without the capability it would be an ordinary one, which ends the hold. */
-const putHeld: typeof kvWrite = {
-  ...kvWrite,
-  name: 'kv.put' satisfies OperationName,
-  needs: (request) => needsOf(kvWrite, request) | Capability.kvUpdates,
-};
+/** The WRITE of a holder, under the name that errors and spans have for it. */
+const putHeld: typeof kvWrite = { ...kvWrite, name: 'kv.put' satisfies OperationName };
 
 /** The reason of every signal whose key was released. */
 const released: DOMException = /* @__PURE__ */ new DOMException('the key was released', 'AbortError');
@@ -102,7 +96,6 @@ export class Holding extends Tenure<FitzError, unknown> {
     const { engine, claim } = this;
     this.look();
     if (this.isOver) throw this.lost ?? this.cancelled ?? failure('handle.stale', 'the held key was released');
-    engine.require(Capability.kvUpdates); // before a large value is uploaded
     const request = { ...claim, verb: KvVerb.put, value, sync: true, wait: waitOf(engine) };
     try {
       await whenUploaded(uploadLargeValue(engine, putHeld, request, undefined, signal), (uploaded) =>
@@ -199,8 +192,8 @@ export class HeldKey implements AsyncDisposable {
 
   /**
    * Changes the key's value and keeps the hold. It returns once that is durable, and has the outcomes of `put`. It
-   * rejects with `kv.hold_lost` if the key was lost, with `handle.stale` if it was released, and with
-   * `conn.unsupported` if the broker lacks the capability kv_updates. It still works while a drain waits for the key.
+   * rejects with `kv.hold_lost` if the key was lost, and with `handle.stale` if it was released. It still works while
+   * a drain waits for the key.
    */
   setValue(value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
     const { engine } = this.#holding;

@@ -101,9 +101,7 @@ export class KvTransaction {
   }
 
   #expiringPair(key: Uint8Array | string, value: Uint8Array | string, ttlMs: number) {
-    const pair = { ...this.#pair(key, value), ttl: ttlOf(ttlMs) };
-    if (pair.ttl !== undefined) this.#transaction.session.require(Capability.kvControl);
-    return pair;
+    return { ...this.#pair(key, value), ttl: ttlOf(ttlMs) };
   }
 
   #stowing(attachment?: Attachment): Prepare<KvPutRequest> {

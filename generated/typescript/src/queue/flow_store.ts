@@ -2,13 +2,13 @@
 
 // The requests that read and write the steps of a flow (Q-172, Q-174).
 
-import { failure, isUnsupported } from '../base/failures.js';
+import { failure } from '../base/failures.js';
 import { quote } from '../base/logging.js';
 import type { Operation } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
-import { ask } from '../core/method.js';
+import { ask, copyOf } from '../core/method.js';
 import { paged } from '../core/pages.js';
-import { encode } from '../core/session.js';
+import { encode, type Session } from '../core/session.js';
 import { exchangeUntil } from '../durable/resend.js';
 import { flowOtherKindMessage } from '../gen/defaults.js';
 import {
@@ -22,13 +22,15 @@ import {
   queueSetStep,
   queueSteps,
 } from '../gen/queue.js';
-import { Capability } from '../gen/session.js';
+import type { Valued } from '../transfer/values.js';
 import { Unreplayable } from './flow_errors.js';
 import type { NewFailure } from './flow_failures.js';
-import { storeStep } from './large_values.js';
+import { fetchInto, storeStep, type ValueOwner } from './large_values.js';
 import type { Handling, QueueMessage } from './message.js';
 import { diagnosisBeside } from './settle.js';
-import { copyOfValue, type StoredValue } from './steps.js';
+
+/** A step's value as a reply has it. A large one is still to be fetched. */
+export type StoredValue = Valued<'value'>;
 
 /** A step as it was when the flow was opened. */
 export interface ListedStep extends QueueStep {
@@ -41,6 +43,7 @@ export class FlowStore {
   readonly #engine: Engine;
   readonly #message: QueueMessage;
   readonly #handling: Handling;
+  readonly #owner: ValueOwner;
   readonly #job: { readonly route: string; readonly messageId: bigint };
   #latest: Promise<unknown> = Promise.resolve(); // of the SET_STEPs; it never rejects
 
@@ -48,6 +51,7 @@ export class FlowStore {
     this.#engine = engine;
     this.#message = message;
     this.#handling = handling;
+    this.#owner = { engine, route: message.route, handling };
     this.#job = { route: message.route, messageId: message.id };
   }
 
@@ -71,11 +75,15 @@ export class FlowStore {
     return steps[0];
   }
 
+  /** Returns the bytes of a value, after fetching a large one. */
+  async readValue(stored: StoredValue): Promise<Uint8Array> {
+    return (await fetchInto(this.#owner, stored, 'value', this.#handling.cancellation)).value ?? new Uint8Array();
+  }
+
   /** Returns a step's stored value. */
   async setValue(name: string, returned: Uint8Array): Promise<StoredValue> {
-    const owner = { engine: this.#engine, route: this.#job.route, handling: this.#handling };
-    const request = { ...this.#job, name, value: copyOfValue(name, returned) };
-    const reply = await storeStep(owner, request, (sent) => this.#setInOrder(sent));
+    const request = { ...this.#job, name, value: copyOf(returned, `the value of step ${quote(name)}`) };
+    const reply = await storeStep(this.#owner, request, (sent) => this.#setInOrder(sent));
     if (reply.timedOut) throw new Unreplayable(name, flowOtherKindMessage);
     return reply;
   }
@@ -98,17 +106,10 @@ export class FlowStore {
   }
 
   /** Sends FAIL_STEP with the causes and the stack trace of what the function threw (Q-204). */
-  async #fail(request: QueueFailStepRequest, thrown: unknown): Promise<QueueFailStepReply> {
-    const session = this.#engine.latest;
-    if (this.#handling.traces && session?.offers(Capability.jobHistory)) {
-      const diagnosis = diagnosisBeside(session, encode(queueFailStep, request).length, thrown);
-      try {
-        return await this.#write(queueFailStep, { ...request, ...diagnosis });
-      } catch (error) {
-        if (!isUnsupported(error)) throw error; // otherwise a failover has led to an earlier release
-      }
-    }
-    return await this.#write(queueFailStep, request);
+  #fail(request: QueueFailStepRequest, thrown: unknown): Promise<QueueFailStepReply> {
+    if (!this.#handling.traces) return this.#write(queueFailStep, request);
+    const diagnosis = diagnosisBeside(this.#engine.latest as Session, encode(queueFailStep, request).length, thrown);
+    return this.#write(queueFailStep, { ...request, ...diagnosis });
   }
 
   #write<Q, A>(op: Operation<Q, A>, request: Q): Promise<A> {

@@ -61,7 +61,7 @@ export class FlowValues<T> {
     try {
       return await asPayload(() => this.#codec.decode(stored), { item: `step ${quote(step)}`, isValue: true });
     } catch (error) {
-      // The shell and the deprecated calls store plain text.
+      // The shell and `setStep` can store plain text.
       const text = utf8Of(stored);
       if (text === undefined) throw error;
       if (type === undefined) return text as T;

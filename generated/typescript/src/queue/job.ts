@@ -33,7 +33,6 @@ import {
   withAdvice,
   withDiagnosis,
 } from './settle.js';
-import type { StepWarning } from './step_history.js';
 
 /**
  * Handles one message. When it returns, the message is completed. When it throws, the attempt fails with the error's
@@ -73,7 +72,7 @@ export interface Workshop {
   readonly paused: (route: string, group: string) => void;
 }
 
-/** Why a delivery ends with a snooze: a call was rejected after this error had interrupted a step (Q-155). */
+/** Why a delivery ends with a snooze: this error has interrupted a step (Q-175, Q-219). */
 interface Postponement {
   readonly cause: unknown;
 }
@@ -110,7 +109,6 @@ export class Job implements Handling {
   #expired = false; // the reservation's deadline has passed, or no longer matters
   #closed = false;
   #suspended = false; // a wait has ended the delivery, so the end of the handler is not reported
-  #waitCancelled = false; // by the handler, which has failed the attempt, so its end is not reported again
   #postponed: Postponement | undefined;
   #rejection: Error | undefined; // of a call of its flow, which fixes the outcome
   #flowEnd: { readonly cause: unknown } | undefined;
@@ -148,14 +146,10 @@ export class Job implements Handling {
       await this.#call();
       if (this.#commit !== undefined) await this.#commit; // a completion that overtook it would make it fail
       this.message.noteHandlerReturned();
-      if (this.message.waits !== undefined) await this.message.waits; // a completion would remove a suspended job
-      if (this.#postponed !== undefined && !this.cancelled) await this.message.finishSteps();
       this.#detectStall(engine.clock.now());
       const uploading = this.#returned();
       if (uploading !== undefined) await uploading;
     } catch (error) {
-      const finishing = this.cancelled ? undefined : this.message.finishSteps();
-      if (finishing !== undefined) await finishing;
       this.#detectStall(engine.clock.now());
       this.#threw(error);
     }
@@ -209,7 +203,7 @@ export class Job implements Handling {
   #threw(error: unknown): void {
     if (this.#rejection !== undefined) return this.#reject(this.#rejection);
     if (this.#postponed !== undefined && !this.#timedOut) return this.#snooze(this.#postponed);
-    if (this.#suspended || this.#waitCancelled) return;
+    if (this.#suspended) return;
     // A step that pauses or snoozes its job ends the flow, which is no failure.
     if (this.#settledBy === 'handler' && error === this.#flowEnd?.cause && codeOf(error) === 'handle.stale') return;
     if (this.#fetching) this.#failFetch(error);
@@ -433,8 +427,8 @@ export class Job implements Handling {
     this.#flowEnd = { cause };
   }
 
-  warn(name: StepWarning, describe: () => string, topic?: Topic): void {
-    this.#shop.reporter.reportOnce(name, this.message, describe, topic);
+  warnOfOverdueStep(describe: () => string, topic?: Topic): void {
+    this.#shop.reporter.reportOnce('fitz.queue.step_overdue', this.message, describe, topic);
   }
 
   warnOfRunningFunction(step: string): void {
@@ -448,19 +442,6 @@ export class Job implements Handling {
     const { message } = this;
     const error = new Error(`job ${message.id}: step ${quote(step)} ${flowNotReachedMessage}`);
     this.#shop.reporter.report({ name: 'fitz.queue.step_unreached', route: message.route, error }, message);
-  }
-
-  failCancelledWait(error: Error): void {
-    if (this.#settledBy !== undefined || this.#postponed !== undefined) return;
-    const { message } = this;
-    const report = (): void => reportHandler(this.#shop.engine, message, error);
-    this.#waitCancelled = true;
-    this.#settleByHandler();
-    const retry = settlementOf(message.delivery, QueueOutcome.retry, error.message);
-    // A stale retry means that the wait has suspended the job after all.
-    this.#shop.outcomes.settle(this.#session, message.route, retry).then(report, (problem: unknown) => {
-      if (codeOf(problem) !== 'handle.stale') report();
-    });
   }
 
   setAwaiting(awaiting: boolean): void {

@@ -4,7 +4,7 @@ import { orAbort } from '../base/clock.js';
 import { cutText } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, invalid, isTransient, isUnsent, named } from '../base/failures.js';
-import { stringifiable, toJSON } from '../base/stringify.js';
+import { toJSON } from '../base/stringify.js';
 import { checkCommit } from '../commit/check.js';
 import type { Commit } from '../commit/client.js';
 import { checked, copyOf, decodeInstant } from '../core/method.js';
@@ -13,7 +13,7 @@ import type { Session } from '../core/session.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import { queueProgressBytesMax, queueReservationSecsMax, queueWorkerPauseMsMax } from '../gen/bounds.js';
 import type { CommitPartComplete } from '../gen/commit.js';
-import { queueReservationMs, queueUndecodableAttempts } from '../gen/defaults.js';
+import { queueReservationMs } from '../gen/defaults.js';
 import {
   type QueueDelivery,
   QueueOutcome,
@@ -23,8 +23,7 @@ import {
   queueProgress,
   queueSettle,
 } from '../gen/queue.js';
-import type { QueueParent, QueueStepJob } from '../gen/queue_methods.js';
-import { Capability } from '../gen/session.js';
+import type { QueueStepJob } from '../gen/queue_methods.js';
 import type { Attachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, type WireFile } from '../transfer/bodies.js';
 import { isLarge } from '../transfer/values.js';
@@ -32,18 +31,9 @@ import { Flow } from './flow.js';
 import { FlowRun } from './flow_run.js';
 import { commitResult, uploadResult, type ValueOwner } from './large_values.js';
 import { releaseDeliveries } from './release.js';
+import type { Topic } from './reporter.js';
 import { checkResult, completionOf, delayOf, reservationEnded, sendSettle, settlementOf } from './settle.js';
-import type { StepSupervisor } from './step_history.js';
-import {
-  checkWaitOptions,
-  type Holder,
-  quietly,
-  type StepFunction,
-  Steps,
-  stepJobs,
-  type WaitOptions,
-  waitOf,
-} from './steps.js';
+import { stepJobs } from './step_jobs.js';
 
 /** What one TAKE asks for. */
 export interface Wanted {
@@ -72,8 +62,7 @@ export interface RetryOptions extends CallOptions {
   readonly delayMs?: number | undefined;
   /**
    * Reports that this worker cannot decode the body, which a newer one may. A message without a limit of attempts
-   * becomes a dead letter after an hour of such retries (queue_undecodable_ms), or at its 24th attempt if the broker
-   * lacks the capability job_endings. The default is false.
+   * becomes a dead letter after an hour of such retries (queue_undecodable_ms). The default is false.
    */
   readonly undecodable?: boolean | undefined;
 }
@@ -85,7 +74,7 @@ export interface PauseOptions extends CallOptions {
 }
 
 /** The consumer's side of a message that has a handler. */
-export interface Handling extends StepSupervisor {
+export interface Handling {
   /** Delivers an outcome that the handler chose, and returns once it is durable. */
   settle(settlement: QueueSettlement): Promise<void>;
   /** Runs a commit that completes the message. `apply` calls `settled` when the message is known to be gone. */
@@ -110,12 +99,14 @@ export interface Handling extends StepSupervisor {
   suspend(reason: unknown): void;
   /** Releases the message after a wait without an answer, so that the handler cannot complete it (Q-152). */
   releaseInDoubt(): void;
-  /** Fails the attempt, because the handler has cancelled a wait that may have suspended the job (Q-152). */
-  failCancelledWait(error: Error): void;
+  /** Fixes the delivery's outcome as `snooze`, because this error has interrupted a step (Q-175, Q-219). */
+  postpone(cause: unknown): void;
   /** Fixes the delivery's outcome as `reject`, because a call could not be replayed (Q-176, Q-219). */
   rejectFlow(error: Error): void;
   /** Notes why the flow has ended before its code has finished (Q-175). */
   flowEnded(cause: unknown): void;
+  /** Reports a step that delays its flow for too long, unless the consumer has reported one of this topic. */
+  warnOfOverdueStep(describe: () => string, topic?: Topic): void;
   /** Reports a function that has outlasted its cancellation. It does so for every job, which may need a repair. */
   warnOfRunningFunction(step: string): void;
   /** Reports a stored step that the flow has skipped, likewise for every job. */
@@ -155,11 +146,11 @@ export class QueueMessage {
   readonly headers: Readonly<Record<string, string>>;
   /** Why the previous attempt failed. It is empty if none has. */
   readonly lastError: string;
-  /** The job's group. It is empty if the job has none, or if the broker lacks the capability job_steering. */
+  /** The job's group. It is empty if the job has none. */
   readonly group: string;
-  /** The job's unique key. It is empty in the same cases as `group`. */
+  /** The job's unique key. It is empty if the job has none. */
   readonly unique: string;
-  /** The job's priority. It is 0 if the broker lacks the capability job_steering. */
+  /** The job's priority. */
   readonly priority: number;
   /** The payload that the message was sent with, if any. Read it with `client.download`. */
   readonly attachment: Attachment | undefined;
@@ -173,7 +164,6 @@ export class QueueMessage {
   #givenUp = false; // a later session releases it
   #result: Uint8Array | undefined;
   #fatal: Fatal | undefined;
-  #flow: Steps | undefined; // made on first use
   #flowResult: Promise<unknown> | undefined;
   #run: FlowRun | undefined; // once `flow` has opened its scope
 
@@ -202,6 +192,14 @@ export class QueueMessage {
     return this.#session.engine.keepBigInts ? undefined : toJSON;
   }
 
+  /**
+   * Identifies this delivery's reservation for the queue client's `awaitStep`, which a program that uses `receive`
+   * calls. A handler uses `flow`. The token does not appear when the message is printed or serialised.
+   */
+  get reservationToken(): bigint {
+    return this.#delivery.token;
+  }
+
   /** The message as it came, with its reservation token. @internal */
   get delivery(): QueueDelivery {
     return this.#delivery;
@@ -227,19 +225,9 @@ export class QueueMessage {
     this.#handling?.blame(error);
   }
 
-  /** Resolves when the calls of `wait` and `sleep` so far have ended. @internal */
-  get waits(): Promise<unknown> | undefined {
-    return this.#flow?.waits;
-  }
-
   /** Notes that the handler has returned, which its flow must have done before. @internal */
   noteHandlerReturned(): void {
     if (this.#run?.rejectIfUnfinished()) this.#flowResult?.catch(() => {}); // the worker reports that error
-  }
-
-  /** Resolves when the running steps of a failed handler have ended. @internal */
-  finishSteps(): Promise<void> | undefined {
-    return this.#flow?.finishSteps();
   }
 
   /** Whether it has a large body that must be fetched before the program sees it. @internal */
@@ -280,15 +268,13 @@ export class QueueMessage {
    * and its record has `resultDropped`. A handler's commit instead repeats the upload until it is cancelled, and a
    * commit after `receive` rejects with `attachment.full`.
    *
-   * It throws `config.invalid` above 16 MiB (queue_value_bytes_max), or above 16 KiB if the broker lacks the capability
-   * job_history. It throws `conn.unsupported` if the broker lacks the capability job_control, and `handle.stale` once
-   * the delivery has an outcome. If one of the first two errors escapes a handler, its job becomes a dead letter,
-   * because a retry would repeat the work and fail again.
+   * It throws `config.invalid` above 16 MiB (queue_value_bytes_max), and `handle.stale` once the delivery has an
+   * outcome. If the first error escapes a handler, its job becomes a dead letter, because a retry would repeat the work
+   * and fail again.
    */
   setResult(body: Uint8Array | string): void {
     try {
       this.#result = checked('queue.settle', this.route, () => {
-        this.#session.engine.require(Capability.jobControl);
         const result = copyOf(body, 'result');
         checkResult(this.#session, this.route, result);
         this.#checkUnsettled(true);
@@ -304,9 +290,8 @@ export class QueueMessage {
    * Reports how far the job has come, and returns when the broker has answered. `get` returns the last report until the
    * reservation ends. The text is cut to 256 bytes (queue_progress_bytes_max) at a character boundary.
    *
-   * It rejects with `handle.stale` once the delivery has an outcome, with `conn.unsupported` if the broker lacks the
-   * capability job_control, and with the broker's error if the reservation has expired or the job is gone. In a
-   * handler, a lost connection, a transient error or the missing capability is only reported, as
+   * It rejects with `handle.stale` once the delivery has an outcome, and with the broker's error if the reservation has
+   * expired or the job is gone. In a handler, a lost connection or a transient error is only reported, as
    * `fitz.queue.request_failed`.
    */
   async progress(text: string, options: CallOptions = {}): Promise<void> {
@@ -341,7 +326,7 @@ export class QueueMessage {
    */
   async complete(options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options, this.#session.engine);
-    if (this.#handling !== undefined || this.#result !== undefined || this.#flow?.ended) {
+    if (this.#handling !== undefined || this.#result !== undefined) {
       return await this.#settle(signal, () => this.completion); // COMPLETE cannot carry a result
     }
     this.#completing = true;
@@ -374,11 +359,7 @@ export class QueueMessage {
     const { delayMs = 0, undecodable, signal } = options;
     return this.#settle(signal, () => {
       const retry = settlementOf(this.#delivery, QueueOutcome.retry, reason, delayOf(delayMs) || undefined);
-      if (!undecodable) return retry;
-      if (this.#session.offers(Capability.jobEndings)) return { ...retry, undecodable: true };
-      // This broker would retry it forever (Q-90).
-      const exhausted = this.maxAttempts === undefined && this.attempt >= queueUndecodableAttempts;
-      return exhausted ? settlementOf(this.#delivery, QueueOutcome.reject, reason) : retry;
+      return undecodable ? { ...retry, undecodable: true } : retry;
     });
   }
 
@@ -399,15 +380,13 @@ export class QueueMessage {
    * without a group pauses its queue. The job keeps its position, running handlers continue, and a longer pause is
    * never shortened. The duration is rounded up to milliseconds, and is at most a day (queue_worker_pause_ms_max).
    *
-   * It is the delivery's outcome, like `snooze`. It rejects with `conn.unsupported` if the broker lacks the capability
-   * job_steering.
+   * It is the delivery's outcome, like `snooze`.
    */
   pause(durationMs: number, options: PauseOptions = {}): Promise<void> {
     const { engine } = this.#session;
     checkOptions(options, ['wholeQueue', 'signal'], engine);
     return this.#settle(options.signal, () => {
       const pause = pauseOf(durationMs);
-      engine.require(Capability.jobSteering);
       const pauseQueue = options.wholeQueue ? true : undefined;
       return { ...settlementOf(this.#delivery, QueueOutcome.release), pause, pauseQueue };
     });
@@ -442,24 +421,16 @@ export class QueueMessage {
     }
   }
 
-  /** Applies a commit and the completion, which has the token and the result if the broker knows them (Q-75). */
+  /** Applies a commit and the completion, which has the token and the result (Q-75). */
   async #apply(commit: Commit, signal: AbortSignal | undefined): Promise<bigint[]> {
     const { engine } = this.#session;
     const { messageId, sentAt, token } = this.#delivery;
-    const last: CommitPartComplete = { kind: 'complete', route: this.route, messageId, sentAt };
-    if (engine.offers(Capability.jobControl)) {
-      try {
-        const result = this.#result;
-        if (!isLarge(result)) return await commit.applyIn(engine, signal, { ...last, token, result });
-        return await commitResult(this.#valueOwner, result, commit.size, signal, (resultFile) =>
-          commit.applyIn(engine, signal, { ...last, token, resultFile }),
-        );
-      } catch (error) {
-        // The commit may have waited for a session, and found an earlier release there. It was then not sent.
-        if (codeOf(error) !== 'conn.unsupported' || engine.offers(Capability.jobControl)) throw error;
-      }
-    }
-    return await commit.applyIn(engine, signal, last);
+    const last: CommitPartComplete = { kind: 'complete', route: this.route, messageId, sentAt, token };
+    const result = this.#result;
+    if (!isLarge(result)) return await commit.applyIn(engine, signal, { ...last, result });
+    return await commitResult(this.#valueOwner, result, commit.size, signal, (resultFile) =>
+      commit.applyIn(engine, signal, { ...last, resultFile }),
+    );
   }
 
   async #commitReceived<T>(apply: (settled: () => void) => Promise<T>): Promise<T> {
@@ -491,8 +462,7 @@ export class QueueMessage {
    * never settles instead. A `StepFailed` that no chain of `then` catches is logged. But while the function runs, a
    * call can reject inside an async function that nothing awaits, and Node ends the process for that.
    *
-   * A handler opens one flow. This call rejects with `config.invalid` for a message of `receive`, and with
-   * `conn.unsupported` if the broker lacks the capability flow_scope.
+   * A handler opens one flow. This call rejects with `config.invalid` for a message of `receive`.
    */
   flow<T>(body: (flow: Flow) => PromiseLike<T> | T): Promise<T> {
     const open = async (): Promise<T> => {
@@ -500,85 +470,13 @@ export class QueueMessage {
       if (typeof body !== 'function') throw invalid('flow takes a function, such as async (flow) => { ... }');
       if (this.#handling === undefined) throw invalid('a flow needs a handler: use consume instead of receive');
       if (this.#run !== undefined) throw this.#run.rejectSecondUse();
-      checked('queue.steps', this.route, () => engine.require(Capability.flowScope));
-      const run = new FlowRun(engine, this, this.#handling, this.#steps);
+      const run = new FlowRun(engine, this, this.#handling);
       this.#run = run;
       return await run.perform(() => body(new Flow(run)));
     };
     const result = quietly(open());
     this.#flowResult ??= result;
     return result;
-  }
-
-  /**
-   * Returns the option `parent` that makes the jobs of one send or commit this job's step `name`. If the step exists,
-   * that send stores nothing, so a handler that runs again sends no child twice. For the same reason, each send of a
-   * loop needs a name of its own. After a suspension it throws `handle.stale`, so that a `catch` sends no children.
-   * So it does while another step is interrupted: see `step`.
-   *
-   * @deprecated Use `send` inside {@link QueueMessage.flow}.
-   */
-  asParent(name: string): QueueParent {
-    if (this.#run !== undefined) throw this.#run.rejectSecondUse();
-    this.#flow?.admit(name);
-    if (this.#flow?.ended) throw reservationEnded();
-    return stringifiable(this.#session.engine, { route: this.route, id: this.id, step: name });
-  }
-
-  /**
-   * Returns the value of a checkpoint. If there is none, it first calls `fn` and stores what that returns.
-   *
-   * `fn` runs at least once: a crash before its value is stored repeats it. If it throws, nothing is stored. It does not
-   * run once the delivery has an outcome or the handler is cancelled (`handle.stale`), or if the broker lacks the
-   * capability flows (`conn.unsupported`).
-   *
-   * A value above 16 MiB (queue_value_bytes_max), or above 16 KiB if the broker lacks the capability job_history,
-   * rejects with `config.invalid`, and a step beyond queue_steps_max with `queue.bad_request`. If either escapes a
-   * handler, its job becomes a dead letter, because a retry would repeat the work and fail again.
-   *
-   * In a handler, the value is resent after an outage until the handler is cancelled. A step whose request fails with
-   * a transient error, or with the handler's cancellation, is interrupted. Until the same name succeeds, `step`, `wait`,
-   * `sleep` and `asParent` fail with `handle.stale` for any other name. After such a failure the job is redelivered in
-   * 5 s (queue_step_pause) without using an attempt, whatever the handler does.
-   *
-   * @deprecated Use `step` inside {@link QueueMessage.flow}, which stores failures and counts repeated names.
-   */
-  step(name: string, fn: StepFunction, options: CallOptions = {}): Promise<Uint8Array> {
-    if (this.#run !== undefined) return Promise.reject(this.#run.rejectSecondUse());
-    return quietly(this.#steps.step(name, fn, signalOf(options, this.#session.engine)));
-  }
-
-  /**
-   * Returns a step's value from `setStep`, no bytes when its children are done, or undefined after the timeout.
-   *
-   * Until then the job is suspended, which is the delivery's outcome and uses no attempt. The call rejects with
-   * `job.suspended`, which a handler should let pass. Its signal aborts, and it later runs again from the top.
-   *
-   * Calls of `step` in the same `Promise.all` finish first, for at most an hour (queue_wait_join_max). Concurrent
-   * waits run one after another, so they cannot be raced. A handler that aborts a wait in flight fails its attempt: use
-   * `timeoutMs`.
-   *
-   * @deprecated Use `wait` inside {@link QueueMessage.flow}, where no `catch` sees a suspension.
-   */
-  wait(name: string, options: WaitOptions = {}): Promise<Uint8Array | undefined> {
-    if (this.#run !== undefined) return Promise.reject(this.#run.rejectSecondUse());
-    checkOptions(options, ['timeoutMs', 'signal'], this.#session.engine);
-    const timeout = (): bigint | undefined => {
-      checkWaitOptions(options);
-      return options.timeoutMs === undefined ? undefined : waitOf(options.timeoutMs, 'timeoutMs');
-    };
-    return quietly(this.#steps.wait(name, timeout, options.signal, true));
-  }
-
-  /**
-   * Suspends the job like `wait`, until the duration of at most a year has passed or `setStep` sets the step.
-   *
-   * @deprecated Use `sleep` inside {@link QueueMessage.flow}, where no `catch` sees a suspension.
-   */
-  sleep(name: string, durationMs: number, options: CallOptions = {}): Promise<void> {
-    if (this.#run !== undefined) return Promise.reject(this.#run.rejectSecondUse());
-    const signal = signalOf(options, this.#session.engine);
-    return quietly(this.#steps.wait(name, () => waitOf(durationMs, 'durationMs'), signal, false).then(() => {}));
   }
 
   /**
@@ -591,29 +489,6 @@ export class QueueMessage {
 
   get #valueOwner(): ValueOwner {
     return { engine: this.#session.engine, route: this.route, handling: this.#handling };
-  }
-
-  get #steps(): Steps {
-    this.#flow ??= new Steps(this.#session.engine, this, this.#handling ?? this.#receiver(), this.#handling);
-    return this.#flow;
-  }
-
-  /** Returns what stands in for a consumer in the flow of a message from `receive`. */
-  #receiver(): Holder {
-    const end = (): void => {
-      this.#settled = true;
-    };
-    const release = (seen: QueueDelivery): QueueSettlement => settlementOf(seen, QueueOutcome.release);
-    return {
-      cancelled: false,
-      checkUnsettled: (completes) => this.#checkUnsettled(completes),
-      setAwaiting: () => {},
-      suspend: end,
-      releaseInDoubt: () => {
-        end();
-        releaseDeliveries(this.#session, this.route, [this.#delivery], release);
-      },
-    };
   }
 
   get #key(): { route: string; messageId: bigint; token: bigint } {
@@ -654,4 +529,13 @@ const consumed = 'the consumer extends the message';
 function pauseOf(ms: number): bigint {
   if (typeof ms === 'number' && ms >= 0 && ms <= queueWorkerPauseMsMax) return BigInt(Math.ceil(ms) || 1);
   throw invalid(`durationMs must be from 0 to ${queueWorkerPauseMsMax} (queue_worker_pause_ms_max), not ${ms}`);
+}
+
+/** Keeps a suspension from being an unhandled rejection, which would end a Node process. */
+function quietly<T>(call: Promise<T>): Promise<T> {
+  const result: Promise<T> = call.catch((error: unknown) => {
+    if (codeOf(error) === 'job.suspended') result.catch(() => {});
+    throw error;
+  });
+  return result;
 }

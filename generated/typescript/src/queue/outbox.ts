@@ -17,7 +17,6 @@ import { queueKeyMs } from '../gen/bounds.js';
 import { CommitLevel, commitSync } from '../gen/commit.js';
 import { outboxBytes, outboxMessages, retryBackoff } from '../gen/defaults.js';
 import { encodeQueueEntry, type QueueEntry } from '../gen/queue_methods.js';
-import { Capability } from '../gen/session.js';
 import { uploadLargeBodies } from '../transfer/bodies.js';
 import { type Batch, type Held, OutboxBatches, outboxRequest } from './outbox_batches.js';
 import { Reporter } from './reporter.js';
@@ -160,7 +159,6 @@ export class Outbox {
       engine.count(info, 1);
       signal?.throwIfAborted();
       this.#checkOpen();
-      engine.require(Capability.levels);
       const message = this.#measure(encodeQueueEntry(entry), info);
       const number = this.#hasRoom(message) ? this.#add(message) : await this.#overflow(message, signal);
       await windowOf(engine).pace();

@@ -6,7 +6,7 @@ import { insist } from '../core/requests.js';
 import type { Service } from '../core/service.js';
 import type { Session } from '../core/session.js';
 import { type QueueDelivery, type QueueSettlement, queueSettle } from '../gen/queue.js';
-import { addTo, batchesOf, knownTo, unstartedRelease } from './settle.js';
+import { addTo, batchesOf, unstartedRelease } from './settle.js';
 
 /**
  * The releases that wait for a session. The broker holds a message with a group, a unique key or a concurrency limit
@@ -25,7 +25,7 @@ class Releases implements Service {
     const waiting = [...this.byRoute];
     this.byRoute.clear();
     for (const [route, all] of waiting) {
-      for (const settlements of batchesOf(session, route, knownTo(session, all))) {
+      for (const settlements of batchesOf(session, route, all)) {
         insist(session, queueSettle, { route, settlements });
       }
     }

@@ -4,7 +4,6 @@ import type { FitzError } from '../base/error.js';
 import type { Service } from '../core/service.js';
 import { decode, type Session } from '../core/session.js';
 import { queueClosing, queueRecall } from '../gen/queue.js';
-import { Capability } from '../gen/session.js';
 
 /** A consumer that can hold a message. */
 export interface Serving {
@@ -75,7 +74,7 @@ export class QueueService implements Service {
    */
   announceClosing(session: Session): Promise<unknown> | undefined {
     const open = session.over === undefined && !session.warned;
-    if (!this.hasReceived || !open || !session.offers(Capability.orderlyClose)) return undefined;
+    if (!this.hasReceived || !open) return undefined;
     return session.exchange(queueClosing, {}, undefined, { priority: true }).catch(() => {});
   }
 

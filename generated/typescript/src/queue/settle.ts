@@ -7,13 +7,7 @@ import type { FitzError } from '../base/error.js';
 import { codeOf, failure, invalid } from '../base/failures.js';
 import { readable } from '../base/thrown.js';
 import type { Session } from '../core/session.js';
-import {
-  queueBatchMax,
-  queueReasonBytesMax,
-  queueResultBytesMax,
-  queueRetryDelayMsMax,
-  recordValueMax,
-} from '../gen/bounds.js';
+import { queueBatchMax, queueReasonBytesMax, queueRetryDelayMsMax, recordValueMax } from '../gen/bounds.js';
 import { queueFetchPauseMs } from '../gen/defaults.js';
 import {
   type QueueDelivery,
@@ -22,8 +16,7 @@ import {
   type QueueSettleReply,
   queueSettle,
 } from '../gen/queue.js';
-import { Capability } from '../gen/session.js';
-import { checkValue, isLarge, takesLargeValues } from '../transfer/values.js';
+import { checkValue, isLarge } from '../transfer/values.js';
 import { type Diagnosis, diagnose } from './diagnosis.js';
 
 /** The most that a settlement takes besides the text of its reason. */
@@ -104,11 +97,10 @@ export function unstartedRelease(delivery: QueueDelivery): QueueSettlement {
 /** Throws if a result is too large, because its SETTLE would fail and the job would run again. */
 export function checkResult(session: Session, route: string, result: Uint8Array): void {
   const { length } = result;
-  if (isLarge(result) && takesLargeValues(session.engine)) return checkValue(session.engine, 'the result', result);
+  if (isLarge(result)) return checkValue('the result', result);
   const room = roomOf(session, route) - settlementBytes - resultBytes;
-  const limit = room < queueResultBytesMax ? "the broker's frame_recv_max" : 'queue_result_bytes_max';
-  const max = Math.min(room, queueResultBytesMax);
-  if (length > max) throw invalid(`result: ${length} bytes, but at most ${max} bytes fit (${limit})`);
+  if (length > room)
+    throw invalid(`result: ${length} bytes, but at most ${room} bytes fit (the broker's frame_recv_max)`);
 }
 
 /** Returns the outcome of a failed fetch. The job has not run, so it uses no attempt (T-46). */
@@ -163,31 +155,8 @@ export function sendSettle(
   sent: () => void = () => {},
 ): Promise<QueueSettleReply> {
   const tokens = settlements.filter((one) => one.unconfirmed).map(({ token }) => token);
-  const unconfirmed = tokens.length > 0 && session.offers(Capability.workers) ? tokens : undefined;
-  const known = knownTo(session, settlements);
-  return session.exchange(queueSettle, { route, settlements: known, unconfirmed }, signal, { sent });
-}
-
-/**
- * Returns settlements without the fields that a session's broker lacks. A failover can lead to an earlier release. Its
- * cluster keeps no records (Q-74), and the jobs must still be settled. A pause becomes a snooze (Q-110).
- */
-export function knownTo(session: Session, settlements: readonly QueueSettlement[]): readonly QueueSettlement[] {
-  const [results, marks] = [session.offers(Capability.jobControl), session.offers(Capability.jobEndings)];
-  const known = session.offers(Capability.jobSteering) ? settlements : settlements.map(snoozeForPause);
-  const history = session.offers(Capability.jobHistory);
-  if (results && marks && history) return known;
-  return known.map(({ result, unstarted, undecodable, causes, trace, resultFile, resultDropped, ...plain }) => ({
-    ...plain,
-    ...(results && { result }),
-    ...(marks && { unstarted, undecodable }),
-    ...(history && { causes, trace, resultFile, resultDropped }),
-  }));
-}
-
-function snoozeForPause(settlement: QueueSettlement): QueueSettlement {
-  const { messageId, token, sentAt, pause } = settlement;
-  return pause === undefined ? settlement : { messageId, token, sentAt, outcome: QueueOutcome.snooze, delay: pause };
+  const unconfirmed = tokens.length > 0 ? tokens : undefined;
+  return session.exchange(queueSettle, { route, settlements, unconfirmed }, signal, { sent });
 }
 
 /** Appends a settlement to those of its queue. */

@@ -10,7 +10,6 @@ import { rpcCancelGraceMs } from '../gen/bounds.js';
 import { gapBackoff } from '../gen/defaults.js';
 import type { OperationName } from '../gen/names.js';
 import { rpcSubscribeWorker } from '../gen/rpc.js';
-import { Capability } from '../gen/session.js';
 import { callsOf, half } from './calls.js';
 import type { Invocation, RpcHandler } from './invocation.js';
 import { RpcService } from './service.js';
@@ -64,7 +63,6 @@ export class RpcWorker implements AsyncDisposable {
   async #register(session: Session, signal: AbortSignal): Promise<void> {
     const calls = callsOf(session);
     const attachments = this.#attachments || undefined;
-    if (attachments) session.require(Capability.transfer);
     const labelled = (label: number): void => {
       calls.enlisted.set(half(label), { worker: this });
       this.#withdraw = () => calls.unsubscribe(half(label));

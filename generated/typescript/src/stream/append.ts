@@ -21,7 +21,6 @@ import {
   streamHeadersMax,
   streamRecordBytesMax,
 } from '../gen/bounds.js';
-import { Capability } from '../gen/session.js';
 import {
   type StreamAppendBatchRequest,
   type StreamAppendRequest,
@@ -164,8 +163,7 @@ export function append(
     return whenUploaded(
       plain ? request : uploadLargeBodies(engine, draftOf(request, attachment), signal),
       (uploaded) => {
-        if (engine.hooks?.inject === undefined || !engine.offers(Capability.streamControl))
-          return send(engine, uploaded, signal);
+        if (engine.hooks?.inject === undefined) return send(engine, uploaded, signal);
         return sendTraced(engine, info, (added) => {
           const records = added && uploaded.records.map((record) => tracedRecord(route, record, added, uploaded.files));
           return send(engine, records ? { ...uploaded, records } : uploaded, signal);

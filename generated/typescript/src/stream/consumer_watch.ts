@@ -10,7 +10,6 @@ import { persist } from '../core/requests.js';
 import { streamConsumerWaitSecsMax } from '../gen/bounds.js';
 import { gapBackoff } from '../gen/defaults.js';
 import type { ErrorCode } from '../gen/errors.js';
-import { Capability } from '../gen/session.js';
 import type { StreamCreateConsumerOptions, StreamMethods } from '../gen/stream_methods.js';
 
 /** The errors after which no record will arrive any more. */
@@ -24,27 +23,21 @@ export interface Declared {
 }
 
 /**
- * Creates the consumer and returns its first receipt, if the broker issues one. It starts over after transient errors,
- * and if the consumer is gone between the two requests, until the request timeout.
+ * Creates the consumer and returns its first receipt. It starts over after transient errors, and if the consumer
+ * is gone between the two requests, until the request timeout.
  */
 export async function ensureConsumer(
   engine: Engine,
   streams: StreamMethods,
   { queue, selector, definition }: Declared,
   signal: AbortSignal | undefined,
-): Promise<Uint8Array | undefined> {
+): Promise<Uint8Array> {
   const options = { ...definition, signal };
   const until = engine.clock.now() + engine.limits.requestTimeoutMs;
   const isLate = () => engine.clock.now() >= until;
   const declare = async () => {
     await streams.createConsumer(queue, selector, options);
-    if (!engine.offers(Capability.consumerWatch)) return undefined;
-    try {
-      return await streams.watchConsumer(queue, selector, 0, options);
-    } catch (error) {
-      if (isUnsupported(error)) return undefined;
-      throw error;
-    }
+    return await streams.watchConsumer(queue, selector, 0, options);
   };
   for (let attempt = 0; ; attempt++) {
     try {
@@ -64,7 +57,7 @@ export async function watchConsumer(
   engine: Engine,
   streams: StreamMethods,
   { queue, selector, definition }: Declared,
-  first: Uint8Array | undefined,
+  first: Uint8Array,
   signal: AbortSignal,
   report: (error: unknown) => void,
 ): Promise<never> {
@@ -72,8 +65,7 @@ export async function watchConsumer(
   let receipt = first;
   for (let failures = 0; ; failures++) {
     try {
-      // A broker without the capability may be upgraded.
-      while (engine.offers(Capability.consumerWatch)) {
+      for (;;) {
         receipt = await streams.watchConsumer(queue, selector, streamConsumerWaitSecsMax * 1000, {
           ...options,
           receipt,

@@ -42,7 +42,7 @@ export interface StreamRecord {
   readonly position: bigint;
   readonly body: Uint8Array;
   readonly metadata: Uint8Array;
-  /** The SDK always sets it. It is empty if the record has no type, or the broker lacks the capability stream_control. */
+  /** The SDK always sets it. It is empty if the record has no type. */
   readonly type?: string | undefined;
   /** The headers that it was appended with. The SDK always sets them, but a record that a test builds may omit them. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
@@ -90,7 +90,7 @@ function axisOf(selector: string): Axis {
   return axes.at(segments.findIndex((segment) => segment.includes('*'))) as Axis;
 }
 
-/** What only a broker with the capability stream_control returns of a record. */
+/** A record's type and headers. */
 interface Labels {
   readonly discriminator?: string | undefined;
   readonly headers?: readonly Header[] | undefined;

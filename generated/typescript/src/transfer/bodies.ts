@@ -10,7 +10,6 @@ import type { Engine } from '../core/engine.js';
 import { ask } from '../core/method.js';
 import { encode } from '../core/session.js';
 import { attachmentListBytes, queueValueBytesMax } from '../gen/bounds.js';
-import { Capability } from '../gen/session.js';
 import { type Attachment, checkAttachment } from './attachment.js';
 import { read } from './download.js';
 import { upload } from './upload.js';
@@ -85,9 +84,8 @@ function assemble<Q>({ items, build }: Draft<Q>, ids: ReadonlyMap<number, string
 /** Checks a request, and returns the items whose bodies do not fit it, each with an ID that is still to be replaced. */
 export function plan<Q>(engine: Engine, draft: Draft<Q>): Map<number, string> {
   const { items, check, checkBulk = check, separate, blame } = draft;
-  if (items.some(({ attachment }) => attachment !== undefined)) engine.require(Capability.transfer);
   const large = [...items.entries()]
-    .filter(([, { body }]) => body.length > smallBodyBytes && engine.offers(Capability.transfer))
+    .filter(([, { body }]) => body.length > smallBodyBytes)
     .sort(([, a], [, b]) => b.body.length - a.body.length);
   const smallest = large.at(-1)?.[0];
   const moved = new Map<number, string>();

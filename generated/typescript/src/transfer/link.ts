@@ -10,7 +10,6 @@ import type { Follow, Session } from '../core/session.js';
 import { attachmentDrop, attachmentTicket } from '../gen/attachment.js';
 import { sdkTransferIdleMs } from '../gen/bounds.js';
 import { retryBackoff } from '../gen/defaults.js';
-import { Capability } from '../gen/session.js';
 import { Slots } from './slots.js';
 
 /** One transfer while it runs. */
@@ -66,7 +65,6 @@ export class Link implements Service {
   ): Promise<T> {
     const { engine } = this;
     const run = async (): Promise<T> => {
-      engine.require(Capability.transfer);
       this.#running++;
       this.#stopTimer();
       let transfer: Transfer | undefined;
@@ -143,9 +141,9 @@ export class Link implements Service {
     }
   }
 
-  /** Asks the main session for its ticket, unless the broker has none or needs none (T-53). */
+  /** Asks the main session for its ticket, unless the broker needs none (T-53). */
   async #ticket(main: Session, signal: AbortSignal): Promise<string | undefined> {
-    if (!main.hasToken || !this.engine.offers(Capability.tickets)) return undefined;
+    if (!main.hasToken) return undefined;
     if (main.over !== undefined) throw failure('conn.refused', 'no main session');
     this.#issuer = main;
     return (await main.exchange(attachmentTicket, {}, signal, atOnce)).ticket;

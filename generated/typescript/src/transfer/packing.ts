@@ -9,7 +9,6 @@ import { needsOf, type OneWay } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
 import { encode } from '../core/session.js';
 import { batchUploadBytesMax } from '../gen/bounds.js';
-import { Capability } from '../gen/session.js';
 import { noId } from './bodies.js';
 import { upload } from './upload.js';
 
@@ -25,12 +24,12 @@ export interface Bulk<Q> {
 }
 
 /** Checks a request, and returns the content of its upload, or undefined if it fits one record. */
-export function pack<Q>(engine: Engine, { op, values, naming }: Bulk<Q>, request: Q): Uint8Array | undefined {
+export function pack<Q>({ op, values, naming }: Bulk<Q>, request: Q): Uint8Array | undefined {
   try {
     encode(op, request);
     return undefined;
-  } catch (error) {
-    if (!engine.offers(Capability.workers)) throw error;
+  } catch {
+    // It is too large, or the checks below say what else is wrong.
   }
   encode(op, naming(request, noId));
   const file = concat(values(request).flatMap((value) => [lengthOf(value), value]));
@@ -57,7 +56,7 @@ export async function sendBulk<Q, A>(
   try {
     return await send(request);
   } catch (error) {
-    const file = error instanceof FitzError && error.code === 'config.invalid' && pack(engine, bulk, request);
+    const file = error instanceof FitzError && error.code === 'config.invalid' && pack(bulk, request);
     if (!file) throw error;
     // The request that names the upload has no items, so nothing else checks what they need.
     const needs = needsOf(bulk.op, request);

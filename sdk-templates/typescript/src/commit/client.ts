@@ -46,14 +46,14 @@ export interface CommitAppendOptions {
   readonly expectedOffset?: bigint | undefined;
 }
 
-/** Options of a commit's `send`. They need the broker's capability flows. */
+/** Options of a commit's `send`. */
 export interface CommitSendOptions {
   /**
    * The indexes of earlier sends, counting all parts from 0. The job is delivered once those have completed, and reads
    * their results as its step `after`. By default it waits for none.
    */
   readonly after?: readonly number[] | undefined;
-  /** Makes the job a child, from a message's `asParent`. Sends with the same parent form one step. */
+  /** Makes the job a child. A flow's `send` passes the parent to its function. Sends with one parent form one step. */
   readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
   /** Counts dead and cancelled jobs of either step as ended. By default the waiting job dies too. */
   readonly allowFailure?: boolean | undefined;

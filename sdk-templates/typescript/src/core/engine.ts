@@ -2,7 +2,7 @@ import { type Channel, follow } from '../base/channel.js';
 import { type Clock, Deferred, onAbort, orAbort, sleep, underBoth } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, failure, hide, invalid, isLost, isUnsent, named, overloaded } from '../base/failures.js';
-import { type Backoff, type Named, needsOf, type Operation } from '../base/operation.js';
+import type { Backoff, Named, Operation } from '../base/operation.js';
 import { randomHex } from '../base/random.js';
 import { callHook, type FitzEvent, type Hooks, type OperationInfo } from '../base/telemetry.js';
 import {
@@ -36,11 +36,9 @@ type TicketSource = (main: Session, signal: AbortSignal) => Promise<string | und
  */
 const failoverSessionMs = 1000;
 
-/** Returns the rest of a long poll that began so long ago. It states that time too, unless the broker is too old. */
-function restOf<Q, A>(session: Session, op: Operation<Q, A>, request: Q, ms: number): Q {
-  const after = (knownMs: number): Q => op.afterWaiting?.(request, ms, knownMs) ?? request;
-  const rest = after(Math.floor(ms));
-  return session.offers(needsOf(op, rest)) ? rest : after(0);
+/** Returns the rest of a long poll that began so long ago. It states that time too. */
+function restOf<Q, A>(op: Operation<Q, A>, request: Q, ms: number): Q {
+  return op.afterWaiting?.(request, ms, Math.floor(ms)) ?? request;
 }
 
 /** What an engine needs from the layers above it. */
@@ -430,7 +428,7 @@ export class Engine {
 
   /**
    * Reports whether the broker of the latest session has a capability. A lazy client expects every capability of its
-   * first broker. If one is missing, the session rejects the request, as it does after a reconnect to an older broker.
+   * first broker. If one is missing, the session rejects the request.
    */
   offers(capability: bigint): boolean {
     return this.#latest?.offers(capability) ?? this.#firstUse !== undefined;
@@ -566,7 +564,7 @@ export class Engine {
     for (let attempt = 1, delayed = this.usable === undefined; ; delayed = true) {
       try {
         const session = await this.ready(signal, () => encode(op, request).length, leftMs());
-        const rest = delayed && waitMs > 0 ? restOf(session, op, request, this.clock.now() - began) : request;
+        const rest = delayed && waitMs > 0 ? restOf(op, request, this.clock.now() - began) : request;
         return await session.exchange(op, rest, signal, more);
       } catch (error) {
         signal?.throwIfAborted(); // its reason may look like a failure that passes

@@ -1,12 +1,9 @@
-import { orAbort } from '../base/clock.js';
 import { codeOf, isTransient, refused } from '../base/failures.js';
 import type { OneWay, Operation } from '../base/operation.js';
 import { gapBackoff, retryBackoff } from '../gen/defaults.js';
 import { decodeRefusal } from '../gen/session.js';
 import type { Engine } from './engine.js';
-import type { Source } from './registration.js';
 import type { Follow, Session } from './session.js';
-import { type NoticeEvent, subscribe } from './subscription.js';
 
 /** Sends a request that frees something and that nothing waits for, again when the broker could not execute it. */
 export function insist<Q>(session: Session, op: OneWay<Q>, request: Q, attempt = 0): void {
@@ -47,21 +44,5 @@ export async function persist<T>(
       if (!isTransient(error) || codeOf(error) === 'protocol.violation' || final?.(error)) throw error;
     }
     await engine.pause(engine.delay(gapBackoff, attempt), signal);
-  }
-}
-
-/** Subscribes, reads, and reads again after each hint or gap, until `read` returns false (K-34). */
-export async function readOnHints(
-  engine: Engine,
-  source: Source<NoticeEvent>,
-  selector: string,
-  signal: AbortSignal,
-  read: () => Promise<boolean>,
-): Promise<void> {
-  const hints = await subscribe(engine, source, selector, { signal }, true);
-  try {
-    while (await read()) await orAbort(hints.next(), signal);
-  } finally {
-    await hints.close();
   }
 }

@@ -19,7 +19,6 @@ import {
   kvRollback,
 } from '../gen/kv.js';
 import type { OperationName } from '../gen/names.js';
-import { Capability } from '../gen/session.js';
 import { entryOf, type KvEntry } from './entry.js';
 
 /** The most that a GET_MANY takes besides its route and keys, and what a key takes besides its bytes. */
@@ -37,7 +36,6 @@ export function getMany(
   return engine.operation(kvGetMany, route, async () => {
     if (!Array.isArray(wanted)) throw invalid('keys must be an array');
     const keys = Array.from(wanted, (key) => ({ key: copyOf(key, 'key') }));
-    engine.require(Capability.kvControl);
     if (pageOf(engine, route, keys, 0, kvScanPageMax).length === keys.length) {
       const reply = await engine.exchange(kvGetMany, { route, keys }, signal);
       if (reply.entries.length === keys.length) return await entriesOf(engine, route, reply, signal);

@@ -1,28 +1,18 @@
-// Follows the keys of a prefix: by CHANGES (K-37), or by scans after hints if the broker lacks that (K-34).
+// Follows the keys of a prefix with CHANGES (K-37).
 
 import { codeOf, isUnsupported, subscriptionLost } from '../base/failures.js';
-import { needsOf } from '../base/operation.js';
 import type { Emit } from '../base/sequence.js';
 import type { Engine } from '../core/engine.js';
-import { persist, readOnHints } from '../core/requests.js';
-import { notices } from '../core/subscription.js';
+import { persist } from '../core/requests.js';
 import { kvWaitMsMax } from '../gen/bounds.js';
-import { type KvChangesReply, kvChanges, kvFeed, kvNotify } from '../gen/kv.js';
+import { type KvChangesReply, kvChanges } from '../gen/kv.js';
 import type { OperationName } from '../gen/names.js';
-import { kvRoutes } from '../gen/routes.js';
-import { Capability } from '../gen/session.js';
 import { attachmentOf, bodyOf, noBytes } from '../transfer/bodies.js';
 import type { KvPair } from './transaction.js';
 import { checkViewSize, type KvChange, View } from './view.js';
 
-export const hints: Parameters<typeof readOnHints>[1] = { feed: kvFeed, decoders: notices(kvNotify, kvRoutes) };
-
 /** CHANGES under the name that errors and spans have for it. */
-const poll: typeof kvChanges = {
-  ...kvChanges,
-  name: 'kv.subscribe' satisfies OperationName,
-  needs: (request) => needsOf(kvChanges, request) | (request.paged ? Capability.kvUpdates : 0n),
-};
+const poll: typeof kvChanges = { ...kvChanges, name: 'kv.subscribe' satisfies OperationName };
 
 /** One loop over `watchPrefix`. */
 export class PrefixWatch {
@@ -53,23 +43,17 @@ export class PrefixWatch {
   async run(emit: Emit<KvChange[]>): Promise<void> {
     const [engine, signal] = [this.#engine, this.#signal];
     const subscribed = engine.closed === undefined;
-    let first = true;
-    const step = async (read: () => Promise<KvChange[]>, final?: typeof isUnsupported): Promise<boolean> => {
-      const changes = await persist(engine, signal, read, final);
-      if (!first && changes.length === 0) return true;
-      first = false;
-      return await emit(changes);
-    };
     try {
-      while (engine.offers(Capability.kvControl)) if (!(await step(() => this.#poll(), isUnsupported))) return;
+      for (let first = true; ; first = false) {
+        const changes = await persist(engine, signal, () => this.#poll(), isUnsupported);
+        if ((first || changes.length > 0) && !(await emit(changes))) return;
+      }
     } catch (error) {
       if (subscribed && codeOf(error) === 'conn.closed' && error !== signal.reason) {
         throw subscriptionLost(this.#route, 'client_closed', 0, error); // as every subscription ends
       }
-      // A reconnect can lead to an older broker.
-      if (!isUnsupported(error) || engine.offers(Capability.kvControl)) throw error;
+      throw error;
     }
-    await readOnHints(engine, hints, this.#route, signal, () => step(() => this.#reload()));
   }
 
   /** Waits for changes and applies them. After a failure, the view and its cursor still belong together. */
@@ -82,17 +66,9 @@ export class PrefixWatch {
     return changes;
   }
 
-  async #ask(): Promise<KvChangesReply> {
-    const engine = this.#engine;
-    const paged = engine.offers(Capability.kvUpdates) || undefined;
-    const request = { route: this.#route, prefix: this.#prefix, cursor: this.#cursor, wait: kvWaitMsMax, paged };
-    try {
-      return await engine.exchange(poll, request, this.#signal, { waitMs: kvWaitMsMax });
-    } catch (error) {
-      // A reconnect can lead to an older broker.
-      if (paged && isUnsupported(error) && !engine.offers(Capability.kvUpdates)) return await this.#ask();
-      throw error;
-    }
+  #ask(): Promise<KvChangesReply> {
+    const request = { route: this.#route, prefix: this.#prefix, cursor: this.#cursor, wait: kvWaitMsMax, paged: true };
+    return this.#engine.exchange(poll, request, this.#signal, { waitMs: kvWaitMsMax });
   }
 
   /** Fetches the large values of a reply. Undefined: one was replaced meanwhile, so only a scan has one moment. */

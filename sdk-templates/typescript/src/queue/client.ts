@@ -8,7 +8,6 @@ import { queueBatchMax } from '../gen/bounds.js';
 import { queueFeed, queueNotify } from '../gen/queue.js';
 import { QueueMethods } from '../gen/queue_methods.js';
 import { queueRoutes } from '../gen/routes.js';
-import { Capability } from '../gen/session.js';
 import { type ConsumeOptions, prepareConsumer } from './consume.js';
 import type { QueueConsumer } from './consumer.js';
 import { fetchBodies } from './fetch.js';
@@ -49,11 +48,6 @@ export class QueueClient extends QueueMethods {
   constructor(engine: Engine) {
     super(engine);
     this.#engine = engine;
-  }
-
-  /** Whether the broker of the latest session knows the option `defaultKeepFinishedMs`. @internal */
-  get takesDefaultKeep(): boolean {
-    return this.#engine.offers(Capability.jobEndings);
   }
 
   /**

@@ -18,9 +18,10 @@ import type { NewFailure } from './flow_failures.js';
 import type { FlowNames } from './flow_names.js';
 import { ResultOrder, unlisted } from './flow_order.js';
 import type { FlowRun } from './flow_run.js';
+import type { StoredValue } from './flow_store.js';
 import { checkTryOptions, tryStep } from './flow_tries.js';
 import { FlowValues, type PayloadType, type StoredJson } from './flow_values.js';
-import { checkFunction, checkWaitOptions, hasValue, type StoredValue, waitOf } from './steps.js';
+import { delayOf } from './settle.js';
 
 /** Options of a flow's calls that return values. */
 export interface FlowValueOptions<T> {
@@ -90,8 +91,8 @@ export class Flow {
    * Returns a step's stored value. If there is none, it first calls `fn` and stores what that returns. `fn` runs at
    * least once: a crash before its value is stored repeats it.
    *
-   * A value has at most 16 MiB (queue_value_bytes_max). One above 16 KiB (queue_result_bytes_max) needs the broker's
-   * capability job_history, and is downloaded again by every later run that reaches this call.
+   * A value has at most 16 MiB (queue_value_bytes_max). One above 16 KiB (queue_result_bytes_max) is downloaded
+   * again by every later run that reaches this call.
    *
    * If `fn` throws anything but a `FinalError`, it is tried again with exponential backoff. After the last try the call
    * rejects with `StepFailed`. If the flow continues after that, the failure is stored, and later runs get it too. If
@@ -176,7 +177,7 @@ export class Flow {
   #read(stored: StoredValue): Promise<Uint8Array> {
     const run = this.#run;
     if (stored.valueFile !== undefined) run.checkNotEnded();
-    return run.steps.readValue(stored, run.handlerSignal);
+    return run.store.readValue(stored);
   }
 
   /**
@@ -296,7 +297,7 @@ export class Flow {
     run.check();
     const { route, id: messageId, delivery } = run.message;
     const request = { route, messageId, token: delivery.token, name, timeout, any, resetAttempts: true };
-    return await run.steps.sendWait(request, undefined);
+    return await run.waits.send(request);
   }
 
   /**
@@ -355,4 +356,22 @@ function isSent(step: QueueStep | undefined): boolean {
   if (step.jobs > 0) return true;
   if (hasValue(step) || step.timedOut) throw new Unreplayable(step.name, flowOtherKindMessage);
   return step.state === QueueStepState.done;
+}
+
+function hasValue({ value, valueFile }: StoredValue): boolean {
+  return value !== undefined || valueFile !== undefined;
+}
+
+function checkFunction(fn: unknown): void {
+  if (typeof fn !== 'function') throw invalid('a step takes a function, such as () => pay(order)');
+}
+
+/** Rejects a bare number, with which the job would wait forever. */
+function checkWaitOptions(options: unknown): void {
+  if (typeof options !== 'object') throw invalid('a timeout must be given as { timeoutMs }');
+}
+
+/** Takes a negative time as zero, because the time until a fixed deadline is negative in the run after it. */
+function waitOf(ms: number, name: string): bigint {
+  return delayOf(typeof ms === 'number' ? Math.max(ms, 0) : ms, name);
 }

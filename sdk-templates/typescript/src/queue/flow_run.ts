@@ -27,9 +27,9 @@ import { FlowFailures } from './flow_failures.js';
 import { FlowNames } from './flow_names.js';
 import { FlowPromises } from './flow_promises.js';
 import { FlowStore } from './flow_store.js';
+import { FlowWaits } from './flow_waits.js';
 import type { Handling, QueueMessage } from './message.js';
 import { reportHandler } from './reporter.js';
-import type { Steps } from './steps.js';
 
 /** One call of the function of a step or a send. */
 interface Invocation {
@@ -49,7 +49,7 @@ interface End {
 export class FlowRun {
   readonly engine: Engine;
   readonly message: QueueMessage;
-  readonly steps: Steps;
+  readonly waits: FlowWaits;
   readonly store: FlowStore;
   readonly failures: FlowFailures;
   readonly calls: FlowCalls;
@@ -74,16 +74,16 @@ export class FlowRun {
   #waiting: string | undefined;
   #failedCalls = 0; // since the scope or its code has ended
 
-  constructor(engine: Engine, message: QueueMessage, handling: Handling, steps: Steps) {
+  constructor(engine: Engine, message: QueueMessage, handling: Handling) {
     this.engine = engine;
     this.message = message;
-    this.steps = steps;
+    this.waits = new FlowWaits(engine, handling);
     this.store = new FlowStore(engine, message, handling);
     this.failures = new FlowFailures(this.store);
     this.calls = new FlowCalls(engine.clock, {
       stopped: this.#stopped.promise,
       warnOfHeldFailure: (busy) =>
-        handling.warn('fitz.queue.step_overdue', () => `step ${quote(busy)} ${flowFailureHeldMessage}`, 'failureHeld'),
+        handling.warnOfOverdueStep(() => `step ${quote(busy)} ${flowFailureHeldMessage}`, 'failureHeld'),
       warnOfOverdueCalls: () => this.#warnOfOverdueStep('queue_wait_join_max'),
     });
     this.#handling = handling;
@@ -113,7 +113,7 @@ export class FlowRun {
     stopListening();
     this.#left = true;
     // A wait that was in flight has overtaken the rejection, so no dead letter shows it.
-    if (this.#end?.rejected && this.steps.suspension !== undefined) this.#report(this.#end.cause);
+    if (this.#end?.rejected && this.waits.suspension !== undefined) this.#report(this.#end.cause);
     if (this.#end !== undefined) throw this.#end.cause;
     if (result !== undefined && 'value' in result) {
       this.#reportUnseenFailures();
@@ -224,17 +224,17 @@ export class FlowRun {
   }
 
   #warnOfOverdueStep(limit: string): void {
-    this.#handling.warn('fitz.queue.step_overdue', () => `a step has outlasted ${limit}`);
+    this.#handling.warnOfOverdueStep(() => `a step has outlasted ${limit}`);
   }
 
   #handlerCancelled(): void {
     if (this.#finished) this.#code = 'closed';
-    else this.#endWith(this.steps.suspension ?? failure('handle.stale', 'the handler was cancelled'));
+    else this.#endWith(this.waits.suspension ?? failure('handle.stale', 'the handler was cancelled'));
     this.#cancellation.abort(this.#handling.cancellation.reason);
   }
 
   get #suspended(): boolean {
-    return this.steps.suspension !== undefined && this.#end?.cause === this.steps.suspension;
+    return this.waits.suspension !== undefined && this.#end?.cause === this.waits.suspension;
   }
 
   #endWith(cause: unknown, rejected = false): void {
@@ -258,7 +258,7 @@ export class FlowRun {
     this.#endWith(error);
   }
 
-  /** Rejects a second scope or a deprecated call, also after the first scope has ended, and returns the error. */
+  /** Rejects a second scope, also after the first has ended, and returns the error. */
   rejectSecondUse(): FitzError {
     this.distrustCaller();
     return this.#reject(`flow: ${flowOpenedTwiceMessage}`);

@@ -53,10 +53,9 @@ class HandlerUploader implements Uploader {
   /** The first try outlasts the handler's cancellation. After that, a cancellation rejects with the last error. */
   async upload(): Promise<Attachment> {
     const { engine, route } = this.#owner;
-    const { what, waitsForRoom, signal } = this.#options;
+    const { waitsForRoom, signal } = this.#options;
     const once = (either: AbortSignal | undefined) => uploadValue(engine, route, this.#value, either);
     for (let last: unknown; ; ) {
-      checkValue(engine, what, this.#value); // a failover can lead to an earlier release
       try {
         return await (last === undefined ? once(signal) : underBoth(this.#handling.cancellation, signal, once));
       } catch (error) {
@@ -118,7 +117,7 @@ export function storeStep(
 ): Promise<QueueSetStepReply> {
   const { name, value } = request;
   const what = `the value of step ${quote(name)}`;
-  checkValue(owner.engine, what, value);
+  checkValue(what, value);
   if (!isLarge(value)) return send(request);
   return sendLarge(uploaderOf(owner, value, { what, waitsForRoom: true }), request, 'value', send);
 }

@@ -4,15 +4,8 @@ import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { retryBackoff } from '../gen/defaults.js';
 import { type QueueSettlement, queueSettle } from '../gen/queue.js';
-import { Capability } from '../gen/session.js';
 import type { Reporter } from './reporter.js';
 import { addTo, batchesOf, reservationEnded, type Settlement, sendSettle } from './settle.js';
-
-const dropped = {
-  result: 'result dropped: the broker lacks the capability job_control',
-  resultFile: 'result dropped: the broker lacks the capability job_history',
-  pause: 'pause became a snooze: the broker lacks the capability job_steering',
-} as const;
 
 /** One SETTLE, which may be sent several times. */
 interface Batch {
@@ -129,19 +122,7 @@ export class Outcomes {
     };
     const send = () => sendSettle(session, batch.route, batch.settlements, signal, sent);
     const { stale } = await engine.background(queueSettle, batch.route, send);
-    if (!session.offers(Capability.jobControl)) this.#reportDropped(batch, 'result');
-    if (!session.offers(Capability.jobHistory)) this.#reportDropped(batch, 'resultFile');
-    if (!session.offers(Capability.jobSteering)) this.#reportDropped(batch, 'pause');
     return stale;
-  }
-
-  /** Reports a field that `sendSettle` has left out for a broker of an earlier release. */
-  #reportDropped({ route, settlements }: Batch, field: keyof typeof dropped): void {
-    const count = settlements.filter((one) => one[field] !== undefined).length;
-    if (count === 0) return;
-    const lost = failure('conn.unsupported', dropped[field]);
-    const error = named('queue.settle', route, lost);
-    this.#reporter.report({ name: 'fitz.queue.request_failed', route, error, count });
   }
 
   /** Repeats a SETTLE that has failed. IDs that an earlier attempt may have settled do not count as stale. */

@@ -6,7 +6,6 @@ import type { Follow, Session } from '../core/session.js';
 import { queueWaitSecsMax } from '../gen/bounds.js';
 import type { OperationName } from '../gen/names.js';
 import { type QueueDelivery, type QueueReadBodyReply, queueReadBody, queueTake } from '../gen/queue.js';
-import { Capability } from '../gen/session.js';
 import { bodyFileOf, noBytes } from '../transfer/bodies.js';
 import { QueueMessage, reservationOf, secondMs, type Wanted } from './message.js';
 import { releaseDeliveries } from './release.js';
@@ -40,7 +39,6 @@ export interface Taken {
 export async function take(session: Session, selector: string, taking: Taking): Promise<Taken> {
   const { count, waitMs, reservationMs, settles, signal, labelled } = taking;
   const attachments = taking.attachments || undefined;
-  if (attachments) session.require(Capability.transfer);
   const sentAt = session.engine.clock.now();
   const wait = BigInt(waitMs / secondMs);
   const request = { selector, reservation: reservationOf(reservationMs), batch: count, wait, settles, attachments };

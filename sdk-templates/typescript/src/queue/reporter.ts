@@ -16,9 +16,6 @@ const texts = {
   'fitz.queue.stuck': 'queue consumer is stuck: every handler is overdue',
   'fitz.queue.consumer_failed': 'queue consumer stopped',
   'fitz.queue.request_failed': 'queue request failed',
-  'fitz.queue.step_repeated': 'step name is used twice; the second use returns the first result',
-  'fitz.queue.step_after_failure':
-    'step begins after another failed; a retry runs the failed step again, so return its failure as a value',
   'fitz.queue.step_overdue': 'step still runs, but its job no longer waits for it; it may run again',
   'fitz.queue.step_unreached': 'flow has skipped a stored step',
   failureHeld: 'step delays the failure of another step',

@@ -15,7 +15,6 @@ import {
   sdkFrameOverhead,
 } from '../gen/bounds.js';
 import { rpcCall } from '../gen/rpc.js';
-import { Capability } from '../gen/session.js';
 import type { AttachmentSource } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, noBytes, noId, smallBodyBytes } from '../transfer/bodies.js';
 import { aborted, Content } from '../transfer/content.js';
@@ -75,9 +74,7 @@ export class Call implements Outgoing {
     if (!(timeoutMs > 0)) throw invalid(`timeoutMs must be above 0, not ${timeoutMs}`);
     if (download !== undefined && download?.locked !== false)
       throw invalid('download must be an unlocked WritableStream');
-    if (upload !== undefined || download !== undefined) this.#engine.require(Capability.transfer);
     this.#headers = encodeHeaders(this.#terms.headers);
-    if (this.#headers !== undefined) this.#engine.require(Capability.callHeaders);
     this.#injected = injectedHeaders(this.#engine, info);
     const body = bytesOf(content);
     const large = this.#isLarge(body);
@@ -128,7 +125,7 @@ export class Call implements Outgoing {
   // Sending.
 
   #isLarge({ length }: Uint8Array): boolean {
-    if (length <= smallBodyBytes || !this.#engine.offers(Capability.transfer)) return false;
+    if (length <= smallBodyBytes) return false;
     const { upload, download } = this.#terms;
     const tail = upload === undefined && download === undefined ? 0 : attachmentListBytes;
     const headers = this.#headers === undefined ? 0 : carrierBytes + bytesOfHeaders(this.#headers);
@@ -143,10 +140,9 @@ export class Call implements Outgoing {
     return encodeRecord(rpcCall.type, encode(rpcCall, request));
   }
 
-  /** Returns the message for a session, with the headers of the hook `inject` if they fit and the broker takes them. */
-  #messageFor(session: Session, body: Uint8Array, files: Files): Uint8Array {
-    if (this.#headers !== undefined) session.require(Capability.callHeaders);
-    if (this.#injected.length > 0 && session.offers(Capability.callHeaders)) {
+  /** Returns the message with the headers of the hook `inject`, or without them if they do not fit. */
+  #tracedMessage(body: Uint8Array, files: Files): Uint8Array {
+    if (this.#injected.length > 0) {
       try {
         const traced = this.#message(body, files, withHeaders({ headers: this.#headers }, this.#injected).headers);
         if (traced.length <= this.#engine.frameBytesMax) return traced;
@@ -165,7 +161,7 @@ export class Call implements Outgoing {
       if (session === undefined) return false;
       const calls = callsOf(session);
       this.#id = calls.nextId();
-      window.charge(session, this.#messageFor(session, body, files));
+      window.charge(session, this.#tracedMessage(body, files));
       calls.outgoing.set(this.#id, this);
       this.#calls = calls;
       return true;

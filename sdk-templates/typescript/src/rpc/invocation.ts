@@ -1,11 +1,11 @@
-import { coded, failure, invalid, named, textOf } from '../base/failures.js';
+import { coded, failure, named, textOf } from '../base/failures.js';
 import { record } from '../core/session.js';
 import { bytesOf, type Window, windowOf } from '../core/window.js';
 import { decodeHeaders, handleTraced } from '../durable/propagation.js';
 import { rpcBudgetMsMax, rpcResponseBodyMax } from '../gen/bounds.js';
 import { type ErrorCode, refusals } from '../gen/errors.js';
 import { type RpcInvoke, rpcCall, rpcCancel, rpcResponse } from '../gen/rpc.js';
-import { Capability, codedStatus, decodeRefusal, type Refusal } from '../gen/session.js';
+import { codedStatus, decodeRefusal, type Refusal } from '../gen/session.js';
 import type { Attachment, AttachmentSource } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, noBytes } from '../transfer/bodies.js';
 import { Content } from '../transfer/content.js';
@@ -91,7 +91,7 @@ export class Invocation {
         upload: this.#upload.bind(this),
       } satisfies RpcRequest;
       const returned = await handleTraced(engine, 'rpc.process', request, () => handler(request, signal));
-      let result = this.#bodyOf(returned ?? '');
+      let result = bytesOf(returned ?? '');
       if (result.length > rpcResponseBodyMax) {
         // Not as the last frame, so that the handler's slot and a drain last until the caller has read it.
         await this.#sendPipe(bodyPayload(engine, result));
@@ -110,16 +110,9 @@ export class Invocation {
     }
   }
 
-  /** Checks the body of a frame. Only a broker with transfers takes a large one. */
-  #bodyOf(content: Uint8Array | string): Uint8Array {
-    const body = bytesOf(content);
-    if (body.length <= rpcResponseBodyMax || this.#calls.session.engine.offers(Capability.transfer)) return body;
-    throw invalid(`a frame has at most ${rpcResponseBodyMax} bytes, not ${body.length}`);
-  }
-
   async #send(content: Uint8Array | string): Promise<void> {
     try {
-      const body = this.#bodyOf(content);
+      const body = bytesOf(content);
       if (body.length <= rpcResponseBodyMax) await this.#sendFrame(body, undefined);
       else await this.#sendPipe(bodyPayload(this.#calls.session.engine, body));
     } catch (error) {

@@ -9,8 +9,6 @@ export { callNamed, type NamedSubscription, namedSubscriptions, parseQueueEntry 
 export { specVersion } from '../gen/defaults.js';
 export { messages, type RecordCodec } from '../gen/messages.js';
 export { decodeRefusal, type Refusal } from '../gen/session.js';
-export { TestBroker, type TestBrokerOptions } from './broker.js';
 export { ManualClock } from './clock.js';
 export { type RunFlowOptions, runFlow } from './flow.js';
-export { callMethod } from './positional.js';
 export { BrokerProcess, type BrokerProcessOptions } from './process.js';

@@ -6,7 +6,6 @@ import type { Engine } from '../core/engine.js';
 import { encode } from '../core/session.js';
 import { queueResultBytesMax, queueValueBytesMax } from '../gen/bounds.js';
 import { retryAttempts } from '../gen/defaults.js';
-import { Capability } from '../gen/session.js';
 import type { Attachment } from './attachment.js';
 import { fetchBody, noBytes } from './bodies.js';
 import { upload } from './upload.js';
@@ -21,17 +20,10 @@ export function isLarge(value: Uint8Array | undefined): value is Uint8Array {
   return value !== undefined && value.length > queueResultBytesMax;
 }
 
-/** Reports whether the broker of the latest session stores large values. */
-export function takesLargeValues(engine: Engine): boolean {
-  return engine.offers(Capability.jobHistory | Capability.transfer);
-}
-
 /** Throws `config.invalid` for a value that the broker does not store. */
-export function checkValue(engine: Engine, what: string, { length }: Uint8Array): void {
-  const [max, limit] = takesLargeValues(engine)
-    ? [queueValueBytesMax, 'queue_value_bytes_max']
-    : [queueResultBytesMax, 'queue_result_bytes_max'];
-  if (length > max) throw invalid(`${what} has ${length} bytes, but at most ${max} fit (${limit})`);
+export function checkValue(what: string, { length }: Uint8Array): void {
+  if (length <= queueValueBytesMax) return;
+  throw invalid(`${what} has ${length} bytes, but at most ${queueValueBytesMax} fit (queue_value_bytes_max)`);
 }
 
 /** Stores a large value as a file. */
@@ -146,10 +138,8 @@ export function askWithValue<K extends string, Q extends Valued<K>, A extends ob
     const value: Uint8Array | undefined = request[key];
     if (!isLarge(value)) return await send(request);
     encode(op, { ...request, [key]: noBytes }); // nothing is uploaded for an invalid request
-    if (engine.latest === undefined) await engine.ready(signal); // a lazy client does not know its broker yet
-    if (!takesLargeValues(engine)) return await send(request); // the codec rejects the value
     engine.require(needsOf(op, request));
-    checkValue(engine, key, value);
+    checkValue(key, value);
     return await sendLarge(boundedUploader(engine, route, value, signal), request, key, send);
   });
 }

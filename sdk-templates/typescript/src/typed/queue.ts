@@ -1,5 +1,7 @@
+import { quote } from '../base/logging.js';
 import { stringifiable } from '../base/stringify.js';
 import type { CallOptions, Client } from '../exports.js';
+import { resultKeepMs } from '../gen/defaults.js';
 import {
   type ConsumeOptions,
   type QueueClient,
@@ -23,11 +25,9 @@ import {
   type SendManyOptions,
   type SendOptions,
 } from '../queue.js';
-import type { PayloadType } from './codec.js';
+import type { PayloadType, Place } from './codec.js';
 import { handlerOf, type TypedHandler } from './jobs.js';
-import { type Keeper, sendKeeping } from './keeping.js';
 import { Payload } from './payload.js';
-import { placeOf, type TypedStepOptions } from './steps.js';
 
 export type { TypedHandler };
 
@@ -41,6 +41,12 @@ export interface TypedJobRecord<R> extends Omit<Required<QueueJobRecord>, 'resul
 export interface TypedStepJob<R> extends Omit<QueueStepJob, 'result'> {
   /** It is undefined unless the job has completed with a result, and the handle has a result type. */
   readonly result: R | undefined;
+}
+
+/** Options of a typed queue's `setStep`. */
+export interface TypedStepOptions<T> extends CallOptions {
+  /** The schema or codec of the step's value. The default is unchecked JSON. */
+  readonly type?: PayloadType<T> | undefined;
 }
 
 /** Options of a typed queue's `signal`. */
@@ -100,7 +106,7 @@ export class TypedQueue<T, R = unknown> {
   send(value: T, options: SendOptions = {}): Promise<bigint> {
     const all = { ...options, signal: options.signal };
     return this.#jobs.write(value, { operation: 'queue.send' }, all.signal, (body) =>
-      this.#keeping((keep) => this.#queues.send(this.route, body, keep(all))),
+      this.#queues.send(this.route, body, this.#withDefaultKeep(all)),
     );
   }
 
@@ -108,19 +114,26 @@ export class TypedQueue<T, R = unknown> {
   submit(value: T, options: QueueSubmitOptions = {}): Promise<QueueSubmission> {
     const all = { ...options, signal: options.signal };
     return this.#jobs.write(value, { operation: 'queue.submit' }, all.signal, (body) =>
-      this.#keeping((keep) => this.#queues.submit(this.route, body, keep(all))),
+      this.#queues.submit(this.route, body, this.#withDefaultKeep(all)),
     );
   }
 
   /** Stores jobs, all or none. Each entry has its value as `body`. */
   async sendMany(entries: readonly QueueEntry<T>[], options: SendManyOptions = {}): Promise<QueueReceipt> {
     return this.#jobs.inOrder(this.#jobs.encodeEntries(entries, 'queue.send_many'), options.signal, (encoded) =>
-      this.#keeping((keep) => this.#queues.sendMany(this.route, encoded.map(keep), options)),
+      this.#queues.sendMany(
+        this.route,
+        encoded.map((entry) => this.#withDefaultKeep(entry)),
+        options,
+      ),
     );
   }
 
-  #keeping<A>(send: (keep: Keeper) => Promise<A>): Promise<A> {
-    return this.#results ? sendKeeping(this.#queues, send) : send((options) => options);
+  /** Lets a job with a result keep its record. The time is a default, which the queue's policy overrides (PL-06). */
+  #withDefaultKeep<O extends Pick<SendOptions, 'keepFinishedMs' | 'defaultKeepFinishedMs'>>(options: O): O {
+    if (this.#results === undefined || options.keepFinishedMs !== undefined) return options;
+    const { defaultKeepFinishedMs = 0 } = options;
+    return defaultKeepFinishedMs === 0 ? { ...options, defaultKeepFinishedMs: resultKeepMs } : options;
   }
 
   /**
@@ -212,4 +225,8 @@ export class TypedQueue<T, R = unknown> {
   async encode(value: T): Promise<Uint8Array> {
     return this.#jobs.encode(value, {});
   }
+}
+
+function placeOf(operation: string, name: string): Place {
+  return { operation, item: `step ${quote(String(name))}`, isValue: true };
 }
