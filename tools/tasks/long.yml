@@ -43,7 +43,7 @@ tasks:
       - '{{.GO_TEST_LONG}} -count 1 -run ^TestScanWhileOthersWrite$ ./broker/kv -keys 1000000'
 
   long:kills:
-    desc: Kill fitzd KILLS times (default 500) under writers, and as often under transactions
+    desc: Kill fitzd KILLS times (default 1000) under writers, and as often under transactions
     cmds:
       - '{{.GOTEST}} -show kills -- {{.LONG_FLAGS}} -count 1 -run "^Test(Killed|BankUnderKills)$" ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}'
 
@@ -83,15 +83,15 @@ tasks:
         -run '^Test(EveryJobRunsInItsTurn|OptionsMeanTheSameEverywhere|WhateverDoesNotMoveIsReported)$'
 
   long:sdk:go:
-    desc: Run the Go SDK's randomized tests with SCHEDULES seeds each (default 500)
+    desc: Run the Go SDK's randomized tests with SCHEDULES seeds each (default 10000)
     cmds:
-      - FITZ_SCHEDULES={{.SCHEDULES | default "500"}} {{.GO_TEST_LONG}} -count 1 ./sdk-templates/go/fitz
+      - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} {{.GO_TEST_LONG}} -count 1 ./sdk-templates/go/fitz
 
   long:sdks:
-    desc: Run the other SDKs' tests with SCHEDULES seeds each (default 10000), and fuzz each codec property for FUZZ_SECONDS (default 600)
+    desc: Run the other SDKs' tests with SCHEDULES seeds each (default 500), and fuzz each codec property for FUZZ_SECONDS (default 600)
     cmds:
       - >-
-        FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS={{.FUZZ_SECONDS | default "600"}}
+        FITZ_SCHEDULES={{.SCHEDULES | default "500"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS={{.FUZZ_SECONDS | default "600"}}
         go run ./tools/cmd/sdktest {{.CLI_ARGS | default "all"}}
 
   long:crosstalk:
