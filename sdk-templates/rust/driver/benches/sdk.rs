@@ -2,7 +2,6 @@
 //! `cargo bench --manifest-path driver/Cargo.toml --bench sdk`
 
 #![allow(clippy::cast_possible_truncation, reason = "small numbers")]
-#![allow(deprecated, reason = "`TestBroker` feeds a client without a socket")]
 
 #[path = "../../tests/sdk/support/fitzd.rs"]
 mod fitzd;
@@ -11,10 +10,11 @@ use std::fmt::Write;
 use std::hint::black_box;
 use std::time::{Duration, Instant};
 
-use fitzwire::testing::{ManualClock, RECORDS, TestBroker, push_record};
+use fitzwire::testing::{ManualClock, RECORDS, push_record};
 use fitzwire::{AcquireOptions, Client, ConnectOptions, ObserveOptions};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::mpsc;
 
 const ROUNDS: usize = 9;
 const ITEMS: u64 = 100_000;
@@ -123,19 +123,52 @@ async fn codec() {
     compare("read and write a change", 10_000, copy, "codec by hand", by_hand).await;
 }
 
-/// A client of a broker in memory, which sends changes of its first registration.
-async fn world() -> (TestBroker, Client) {
-    let clock = ManualClock::default(); // nothing is due meanwhile
-    let broker = TestBroker::new(&clock, || Duration::ZERO);
-    let client = ConnectOptions::new().broker(&broker, true).clock(&clock).connect("").await.expect("it is there");
-    (broker, client)
+/// A relay between a broker and one client, which adds changes of the client's first registration.
+struct Feed {
+    _broker: fitzd::Fitzd,
+    messages: mpsc::UnboundedSender<Vec<u8>>,
 }
 
-fn send(broker: &TestBroker, revision: u64) {
-    let changed = RECORDS.iter().find(|record| record.name == "lease.changed").expect("it is in the specification");
-    let mut message = Vec::new();
-    push_record(&mut message, changed.kind, &change(revision, 1));
-    broker.send(&message);
+impl Feed {
+    async fn start() -> (Self, Client) {
+        let broker = fitzd::Fitzd::start(&["--limit=heartbeat_ms=0"]);
+        let upstream = TcpStream::connect(broker.url.trim_start_matches("fitz://")).await.expect("there is a broker");
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("there is a port");
+        let url = format!("fitz://{}", listener.local_addr().expect("it has one"));
+        let (messages, added) = mpsc::unbounded_channel();
+        tokio::spawn(relay(listener, upstream, added));
+        let options = ConnectOptions::new().clock(&ManualClock::default()); // nothing is due meanwhile
+        (Self { _broker: broker, messages }, options.connect(url).await.expect("it is there"))
+    }
+
+    /// Sends a message for each of some revisions.
+    fn send(&self, revisions: std::ops::Range<u64>) {
+        let changed = RECORDS.iter().find(|record| record.name == "lease.changed").expect("it is in the specification");
+        let mut bytes = Vec::new();
+        for revision in revisions {
+            let mut message = Vec::new();
+            push_record(&mut message, changed.kind, &change(revision, 1));
+            bytes.extend((message.len() as u32).to_be_bytes());
+            bytes.extend(message);
+        }
+        self.messages.send(bytes).expect("the relay runs");
+    }
+}
+
+/// Forwards one connection. The broker has nothing to say while messages are added, so none splits one of its own.
+async fn relay(
+    listener: TcpListener,
+    mut broker: TcpStream,
+    mut added: mpsc::UnboundedReceiver<Vec<u8>>,
+) -> std::io::Result<()> {
+    let (mut client, _) = listener.accept().await?;
+    client.set_nodelay(true)?;
+    loop {
+        tokio::select! {
+            ended = tokio::io::copy_bidirectional(&mut client, &mut broker) => return ended.map(drop),
+            Some(bytes) = added.recv() => client.write_all(&bytes).await?,
+        }
+    }
 }
 
 fn read_by_hand(count: u64) {
@@ -143,7 +176,7 @@ fn read_by_hand(count: u64) {
 }
 
 async fn changes() {
-    let (broker, client) = world().await;
+    let (feed, client) = Feed::start().await;
     let changes = client
         .lease()
         .subscribe(SELECTOR, fitzwire::SubscribeOptions::default().buffer(1000))
@@ -151,9 +184,7 @@ async fn changes() {
         .expect("it is a selector");
     let changes = tokio::sync::Mutex::new(changes);
     let receive = async || {
-        for i in 0..1000 {
-            send(&broker, i);
-        }
+        feed.send(0..1000);
         let mut changes = changes.lock().await;
         for _ in 0..1000 {
             changes.next().await.expect("it goes on").expect("there is room");
@@ -164,13 +195,13 @@ async fn changes() {
 }
 
 async fn view() {
-    let (broker, client) = world().await;
+    let (feed, client) = Feed::start().await;
     let observer = client.lease().observe(SELECTOR, ObserveOptions::default()).expect("it is a selector");
     observer.ready().await.expect("it can be listed");
     let revision = std::cell::Cell::new(ITEMS);
     let apply = async |count: u64| {
         let end = revision.get() + count;
-        (revision.replace(end)..end).for_each(|revision| send(&broker, revision));
+        feed.send(revision.replace(end)..end);
         while observer.status().notifications < end - ITEMS {
             tokio::task::yield_now().await;
         }

@@ -234,9 +234,6 @@ impl Session {
 
     /// Fails with `conn.unsupported` unless the broker has all the capabilities.
     pub fn require(&self, capabilities: u64) -> Result<(), Error> {
-        if self.engine.options.is_in_memory() {
-            return Ok(()); // the in-memory broker rejects what it lacks, with an error that names the alternative
-        }
         match capability::NAMES.iter().find(|(_, bit)| capabilities & !self.capabilities & bit != 0) {
             Some((name, _)) => Err(failure(Code::ConnUnsupported, format!("the broker lacks the capability {name}"))),
             None => Ok(()),
@@ -348,7 +345,7 @@ pub(super) fn stale() -> Error {
 }
 
 /// Returns capabilities as a hello carries them: bits 0 to 31, and the higher ones if any is set.
-pub(crate) fn split_capabilities(all: u64) -> (u32, Option<u32>) {
+fn split_capabilities(all: u64) -> (u32, Option<u32>) {
     #[allow(clippy::cast_possible_truncation, reason = "the rest is in the other half")]
     let (low, high) = (all as u32, (all >> u32::BITS) as u32);
     (low, (high != 0).then_some(high))

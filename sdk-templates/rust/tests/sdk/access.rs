@@ -8,7 +8,7 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
-use fitzwire::testing::{ManualClock, TestBroker};
+use fitzwire::testing::ManualClock;
 use fitzwire::{
     AcquireOptions, Client, Code, ConnState, ConnectOptions, ConsumeOptions, Error, HoldOptions, LeaseState, Level,
     ObserveOptions, OutboxOptions, ServeOptions, SubscribeOptions,
@@ -18,9 +18,10 @@ use tokio::sync::watch;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 
 use crate::generated::bounds::SDK_REFUSALS_MAX;
+use crate::support::child;
 use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, pass_in_child};
 use crate::support::jwt::{mint, own_file, secured_broker};
-use crate::support::{chance, child};
+use crate::support::network::simulate;
 
 const SECOND: Duration = Duration::from_secs(1);
 const LEASE: &str = "lease://a/b/c";
@@ -154,20 +155,19 @@ async fn the_jwts_of_a_source_are_retried_and_each_new_rejection_is_logged() {
 #[test]
 fn a_long_outage_is_logged_once_a_minute_and_a_short_one_never() {
     if std::env::var_os(BROKER_URL).is_none() {
-        let log = child::pass(child::command().env(BROKER_URL, "in memory"));
+        let log = child::pass(child::command().env(BROKER_URL, "simulated"));
         assert_eq!(records(&log), ["short", OUTAGE, "first minute", OUTAGE, "second minute", RESTORED], "{log}");
         assert_eq!(log.matches("token source: the issuer is down").count(), 2, "{log}");
         return;
     }
     let mark = |text| writeln!(std::io::stderr(), "{text}").unwrap();
-    chance::one_schedule(async |clock, _| {
-        let (broker, (issuer, is_up)) = (TestBroker::new(&clock, || Duration::ZERO), watch::channel(true));
+    simulate(async |network| {
+        let (clock, (issuer, is_up)) = (&network.clock, watch::channel(true));
         let source = move || std::future::ready(is_up.borrow().then(String::new).ok_or("the issuer is down"));
-        let options = ConnectOptions::new().broker(&broker, false).clock(&clock).token_source(source);
-        let client = options.connect("").await.unwrap();
+        let client = network.options().token_source(source).connect(&network.url).await.unwrap();
         for outage in [&[(9, "short")][..], &[(69, "first minute"), (50, "second minute")]] {
             issuer.send_replace(false);
-            broker.cut();
+            network.cut();
             for &(seconds, text) in outage {
                 clock.sleep(seconds * SECOND).await;
                 mark(text);

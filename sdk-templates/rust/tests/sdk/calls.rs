@@ -4,12 +4,15 @@ use std::future::pending;
 use std::sync::{Arc, Barrier};
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker};
+use fitzwire::testing::{BrokerProcess, ManualClock};
 use fitzwire::{
     CallOptions, Client, Code, ConnectOptions, Error, Outcome, RpcRequest, RpcWorker, ServeOptions, Updates,
 };
 use futures_util::FutureExt;
 use futures_util::future::try_join_all;
+
+use crate::support::jobs::broker;
+use crate::support::network::simulate;
 
 const ROUTE: &str = "rpc://a/b";
 /// With `sdk_frame_overhead`, so many frames of this size are exactly `sdk_answer_bytes_max`.
@@ -19,23 +22,29 @@ const SIZE: usize = 32 * 1024 - 64;
 type Handled = Result<Vec<u8>, Box<dyn std::error::Error + Send + Sync>>;
 
 struct World {
-    clock: ManualClock,
-    broker: TestBroker,
-    /// No fault reaches it.
+    /// None on a simulated network.
+    _broker: Option<BrokerProcess>,
     caller: Client,
     server: Client,
     worker: RpcWorker,
 }
 
 impl World {
-    /// Starts a worker that runs one handler at a time.
+    /// Starts a broker and a worker. No time passes for the clients.
     async fn new<F: Future<Output = Handled> + Send + 'static>(handler: impl fitzwire::RpcHandler<F>) -> Self {
-        let clock = ManualClock::default();
-        let broker = TestBroker::new(&clock, || Duration::ZERO);
-        let connect = async |direct| ConnectOptions::new().broker(&broker, direct).clock(&clock).connect("").await;
-        let (caller, server) = (connect(true).await.unwrap(), connect(false).await.unwrap());
+        let (broker, options) = (broker(&[]), ConnectOptions::new().clock(&ManualClock::default()));
+        let connect = async || options.clone().connect(broker.url()).await.unwrap();
+        let world = Self::of(connect().await, connect().await, handler).await;
+        Self { _broker: Some(broker), ..world }
+    }
+
+    /// Starts a worker that runs one handler at a time.
+    async fn of<F>(caller: Client, server: Client, handler: impl fitzwire::RpcHandler<F>) -> Self
+    where
+        F: Future<Output = Handled> + Send + 'static,
+    {
         let worker = server.rpc().serve(ROUTE, handler, ServeOptions::default().concurrency(1)).await.unwrap();
-        Self { clock, broker, caller, server, worker }
+        Self { _broker: None, caller, server, worker }
     }
 
     async fn call(&self, body: &str) -> Result<Vec<u8>, Error> {
@@ -147,39 +156,43 @@ async fn a_cancellation_is_acknowledged_only_when_the_handler_has_ended() {
     assert_eq!(next.unwrap(), b"next");
 }
 
-#[tokio::test]
-async fn a_call_that_is_given_up_while_it_waits_for_the_window_is_never_sent() {
-    let world = World::new(endless).await;
-    let (client, options) = (&world.server, CallOptions::default());
-    world.broker.black_hole(true);
-    while client.notice().publish("notice://a/b", vec![0; SIZE]).now_or_never().is_some() {}
-    let pending = client.stats().pending;
-    let stream = client.rpc().stream(ROUTE, "", options.clone());
-    let late = world.clock.run(client.rpc().call(ROUTE, "", options.timeout(Duration::from_secs(1)))).await;
-    assert_eq!(late.unwrap_err().outcome(), Some(Outcome::Rejected));
-    assert_eq!((client.stats().pending, client.stats().queued), (pending, 1));
-    drop(stream);
-    world.broker.garble(Some(Box::new(|message| assert!(!String::from_utf8_lossy(message).contains(ROUTE)))));
-    world.broker.black_hole(false);
-    round_trip(client).await;
+#[test]
+fn a_call_that_is_given_up_while_it_waits_for_the_window_is_never_sent() {
+    simulate(async |network| {
+        let world = World::of(network.reliable_client().await, network.client().await, endless).await;
+        let (client, options) = (&world.server, CallOptions::default());
+        network.black_hole(true);
+        while client.notice().publish("notice://a/b", vec![0; SIZE]).now_or_never().is_some() {}
+        let pending = client.stats().pending;
+        let stream = client.rpc().stream(ROUTE, "", options.clone());
+        let late = client.rpc().call(ROUTE, "", options.timeout(Duration::from_secs(1))).await;
+        assert_eq!(late.unwrap_err().outcome(), Some(Outcome::Rejected));
+        assert_eq!((client.stats().pending, client.stats().queued), (pending, 1));
+        drop(stream);
+        network.garble(Some(Box::new(|message| assert!(!String::from_utf8_lossy(message).contains(ROUTE)))));
+        network.black_hole(false);
+        round_trip(client).await;
+    });
 }
 
-#[tokio::test]
-async fn a_call_fails_when_its_worker_is_cut_off_or_closed() {
-    for how in ["cut", "worker", "client"] {
-        let world = World::new(endless).await;
-        let mut stream = world.stream("");
-        stream.next().await.unwrap().unwrap();
-        match how {
-            "cut" => world.broker.cut(),
-            "worker" => world.worker.close(),
-            _ => world.server.close().await,
+#[test]
+fn a_call_fails_when_its_worker_is_cut_off_or_closed() {
+    simulate(async |network| {
+        for how in ["cut", "worker", "client"] {
+            let world = World::of(network.reliable_client().await, network.client().await, endless).await;
+            let mut stream = world.stream("");
+            stream.next().await.unwrap().unwrap();
+            match how {
+                "cut" => network.cut(),
+                "worker" => world.worker.close(),
+                _ => world.server.close().await,
+            }
+            assert_eq!(stream.next().await.unwrap().unwrap_err().code(), Code::RpcWorkerNotFound);
+            tokio::join!(world.server.close(), world.caller.close());
+            assert!(world.worker.drain().now_or_never().is_some());
+            assert_eq!(network.clock.pending(), 0);
         }
-        assert_eq!(stream.next().await.unwrap().unwrap_err().code(), Code::RpcWorkerNotFound);
-        tokio::join!(world.server.close(), world.caller.close());
-        assert!(world.worker.drain().now_or_never().is_some());
-        assert_eq!(world.clock.pending(), 0);
-    }
+    });
 }
 
 #[tokio::test]
@@ -188,5 +201,5 @@ async fn calls_that_are_not_polled_hold_up_no_other() {
     let body = "x".repeat(SIZE);
     let mut calls: Vec<_> = (0..40).map(|_| Box::pin(world.call(&body))).collect();
     assert!(calls.iter_mut().all(|call| call.now_or_never().is_none()));
-    world.clock.run(round_trip(&world.caller)).await;
+    round_trip(&world.caller).await;
 }

@@ -3,11 +3,11 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker};
 use fitzwire::{AcquireOptions, Client, Code, ConnState, Error, Lease, LeaseState, ListOptions, ObserveOptions, Retry};
 use futures_util::future::join_all;
 
-use crate::support::chance::{Chance, one_schedule, options};
+use crate::support::chance::Chance;
+use crate::support::network::{Network, simulate};
 
 const HOUR: Duration = Duration::from_secs(3600);
 const CALLERS: u64 = 1000;
@@ -40,29 +40,29 @@ async fn call(client: &Client, chance: &Chance, free: String) -> Result<(), Erro
 #[test]
 fn no_caller_gets_the_answer_of_another_whoever_gives_up() {
     let requests = std::env::var("FITZ_REQUESTS").map_or(5000, |text| text.parse().expect("it is a number"));
-    one_schedule(async |clock, chance| {
-        let latency = chance.clone();
-        let broker = TestBroker::new(&clock, move || latency.ms(20));
-        let owner = options(&broker, true, &clock, &chance).connect("").await.expect("there is a broker");
+    simulate(async |network| {
+        let Network { clock, chance, .. } = network;
+        network.delay(|chance| chance.ms(20));
+        let owner = network.reliable_client().await;
         let mut held = Vec::new();
         for i in 0..CALLERS {
             held.push(owner.lease().acquire(owned(i), AcquireOptions::ttl(HOUR).owner_id(owned(i))).await);
         }
-        let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
+        let client = network.client().await;
         let (left, given_up) = (Cell::new(requests), Cell::new(0));
         let caller = async |i: u64| {
             while let Some(fewer) = u64::checked_sub(left.get(), 1) {
                 left.set(fewer);
                 let patience = if chance.one(10) { chance.ms(40) } else { HOUR };
                 tokio::select! {
-                    result = call(&client, &chance, format!("lease://a/free/{i}")) => match result {
+                    result = call(&client, chance, format!("lease://a/free/{i}")) => match result {
                         Err(error) if error.retry() != Retry::Reconnect => panic!("{error}"),
                         _ => {}
                     },
                     () = clock.sleep(patience) => given_up.set(given_up.get() + 1),
                 }
                 if chance.one(20_000) {
-                    broker.cut();
+                    network.cut();
                 }
             }
         };
@@ -82,11 +82,11 @@ fn no_caller_gets_the_answer_of_another_whoever_gives_up() {
 
 /// Begins everything that a program can wait for, closes the client after something has been done to its network, and expects
 /// that nothing is left.
-fn close_leaves_nothing(prepare: impl AsyncFn(&TestBroker, &ManualClock)) {
-    one_schedule(async |clock, chance| {
-        let broker = TestBroker::new(&clock, || Duration::ZERO);
-        let rival = options(&broker, true, &clock, &chance).connect("").await.expect("there is a broker");
-        let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
+fn close_leaves_nothing(prepare: impl AsyncFn(&Network)) {
+    simulate(async |network| {
+        let clock = &network.clock;
+        let rival = network.reliable_client().await;
+        let client = network.client().await;
         let terms = || AcquireOptions::ttl(HOUR).wait(HOUR);
         let _rival = rival.lease().acquire("lease://a/b/rival", terms()).await.expect("it is free");
         let mine: Lease = client.lease().acquire("lease://a/b/mine", terms()).await.expect("it is free");
@@ -111,7 +111,7 @@ fn close_leaves_nothing(prepare: impl AsyncFn(&TestBroker, &ManualClock)) {
         };
         let close = async {
             clock.sleep(Duration::from_secs(1)).await;
-            prepare(&broker, &clock).await;
+            prepare(network).await;
             let began = clock.now();
             client.close().await;
             assert!(clock.now().saturating_sub(began) <= Duration::from_secs(5));
@@ -124,46 +124,46 @@ fn close_leaves_nothing(prepare: impl AsyncFn(&TestBroker, &ManualClock)) {
         let late = client.lease().query("lease://a/b/mine").await.expect_err("the client is closed");
         assert_eq!(late.code(), Code::ConnClosed);
         rival.close().await;
-        broker.black_hole(false);
+        network.black_hole(false);
         clock.sleep(Duration::from_secs(60)).await;
         assert_eq!(clock.pending(), 0, "timers are left");
-        assert_eq!(tokio::runtime::Handle::current().metrics().num_alive_tasks(), 1, "only the broker may run");
+        assert_eq!(tokio::runtime::Handle::current().metrics().num_alive_tasks(), 0, "tasks are left");
     });
 }
 
 #[test]
 fn close_leaves_nothing_while_all_is_well() {
-    close_leaves_nothing(async |_, _| {});
+    close_leaves_nothing(async |_| {});
 }
 
 #[test]
 fn close_leaves_nothing_while_the_broker_does_not_answer() {
-    close_leaves_nothing(async |broker, _| broker.black_hole(true));
+    close_leaves_nothing(async |network| network.black_hole(true));
 }
 
 #[test]
 fn close_leaves_nothing_while_it_connects_again() {
-    close_leaves_nothing(async |broker, clock| {
-        broker.refuse(true);
-        broker.cut();
-        clock.sleep(Duration::from_secs(20)).await;
+    close_leaves_nothing(async |network| {
+        network.refuse(true);
+        network.cut();
+        network.clock.sleep(Duration::from_secs(20)).await;
     });
 }
 
 #[test]
 fn close_leaves_nothing_while_an_attempt_to_connect_hangs() {
-    close_leaves_nothing(async |broker, clock| {
-        broker.cut();
-        broker.black_hole(true);
-        clock.sleep(Duration::from_secs(1)).await;
+    close_leaves_nothing(async |network| {
+        network.cut();
+        network.black_hole(true);
+        network.clock.sleep(Duration::from_secs(1)).await;
     });
 }
 
 #[test]
 fn a_client_closes_behind_its_last_handle() {
-    one_schedule(async |clock, chance| {
-        let broker = TestBroker::new(&clock, || Duration::ZERO);
-        let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
+    simulate(async |network| {
+        let clock = &network.clock;
+        let client = network.client().await;
         let mut states = client.status_changes();
         let lease = client.lease().acquire("lease://a/b/c", AcquireOptions::ttl(HOUR)).await.expect("it is free");
         drop(client);
@@ -172,6 +172,6 @@ fn a_client_closes_behind_its_last_handle() {
         drop(lease);
         while states.next().await.is_some() {}
         clock.sleep(Duration::from_secs(1)).await;
-        assert_eq!(tokio::runtime::Handle::current().metrics().num_alive_tasks(), 1, "only the broker may run");
+        assert_eq!(tokio::runtime::Handle::current().metrics().num_alive_tasks(), 0, "tasks are left");
     });
 }

@@ -3,19 +3,20 @@
 use std::pin::pin;
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker};
+use fitzwire::testing::ManualClock;
 use fitzwire::{
     CallOptions, Code, Commit, CommitPutOptions, ConnectOptions, ConsumeOptions, Error, PeekOptions, QueueEntry,
     QueueMessage, ReadOptions, ReceiveOptions, RpcRequest, SendOptions, ServeOptions, SetOptions, StreamDeleteOptions,
     StreamEntry, WriteOptions,
 };
-use futures_util::future::{join_all, try_join_all};
-use futures_util::{FutureExt, StreamExt, TryStreamExt};
+use futures_util::future::try_join_all;
+use futures_util::{FutureExt, StreamExt};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::mpsc;
 
 use crate::support::child;
 use crate::support::jobs::{JOBS, broker, with_client};
+use crate::support::proxy::{COMMIT, Proxy};
 
 const KEYS: &str = "kv://a/b/c";
 const LOG: &str = "stream://a/b/c";
@@ -179,15 +180,15 @@ async fn removed_records_are_reported_at_most_once_a_second_and_all_are_counted(
 
 #[tokio::test]
 async fn an_invalid_commit_names_its_mistake_and_sends_nothing() {
-    let clock = ManualClock::default();
-    let broker = TestBroker::new(&clock, || Duration::ZERO);
-    let client = ConnectOptions::new().broker(&broker, false).clock(&clock).connect("").await.unwrap();
+    let broker = broker(&[]);
+    let proxy = Proxy::start(broker.url()).await;
+    let client = ConnectOptions::new().body_max(1).connect(&proxy.url).await.unwrap();
     let (one, options) = (Commit::new().check(KEYS, "a", 0), CommitPutOptions::default());
     let large = QueueEntry::new(vec![7; 40_000]);
     for (commit, part, text) in [
         (Commit::new(), None, "1 to 256 parts"),
         ((0..257_u32).fold(Commit::new(), |commit, key| commit.check(KEYS, key.to_be_bytes(), 0)), None, "not 257"),
-        (Commit::new().send(JOBS, large.clone()).send(JOBS, large), None, "does not fit one record"),
+        (Commit::new().send(JOBS, large.clone()).send(JOBS, large), Some(0), "body_max"),
         (one.clone().put(JOBS, "b", "", options), Some(1), JOBS),
         (one.clone().put(KEYS, "b", "", options.ttl(Duration::MAX)), Some(1), "ttl"),
         (one.clone().send(JOBS, QueueEntry::new("").delay(Duration::MAX)), Some(1), "delay"),
@@ -197,17 +198,8 @@ async fn an_invalid_commit_names_its_mistake_and_sends_nothing() {
         assert_eq!((error.code(), error.part()), (Code::ConfigInvalid, part), "{error}");
         assert!(error.text().contains(text), "{error}");
     }
-    let (kv, streams, options) = (client.kv(), client.stream(), WriteOptions::default());
-    let unserved = join_all([
-        client.commit(&one).map(Result::err).boxed_local(),
-        kv.get(KEYS, "a").map(Result::err).boxed_local(),
-        kv.put(KEYS, "a", "", options).map(Result::err).boxed_local(),
-        streams.append(LOG, options, &[]).map(Result::err).boxed_local(),
-        streams.follow(LOG, ReadOptions::default()).try_collect::<Vec<_>>().map(Result::err).boxed_local(),
-    ]);
-    for error in clock.run(unserved).await {
-        assert!(error.as_ref().is_some_and(|error| error.text().contains("use BrokerProcess")), "{error:?}");
-    }
+    client.commit(&one).await.unwrap();
+    assert_eq!(proxy.seen(COMMIT), 1);
 }
 
 #[tokio::test]

@@ -3,15 +3,15 @@
 use std::future::pending;
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker, push_record};
+use fitzwire::testing::{ManualClock, push_record};
 use fitzwire::{
     AcquireOptions, Client, Code, ConnState, ConnectOptions, Error, HoldOptions, Lease, LeaseLostReason, LeaseState,
     OutboxOptions,
 };
 use futures_util::FutureExt;
 
-use crate::support::chance::{one_schedule, options};
 use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, pass_in_child};
+use crate::support::network::{Network, simulate};
 use crate::support::proxy::{ENQUEUE_BATCH, Proxy};
 
 const LEADER: &str = "lease://a/b/leader";
@@ -34,29 +34,27 @@ fn finishing(ttl: Duration) -> AcquireOptions {
     AcquireOptions::ttl(ttl).finish_work(true)
 }
 
-/// A client and its rival, with a broker in memory and in virtual time.
-struct World {
-    clock: ManualClock,
-    broker: TestBroker,
+/// A client and its rival in virtual time.
+struct World<'a> {
+    clock: &'a ManualClock,
+    network: &'a Network,
     client: Client,
     rival: Client,
 }
 
-impl World {
-    fn run(test: impl AsyncFn(&Self)) {
-        one_schedule(async |clock, chance| {
-            let broker = TestBroker::new(&clock, || Duration::ZERO);
-            let client =
-                options(&broker, false, &clock, &chance).close_timeout(CLOSE_TIMEOUT).connect("").await.unwrap();
-            let rival = options(&broker, true, &clock, &chance).connect("").await.unwrap();
-            test(&Self { clock, broker, client, rival }).await;
+impl World<'_> {
+    fn run(test: impl AsyncFn(&World<'_>)) {
+        simulate(async |network| {
+            let client = network.options().close_timeout(CLOSE_TIMEOUT).connect(&network.url).await.unwrap();
+            let rival = network.reliable_client().await;
+            test(&World { clock: &network.clock, network, client, rival }).await;
         });
     }
 
     /// Sends GOAWAY once the test's work has begun.
     async fn announce(&self, grace: Duration) {
         self.clock.sleep(SECOND).await;
-        self.broker.send(&goaway(grace));
+        self.network.inject(&goaway(grace));
     }
 
     /// Sends GOAWAY, and returns for how many whole seconds the client stays in its session.
@@ -183,7 +181,7 @@ fn work_that_has_outlasted_its_session_acquires_in_the_next_one() {
         let leases = world.client.lease();
         let work = async |lease: Lease| {
             lease.ended().await;
-            world.broker.cut();
+            world.network.cut();
             while world.client.status().state == ConnState::Draining {
                 world.clock.sleep(SECOND / 1000).await;
             }

@@ -2,17 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker};
 use fitzwire::{
-    CallOptions, Code, Commit, CommitAppendOptions, ConnectOptions, HoldOptions, QueueEntry, ReadOptions,
-    ReceiveOptions, RpcRequest, ServeOptions, StreamConsumeOptions, StreamConsumerInfoOptions, StreamEntry,
-    WriteOptions,
+    CallOptions, Code, Commit, CommitAppendOptions, ConnectOptions, QueueEntry, ReadOptions, ReceiveOptions,
+    RpcRequest, ServeOptions, StreamConsumeOptions, StreamConsumerInfoOptions, StreamEntry, WriteOptions,
 };
 use futures_util::TryStreamExt;
 
-use crate::support::jobs::{HOUR, JOBS, with_client};
+use crate::support::jobs::{JOBS, with_client};
 
 const LOG: &str = "stream://a/b/c";
 const CALLS: &str = "rpc://a/b";
@@ -110,22 +107,6 @@ async fn headers_give_no_budget_to_a_call_without_a_timeout() {
         assert_eq!(frames.next().await.unwrap().unwrap(), b"None 1");
     })
     .await;
-}
-
-#[tokio::test]
-async fn the_broker_in_memory_serves_a_traced_client_and_rejects_what_it_lacks() {
-    let clock = ManualClock::default();
-    let broker = TestBroker::new(&clock, || Duration::ZERO);
-    let client = traced().broker(&broker, false).clock(&clock).connect("").await.unwrap();
-    let test = async {
-        let _worker = client.rpc().serve(CALLS, count_headers, ServeOptions::default()).await.unwrap();
-        assert_eq!(client.rpc().call(CALLS, "", CallOptions::default()).await.unwrap(), b"0");
-        let error = client.rpc().call(CALLS, "", CallOptions::default().headers(numbered(1))).await.unwrap_err();
-        assert_eq!(error.code(), Code::ConnUnsupported);
-        let error = client.kv().hold("kv://a/b/c", "k", "", HOUR, HoldOptions::default()).await.unwrap_err();
-        assert!(error.text().contains("use BrokerProcess"), "{error}");
-    };
-    clock.run(Box::pin(test)).await;
 }
 
 /// S-95.

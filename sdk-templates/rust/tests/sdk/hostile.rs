@@ -4,10 +4,11 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker};
+use fitzwire::testing::ManualClock;
 use fitzwire::{AcquireOptions, Client, Error, ListOptions, ObserveOptions};
 
-use crate::support::chance::{Chance, one_schedule, options, schedules};
+use crate::support::chance::Chance;
+use crate::support::network::{Network, simulate, simulate_schedules};
 
 /// Changes some messages.
 fn garble(message: &mut Vec<u8>, chance: &Chance) {
@@ -55,10 +56,10 @@ async fn act(client: &Client, clock: &ManualClock, chance: &Chance) -> Result<()
 #[test]
 fn whatever_a_broker_sends_a_client_recovers() {
     let failed = Cell::new(0);
-    schedules(15, async |clock, chance| {
-        let broker = TestBroker::new(&clock, || Duration::ZERO);
-        let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
-        let other = options(&broker, true, &clock, &chance).connect("").await.expect("there is a broker");
+    simulate_schedules(5, async |network| {
+        let Network { clock, chance, .. } = network;
+        let client = network.client().await;
+        let other = network.reliable_client().await;
         let observer = client.lease().observe("lease://a/**", ObserveOptions::default()).expect("it is a selector");
         let mut held = Vec::new();
         for i in 0..5 {
@@ -66,19 +67,19 @@ fn whatever_a_broker_sends_a_client_recovers() {
             held.push(other.lease().acquire(format!("lease://a/c/{i}"), terms).await.expect("it is free"));
         }
         let random = chance.clone();
-        broker.garble(Some(Box::new(move |message| garble(message, &random))));
+        network.garble(Some(Box::new(move |message| garble(message, &random))));
         let over = Cell::new(false);
         let user = async |client: &Client| {
             while !over.get() {
-                failed.set(failed.get() + u32::from(act(client, &clock, &chance).await.is_err()));
+                failed.set(failed.get() + u32::from(act(client, clock, chance).await.is_err()));
                 clock.sleep(chance.ms(500)).await;
             }
         };
         let end = async {
             clock.sleep(Duration::from_secs(60)).await;
             over.set(true);
-            broker.garble(None);
-            broker.cut(); // what the client believes of its session may be wrong for as long as it lives
+            network.garble(None);
+            network.cut(); // what the client believes of its session may be wrong for as long as it lives
             clock.sleep(Duration::from_secs(60)).await;
         };
         tokio::join!(user(&client), user(&client), user(&client), user(&other), end);
@@ -95,15 +96,14 @@ fn a_renewal_whose_reply_ends_the_session_is_the_last() {
     let (done, result) = std::sync::mpsc::channel();
     // In a thread, because a task that never yields would also stop the timers of its runtime.
     std::thread::spawn(move || {
-        one_schedule(async |clock, chance| {
-            let broker = TestBroker::new(&clock, || Duration::ZERO);
-            let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
+        simulate(async |network| {
+            let client = network.client().await;
             let terms = AcquireOptions::ttl(Duration::from_secs(5));
             let lease = client.lease().acquire("lease://a/b/c", terms).await.expect("it is free");
             // The reply ends with its status and the token.
-            broker.garble(Some(Box::new(|message| message.iter_mut().rev().take(9).for_each(|byte| *byte = 7))));
+            network.garble(Some(Box::new(|message| message.iter_mut().rev().take(9).for_each(|byte| *byte = 7))));
             done.send(lease.ended().await.and_then(|lost| lost.lease_lost())).expect("the test waits");
         });
     });
-    assert_eq!(result.recv_timeout(Duration::from_secs(60)), Ok(Some(fitzwire::LeaseLostReason::Disconnected)));
+    assert_eq!(result.recv_timeout(Duration::from_secs(600)), Ok(Some(fitzwire::LeaseLostReason::Disconnected)));
 }

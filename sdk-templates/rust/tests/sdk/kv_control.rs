@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker};
+use fitzwire::testing::ManualClock;
 use fitzwire::{
     Client, Code, ConnectOptions, Error, HeldKey, HoldOptions, KvIncrementOptions, LeaseState, WriteOptions,
 };
 use futures_util::FutureExt;
 
 use crate::support::jobs::{BROKER_URL, HOUR, broker, pass_in_child, with_client};
+use crate::support::network::simulate;
 
 const KEYS: &str = "kv://a/b/c";
 
@@ -71,20 +72,17 @@ async fn a_drain_waits_for_no_hold_or_watch_and_releases_the_keys() {
 }
 
 /// K-39.
-#[tokio::test]
-async fn a_hold_ends_with_its_wait_while_the_broker_is_down() {
-    let (clock, wait) = (ManualClock::default(), Duration::from_secs(2));
-    let broker = TestBroker::new(&clock, || Duration::ZERO);
-    let client = ConnectOptions::new().broker(&broker, false).clock(&clock).connect("").await.unwrap();
-    let test = async {
-        broker.refuse(true);
-        broker.cut();
+#[test]
+fn a_hold_ends_with_its_wait_while_the_broker_is_down() {
+    simulate(async |network| {
+        let (clock, client, wait) = (&network.clock, network.client().await, Duration::from_secs(2));
+        network.refuse(true);
+        network.cut();
         clock.sleep(wait).await;
         let began = clock.now();
         let error = client.kv().hold(KEYS, "leader", "me", HOUR, HoldOptions::default().wait(wait)).await.unwrap_err();
         assert_eq!((error.code(), clock.now()), (Code::RequestTimeout, began + wait), "{error}");
-    };
-    clock.run(Box::pin(test)).await;
+    });
 }
 
 /// W-67.

@@ -4,10 +4,11 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker};
+use fitzwire::testing::ManualClock;
 use fitzwire::{AcquireOptions, Client, Lease, LeaseState};
 
-use crate::support::chance::{Chance, options, schedules};
+use crate::support::chance::Chance;
+use crate::support::network::{Network, simulate_schedules};
 
 const ROUTE: &str = "lease://a/b/c";
 
@@ -89,26 +90,26 @@ impl World {
     }
 
     /// Does one random thing to the network of the client.
-    async fn fault(&self, broker: &TestBroker) {
+    async fn fault(&self, network: &Network) {
         let Self { clock, chance, .. } = self;
         let long = chance.ms(100_000); // the broker keeps the leases of a silent client for 30 s
         match chance.below(6) {
-            0 => broker.cut(),
+            0 => network.cut(),
             1 => {
-                broker.black_hole(true);
+                network.black_hole(true);
                 clock.sleep(long).await;
                 if chance.one(2) {
-                    broker.cut();
+                    network.cut();
                 }
-                broker.black_hole(false);
+                network.black_hole(false);
             }
             2 => {
-                broker.refuse(true);
-                broker.cut();
+                network.refuse(true);
+                network.cut();
                 clock.sleep(long).await;
-                broker.refuse(false);
+                network.refuse(false);
             }
-            3 => broker.restart(),
+            3 => network.restart(),
             4 => clock.set_wall(std::time::UNIX_EPOCH + long * 10_000),
             _ => clock.sleep(long).await,
         }
@@ -120,11 +121,11 @@ impl World {
 #[test]
 fn a_lease_is_lost_before_the_broker_gives_it_to_somebody_else() {
     let grants = Cell::new(0);
-    schedules(30, async |clock, chance| {
-        let latency = chance.clone();
-        let broker = TestBroker::new(&clock, move || latency.ms(if latency.one(50) { 20_000 } else { 50 }));
-        let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
-        let rival = options(&broker, true, &clock, &chance).connect("").await.expect("there is a broker");
+    simulate_schedules(3, async |network| {
+        let Network { clock, chance, .. } = network;
+        network.delay(|chance| chance.ms(if chance.one(50) { 20_000 } else { 50 }));
+        let client = network.client().await;
+        let rival = network.reliable_client().await;
         let world = World {
             clock: clock.clone(),
             chance: chance.clone(),
@@ -135,7 +136,7 @@ fn a_lease_is_lost_before_the_broker_gives_it_to_somebody_else() {
         };
         let faults = async {
             for _ in 0..20 {
-                world.fault(&broker).await;
+                world.fault(network).await;
             }
             world.over.set(true);
         };
@@ -154,7 +155,7 @@ fn a_lease_is_lost_before_the_broker_gives_it_to_somebody_else() {
         client.close().await;
         rival.close().await;
         clock.sleep(Duration::from_secs(60)).await; // the broker hears of it
-        assert_eq!(tokio::runtime::Handle::current().metrics().num_alive_tasks(), 1, "only the broker may run");
+        assert_eq!(tokio::runtime::Handle::current().metrics().num_alive_tasks(), 0, "tasks are left");
         grants.set(grants.get() + world.grants.get());
     });
     assert!(grants.get() > 0, "the schedules show nothing: nobody else was ever granted the route");

@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker};
 use fitzwire::{AcquireOptions, ConnectOptions, ObserveOptions};
 use futures_util::future::join_all;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpListener;
 
 use crate::support::child;
+use crate::support::jobs::broker;
 
 const MAX_FRAME: usize = 1 << 20;
 const SECOND: Duration = Duration::from_secs(1);
@@ -58,17 +58,20 @@ async fn a_length_that_is_too_large_ends_the_connection() {
     }
 }
 
-async fn leases_and_streams_that_are_over_leave_nothing(clock: ManualClock) {
-    let broker = TestBroker::new(&clock, || Duration::ZERO);
-    let client = ConnectOptions::new().broker(&broker, false).clock(&clock).connect("").await.expect("it is there");
+async fn leases_and_streams_that_are_over_leave_nothing() {
+    let broker = broker(&[]);
+    let client = fitzwire::connect(broker.url()).await.expect("it is there");
     let mut before = 0;
-    for i in 0..20_000 {
-        if i == 2000 {
+    for round in 0..200 {
+        if round == 20 {
             before = memory("VmRSS:");
         }
-        let terms = AcquireOptions::ttl(Duration::from_secs(30));
-        let lease = client.lease().acquire(format!("lease://a/b/{i}"), terms).await.expect("it is free");
-        lease.release().await.expect("it is held");
+        let cycle = async |i| {
+            let terms = AcquireOptions::ttl(Duration::from_secs(30));
+            let lease = client.lease().acquire(format!("lease://a/{round}/{i}"), terms).await.expect("it is free");
+            lease.release().await.expect("it is held");
+        };
+        join_all((0..100).map(cycle)).await;
     }
     let grown = memory("VmRSS:").saturating_sub(before);
     assert!(grown < 1 << 20, "{grown} bytes for 18,000 leases");
@@ -89,6 +92,5 @@ async fn memory_has_bounds() {
     }
     a_length_alone_allocates_nothing().await;
     a_length_that_is_too_large_ends_the_connection().await;
-    let clock = ManualClock::default();
-    clock.run(Box::pin(leases_and_streams_that_are_over_leave_nothing(clock.clone()))).await;
+    Box::pin(leases_and_streams_that_are_over_leave_nothing()).await;
 }

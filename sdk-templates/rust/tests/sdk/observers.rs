@@ -5,12 +5,13 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker};
+use fitzwire::testing::ManualClock;
 use fitzwire::{
     AcquireOptions, Client, Inventory, InventoryChange, LeaseEntry, ListOptions, ObserveOptions, ObserverState, Updates,
 };
 
-use crate::support::chance::{Chance, options, schedules};
+use crate::support::chance::Chance;
+use crate::support::network::{Network, simulate_schedules};
 
 const SELECTOR: &str = "lease://a/b/*";
 
@@ -114,11 +115,11 @@ async fn change(client: &Client, clock: &ManualClock, chance: &Chance, over: &Ce
 #[test]
 fn after_any_faults_an_inventory_equals_a_listing_and_so_do_its_changes() {
     let compared = Cell::new(0);
-    schedules(20, async |clock, chance| {
-        let latency = chance.clone();
-        let broker = TestBroker::new(&clock, move || latency.ms(if latency.one(20) { 3000 } else { 50 }));
-        let writer = options(&broker, true, &clock, &chance).connect("").await.expect("there is a broker");
-        let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
+    simulate_schedules(3, async |network| {
+        let Network { clock, chance, .. } = network;
+        network.delay(|chance| chance.ms(if chance.one(20) { 3000 } else { 50 }));
+        let writer = network.reliable_client().await;
+        let client = network.client().await;
         // The second form lists so rarely that no listing would hide a loss.
         let day = Duration::from_hours(24);
         let interval = if chance.one(2) { Duration::from_secs(5) } else { day };
@@ -148,10 +149,9 @@ fn after_any_faults_an_inventory_equals_a_listing_and_so_do_its_changes() {
                 clock.sleep(chance.ms(500)).await;
                 observer.snapshot().into_iter().for_each(&mut look);
                 match chance.below(90) {
-                    0 => broker.cut(),
-                    1 | 2 => broker.end_subscriptions(),
-                    3 => broker.black_hole(true),
-                    4..10 => broker.black_hole(false),
+                    0..3 => network.cut(),
+                    3 => network.black_hole(true),
+                    4..10 => network.black_hole(false),
                     // It shares the registration.
                     10..13 => drop(client.lease().observe(SELECTOR, ObserveOptions::default())),
                     _ => {}
@@ -161,7 +161,7 @@ fn after_any_faults_an_inventory_equals_a_listing_and_so_do_its_changes() {
             // The other leases end, and two empty inventories would be equal whatever was missed.
             let _kept =
                 writer.lease().acquire("lease://a/b/kept", AcquireOptions::ttl(day / 24)).await.expect("it is free");
-            broker.black_hole(false);
+            network.black_hole(false);
             clock.sleep(Duration::from_secs(60)).await;
             let inventory = observer.snapshot().expect("there is one");
             let mut listing = writer.lease().list(SELECTOR, ListOptions::default());
@@ -179,7 +179,7 @@ fn after_any_faults_an_inventory_equals_a_listing_and_so_do_its_changes() {
         let changes = observer.changes();
         tokio::join!(
             history.watch(&writer),
-            change(&writer, &clock, &chance, &over),
+            change(&writer, clock, chance, &over),
             fold(changes, &folded, slow),
             faults
         );

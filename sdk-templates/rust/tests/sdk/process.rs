@@ -5,10 +5,8 @@ mod pins;
 mod quic;
 mod unix;
 
-use std::time::Duration;
-
-use fitzwire::testing::{BrokerProcess, ManualClock, TestBroker};
-use fitzwire::{AcquireOptions, Code, ConnectOptions, QueueInfoOptions, ReceiveOptions, Retry, SendOptions};
+use fitzwire::testing::BrokerProcess;
+use fitzwire::{Code, ConnectOptions, QueueInfoOptions, ReceiveOptions, SendOptions};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -49,25 +47,6 @@ async fn the_broker_is_gone_when_it_is_dropped() {
     fitzwire::connect(&url).await.unwrap().close().await;
     drop(broker);
     assert_eq!(fitzwire::connect(&url).await.err().unwrap().code(), Code::ConnRefused);
-}
-
-#[tokio::test]
-async fn errors_name_a_lacking_operation_and_an_exceeded_limit() {
-    let clock = ManualClock::default();
-    let broker = TestBroker::new(&clock, || Duration::ZERO);
-    let client = ConnectOptions::new().broker(&broker, false).clock(&clock).connect("").await.unwrap();
-    let lease = client.lease().acquire("lease://a/b/c", AcquireOptions::ttl(Duration::from_secs(60))).await.unwrap();
-
-    let error = client.queue().send(JOBS, "tea", SendOptions::default()).await.unwrap_err();
-    assert!(error.to_string().contains("TestBroker does not implement this operation"), "{error}");
-    assert_eq!(error.retry(), Retry::Never);
-    let error = client.queue().receive(JOBS, ReceiveOptions::default()).await.unwrap_err();
-    assert!(error.to_string().contains("TestBroker does not implement this operation"), "{error}");
-    assert!(client.lease().query(lease.route()).await.unwrap().held, "the session has ended");
-
-    let error = client.queue().send(JOBS, vec![0; 70000], SendOptions::default()).await.unwrap_err();
-    let want = "body: 70000 bytes, but at most 65482 bytes fit (queue_body_max is 65495, shared with route)";
-    assert!(error.code() == Code::ConfigInvalid && error.to_string().contains(want), "{error}");
 }
 
 /// A test cannot safely change its own environment, so this one runs itself in a process that has the variables.

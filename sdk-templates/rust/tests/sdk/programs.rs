@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, RECORDS, TestBroker, push_record};
+use fitzwire::testing::{BrokerProcess, ManualClock, RECORDS, push_record};
 use fitzwire::{
     AcquireOptions, Client, Code, ConnState, ConnectOptions, Error, InventoryObserver, Lease, LeaseState, ListOptions,
     ObserveOptions, ObserverState,
@@ -15,23 +15,13 @@ use futures_util::FutureExt;
 use futures_util::future::join_all;
 use tokio::runtime::{Builder, Runtime};
 
-use crate::support::chance::one_schedule;
+use crate::support::jobs::broker;
+use crate::support::network::simulate;
 
 const ROUTE: &str = "lease://a/b/c";
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
 const HOUR: Duration = Duration::from_secs(3600);
-
-/// Runs a test with a broker and the options of its clients.
-fn with_broker(test: impl AsyncFn(&ManualClock, &TestBroker, ConnectOptions)) {
-    one_schedule(async |clock, _| {
-        let broker = TestBroker::new(&clock, || Duration::ZERO);
-        tokio::select! {
-            () = test(&clock, &broker, ConnectOptions::new().broker(&broker, false).clock(&clock)) => {}
-            () = clock.sleep(HOUR) => panic!("the test hangs"),
-        }
-    });
-}
 
 async fn hold(client: &Client, count: usize) -> Vec<Lease> {
     let take = async |i| client.lease().acquire(format!("lease://a/b/{i}"), AcquireOptions::ttl(HOUR)).await.unwrap();
@@ -39,13 +29,13 @@ async fn hold(client: &Client, count: usize) -> Vec<Lease> {
 }
 
 fn runtime() -> Runtime {
-    Builder::new_current_thread().build().unwrap()
+    Builder::new_current_thread().enable_io().build().unwrap()
 }
 
 /// Returns a lease and an observer whose runtime does not run any more.
-fn stalled(clock: &ManualClock, ttl: Duration) -> (Runtime, Client, Lease, InventoryObserver) {
-    let (runtime, broker) = (runtime(), TestBroker::new(clock, || Duration::ZERO));
-    let client = runtime.block_on(ConnectOptions::new().broker(&broker, false).clock(clock).connect("")).unwrap();
+fn stalled(broker: &BrokerProcess, clock: &ManualClock, ttl: Duration) -> (Runtime, Client, Lease, InventoryObserver) {
+    let runtime = runtime();
+    let client = runtime.block_on(ConnectOptions::new().clock(clock).connect(broker.url())).unwrap();
     let observer = client.lease().observe("lease://**", ObserveOptions::default()).unwrap();
     runtime.block_on(observer.ready()).unwrap();
     let lease = runtime.block_on(client.lease().acquire(ROUTE, AcquireOptions::ttl(ttl))).unwrap();
@@ -55,7 +45,8 @@ fn stalled(clock: &ManualClock, ttl: Duration) -> (Runtime, Client, Lease, Inven
 /// The connection ends with the runtime, and the broker frees its leases at once (L-80).
 #[test]
 fn everything_ends_with_the_runtime() {
-    let (runtime, client, lease, observer) = stalled(&ManualClock::default(), HOUR);
+    let broker = broker(&[]);
+    let (runtime, client, lease, observer) = stalled(&broker, &ManualClock::default(), HOUR);
     let other = runtime.block_on(hold(&client, 1));
     let mut release = pin!(other[0].release());
     assert!(release.as_mut().now_or_never().is_none());
@@ -73,8 +64,8 @@ fn everything_ends_with_the_runtime() {
 #[test]
 fn a_loss_is_signalled_in_time_while_the_runtime_of_the_client_is_blocked() {
     for (ttl, lost_at) in [(10 * SECOND, 9 * SECOND), (HOUR, 25 * SECOND)] {
-        let clock = ManualClock::default();
-        let (_blocked, _client, lease, _observer) = stalled(&clock, ttl);
+        let (broker, clock) = (broker(&[]), ManualClock::default());
+        let (_blocked, _client, lease, _observer) = stalled(&broker, &clock, ttl);
         let other = runtime();
         assert!(other.block_on(clock.run(other.spawn(lease.ended()))).unwrap().is_some());
         assert_eq!(clock.now(), lost_at);
@@ -87,8 +78,8 @@ fn an_observer_is_stale_although_no_timer_has_fired() {
     let checks: [fn(&InventoryObserver) -> bool; 2] =
         [|one| one.snapshot().unwrap().is_stale(), |one| one.status().state == ObserverState::Stale];
     for is_stale in checks {
-        let clock = ManualClock::default();
-        let (_blocked, _client, _lease, observer) = stalled(&clock, HOUR);
+        let (broker, clock) = (broker(&[]), ManualClock::default());
+        let (_blocked, _client, _lease, observer) = stalled(&broker, &clock, HOUR);
         clock.advance(MINUTE);
         assert!(is_stale(&observer));
     }
@@ -97,8 +88,9 @@ fn an_observer_is_stale_although_no_timer_has_fired() {
 /// L-104.
 #[test]
 fn work_does_not_resume_after_a_pause_that_outlasts_its_lease() {
-    with_broker(async |clock, _, options| {
-        let client = options.connect("").await.unwrap();
+    simulate(async |network| {
+        let clock = &network.clock;
+        let client = network.client().await;
         let resumed = Cell::new(false);
         let work = async |_| {
             clock.advance(20 * SECOND);
@@ -114,8 +106,8 @@ fn work_does_not_resume_after_a_pause_that_outlasts_its_lease() {
 
 #[test]
 fn a_listing_is_complete_although_reads_are_dropped() {
-    with_broker(async |_, _, options| {
-        let client = options.connect("").await.unwrap();
+    simulate(async |network| {
+        let client = network.client().await;
         let _held = hold(&client, 3).await;
         let mut listing = client.lease().list("lease://**", ListOptions::default().page_size(1));
         for i in 0..3 {
@@ -128,8 +120,8 @@ fn a_listing_is_complete_although_reads_are_dropped() {
 
 #[test]
 fn a_listing_can_be_read_by_items_and_pages_in_turn() {
-    with_broker(async |_, _, options| {
-        let client = options.connect("").await.unwrap();
+    simulate(async |network| {
+        let client = network.client().await;
         let _held = hold(&client, 5).await;
         let mut listing = client.lease().list("lease://**", ListOptions::default().page_size(2));
         listing.next().await.unwrap();
@@ -140,8 +132,9 @@ fn a_listing_can_be_read_by_items_and_pages_in_turn() {
 
 #[test]
 fn a_drain_that_is_dropped_closes_the_client() {
-    with_broker(async |clock, _, options| {
-        let client = options.connect("").await.unwrap();
+    simulate(async |network| {
+        let clock = &network.clock;
+        let client = network.client().await;
         let held = hold(&client, 1).await;
         let mut query = pin!(client.lease().query(ROUTE));
         assert!(query.as_mut().now_or_never().is_none());
@@ -153,15 +146,20 @@ fn a_drain_that_is_dropped_closes_the_client() {
 
 #[test]
 fn the_largest_values_mean_no_limit() {
-    with_broker(async |clock, broker, options| {
+    simulate(async |network| {
+        let clock = &network.clock;
         clock.sleep(SECOND).await;
-        let times = options.connect_timeout(Duration::MAX).request_timeout(Duration::MAX).close_timeout(Duration::MAX);
-        let client = times.queue(usize::MAX).status_events(usize::MAX).connect("").await.unwrap();
+        let times = network
+            .options()
+            .connect_timeout(Duration::MAX)
+            .request_timeout(Duration::MAX)
+            .close_timeout(Duration::MAX);
+        let client = times.queue(usize::MAX).status_events(usize::MAX).connect(&network.url).await.unwrap();
         let mut states = client.status_changes();
         let terms = || AcquireOptions::ttl(HOUR).wait(Duration::from_secs(u64::MAX));
         let _first = client.lease().acquire(ROUTE, terms()).await.unwrap();
         let close = async {
-            broker.cut();
+            network.cut();
             client.lease().acquire(ROUTE, terms()).await.unwrap();
             client.close().await;
         };
@@ -171,7 +169,8 @@ fn the_largest_values_mean_no_limit() {
 
 #[test]
 fn a_token_source_that_panics_is_a_failed_attempt() {
-    with_broker(async |clock, broker, options| {
+    simulate(async |network| {
+        let clock = &network.clock;
         let calls = AtomicU32::new(0);
         let source = move || {
             let call = calls.fetch_add(1, Ordering::Relaxed);
@@ -181,8 +180,8 @@ fn a_token_source_that_panics_is_a_failed_attempt() {
                 Ok::<_, Error>(String::new())
             }
         };
-        let client = options.token_source(source).connect("").await.unwrap();
-        broker.cut();
+        let client = network.options().token_source(source).connect(&network.url).await.unwrap();
+        network.cut();
         clock.sleep(MINUTE).await;
         assert_eq!((client.status().state, client.status().sessions), (ConnState::Ready, 2));
     });
@@ -190,10 +189,10 @@ fn a_token_source_that_panics_is_a_failed_attempt() {
 
 #[test]
 fn a_token_source_that_returns_no_token_is_named_in_the_error() {
-    with_broker(async |_, _, options| {
-        let long = options.clone().token_source(async || Ok::<_, Error>("x".repeat(1 << 20)));
-        for options in [long, options.token_source(pending::<Result<String, Error>>)] {
-            let error = options.connect("").await.unwrap_err();
+    simulate(async |network| {
+        let long = network.options().token_source(async || Ok::<_, Error>("x".repeat(1 << 20)));
+        for options in [long, network.options().token_source(pending::<Result<String, Error>>)] {
+            let error = options.connect(&network.url).await.unwrap_err();
             assert!(error.code() == Code::ConnRefused && error.text().starts_with("token source: "), "{error}");
         }
     });
@@ -202,13 +201,13 @@ fn a_token_source_that_returns_no_token_is_named_in_the_error() {
 /// W-58.
 #[test]
 fn a_reply_to_a_request_that_was_not_sent_is_dropped() {
-    with_broker(async |_, broker, options| {
-        let client = options.in_flight(1).connect("").await.unwrap();
+    simulate(async |network| {
+        let client = network.options().in_flight(1).connect(&network.url).await.unwrap();
         let kind = |name| RECORDS.iter().find(|record| record.name.ends_with(name)).unwrap().kind;
         let mut message = Vec::new();
         push_record(&mut message, kind("correlated"), &3u64.to_be_bytes());
         push_record(&mut message, kind("lease.query"), &[0; 6]);
-        broker.send(&message);
+        network.inject(&message);
         for result in join_all([ROUTE; 3].map(|route| client.lease().query(route))).await {
             result.unwrap();
         }
@@ -218,11 +217,10 @@ fn a_reply_to_a_request_that_was_not_sent_is_dropped() {
 
 #[test]
 fn an_observer_that_starts_while_another_thread_closes_the_client_ends() {
-    let clock = ManualClock::default();
-    let options = ConnectOptions::new().broker(&TestBroker::new(&clock, || Duration::ZERO), false).clock(&clock);
+    let (broker, options) = (broker(&[]), ConnectOptions::new().clock(&ManualClock::default()));
     runtime().block_on(async {
         for _ in 0..20 {
-            let client = options.clone().connect("").await.unwrap();
+            let client = options.clone().connect(broker.url()).await.unwrap();
             let (leases, (started, observers)) = (client.lease().clone(), std::sync::mpsc::channel());
             std::thread::spawn(move || {
                 let start = || leases.observe("lease://**", ObserveOptions::default()).ok();

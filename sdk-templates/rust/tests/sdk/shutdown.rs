@@ -1,12 +1,11 @@
-//! A shutdown releases a lease or held key only after its work is gone (L-108). Tests that need time to pass use the
-//! broker in memory.
+//! A shutdown releases a lease or held key only after its work is gone (L-108).
 
 use std::cell::Cell;
 use std::future::pending;
 use std::pin::pin;
 use std::time::Duration;
 
-use fitzwire::testing::{ManualClock, TestBroker};
+use fitzwire::testing::ManualClock;
 use fitzwire::{
     AcquireOptions, Client, Code, Commit, ConnectOptions, ConsumeOptions, Error, HoldOptions, Lease, LeaseLostReason,
     LeaseState, Level, OutboxOptions, QueueEntry, SendOptions, handler,
@@ -14,8 +13,8 @@ use fitzwire::{
 use futures_util::FutureExt;
 use tokio::sync::{Notify, mpsc, oneshot};
 
-use crate::support::chance::{one_schedule, options};
 use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, pass_in_child, peek};
+use crate::support::network::{Network, simulate};
 
 const LEADER: &str = "lease://a/b/leader";
 const OTHER: &str = "lease://a/b/other";
@@ -60,14 +59,12 @@ async fn with_rival(test: impl AsyncFnOnce(&Client, &Client)) {
 }
 
 /// Runs a test in virtual time for a close and for a drain, with a client and its rival.
-fn in_virtual_time(test: impl AsyncFn(Stop, &ManualClock, &TestBroker, &Client, &Client)) {
+fn in_virtual_time(test: impl AsyncFn(Stop, &ManualClock, &Network, &Client, &Client)) {
     for stop in Stop::BOTH {
-        one_schedule(async |clock, chance| {
-            let broker = TestBroker::new(&clock, || Duration::ZERO);
-            let client =
-                options(&broker, false, &clock, &chance).close_timeout(CLOSE_TIMEOUT).connect("").await.unwrap();
-            let rival = options(&broker, true, &clock, &chance).connect("").await.unwrap();
-            test(stop, &clock, &broker, &client, &rival).await;
+        simulate(async |network| {
+            let client = network.options().close_timeout(CLOSE_TIMEOUT).connect(&network.url).await.unwrap();
+            let rival = network.reliable_client().await;
+            test(stop, &network.clock, network, &client, &rival).await;
         });
     }
 }
@@ -200,11 +197,11 @@ fn a_lease_is_held_until_its_work_was_dropped() {
 
 #[test]
 fn a_real_loss_during_the_wait_is_reported_and_ends_it() {
-    in_virtual_time(async |stop, clock, broker, client, _| {
+    in_virtual_time(async |stop, clock, network, client, _| {
         let stopped = Notify::new();
         let work = async |lease: Lease| {
             lease.ended().await;
-            broker.cut();
+            network.cut();
             stopped.notified().await;
             Ok::<_, Error>(())
         };

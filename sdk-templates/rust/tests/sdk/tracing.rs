@@ -6,13 +6,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use fitzwire::testing::TestBroker;
 use fitzwire::{AcquireOptions, ConnState, LeaseState, ObserveOptions, ObserverState};
 use tracing::Metadata;
 use tracing::span::{Attributes, Id};
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 
-use crate::support::{chance, child};
+use crate::support::child;
+use crate::support::network::simulate;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -39,9 +39,9 @@ fn no_subscriber_stops_a_client_or_hides_a_loss() {
     if child::passed_alone() {
         return;
     }
-    chance::one_schedule(async |clock, chance| {
-        let broker = TestBroker::new(&clock, || Duration::ZERO);
-        let client = chance::options(&broker, false, &clock, &chance).connect("").await.unwrap();
+    simulate(async |network| {
+        let clock = &network.clock;
+        let client = network.client().await;
         let take = async |route| client.lease().acquire(route, AcquireOptions::ttl(MINUTE)).await.unwrap();
 
         // A subscriber may block, so all leases of a session are lost before it is called.
@@ -51,7 +51,7 @@ fn no_subscriber_stops_a_client_or_hides_a_loss() {
         let guard = subscribe(move |_| {
             seen.fetch_or(leases.iter().any(|lease| lease.state() == LeaseState::Held), Ordering::Relaxed);
         });
-        broker.cut();
+        network.cut();
         clock.sleep(MINUTE).await;
         drop(guard);
         let held_while_logging = early.load(Ordering::Relaxed);
@@ -63,7 +63,7 @@ fn no_subscriber_stops_a_client_or_hides_a_loss() {
         clock.sleep(3 * MINUTE).await;
         assert_eq!((held_while_logging, observer.status().state), (false, ObserverState::Ready));
         assert_eq!(lease.state(), LeaseState::Held);
-        broker.cut();
+        network.cut();
         clock.sleep(MINUTE).await;
         assert_eq!((client.status().state, client.status().sessions), (ConnState::Ready, 3));
     });
@@ -80,10 +80,10 @@ fn spans_and_events_have_one_target() {
     let _guard = subscribe(move |one| {
         noted.lock().unwrap().insert((one.is_span(), one.level().as_str(), one.target()));
     });
-    chance::one_schedule(async |clock, chance| {
-        let broker = TestBroker::new(&clock, || Duration::ZERO);
-        let _client = chance::options(&broker, false, &clock, &chance).connect("").await.unwrap();
-        broker.cut();
+    simulate(async |network| {
+        let clock = &network.clock;
+        let _client = network.client().await;
+        network.cut();
         clock.sleep(MINUTE).await;
     });
     let target = "fitzwire::client";

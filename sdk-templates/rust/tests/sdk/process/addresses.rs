@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use fitzwire::testing::{BrokerProcess, ManualClock, TestBroker};
+use fitzwire::testing::{BrokerProcess, ManualClock};
 use fitzwire::{Client, Code, ConnState, ConnectOptions, Error};
 use tokio::io::AsyncReadExt;
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::support::chance::one_schedule;
 use crate::support::child;
 use crate::support::fitzd::BINARY;
 use crate::support::jobs::{BROKER_URL, broker};
+use crate::support::network::{Network, simulate};
 
 /// The longest delay before the first attempt to reconnect.
 const FIRST_BACKOFF: Duration = Duration::from_millis(250);
@@ -106,15 +106,14 @@ async fn after_a_lost_connection_the_next_address_comes_first() {
 }
 
 /// Ends eight sessions that each last for a time, and returns how long the last reconnect took.
-async fn last_outage(clock: &ManualClock, lasting: Duration, end: fn(&TestBroker)) -> Duration {
-    let broker = TestBroker::new(clock, || Duration::ZERO);
-    let client = ConnectOptions::new().broker(&broker, false).clock(clock).connect("").await.unwrap();
+async fn last_outage(network: &Network, lasting: Duration, end: fn(&Network)) -> Duration {
+    let (clock, client) = (&network.clock, network.client().await);
     let mut changes = client.status_changes();
     let mut outage = Duration::ZERO;
     for ended in 1..=8 {
         clock.sleep(lasting).await;
         let began = clock.now();
-        end(&broker);
+        end(network);
         while changes.next().await.is_some_and(|now| now.state != ConnState::Ready || now.sessions <= ended) {}
         outage = clock.now().saturating_sub(began);
     }
@@ -124,11 +123,11 @@ async fn last_outage(clock: &ManualClock, lasting: Duration, end: fn(&TestBroker
 
 #[test]
 fn the_backoff_starts_over_after_a_failover_but_not_in_a_crash_loop() {
-    one_schedule(async |clock, _| {
+    simulate(async |network| {
         let (stable, short) = (Duration::from_secs(1), Duration::from_millis(900));
-        assert!(last_outage(&clock, stable, TestBroker::restart).await <= FIRST_BACKOFF);
-        assert!(last_outage(&clock, short, TestBroker::restart).await >= 10 * FIRST_BACKOFF);
-        assert!(last_outage(&clock, stable, TestBroker::cut).await >= 10 * FIRST_BACKOFF);
+        assert!(last_outage(network, stable, Network::restart).await <= FIRST_BACKOFF);
+        assert!(last_outage(network, short, Network::restart).await >= 10 * FIRST_BACKOFF);
+        assert!(last_outage(network, stable, Network::cut).await >= 10 * FIRST_BACKOFF);
     });
 }
 

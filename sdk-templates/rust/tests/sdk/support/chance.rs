@@ -6,13 +6,9 @@
     reason = "small numbers"
 )]
 
-use std::future::Future;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-
-use fitzwire::ConnectOptions;
-use fitzwire::testing::{ManualClock, TestBroker};
 
 /// Numbers that are drawn from a seed. A clone goes on with them.
 #[derive(Clone)]
@@ -49,34 +45,20 @@ impl Chance {
     }
 }
 
-/// Returns options for a client in the world of a test.
-pub fn options(broker: &TestBroker, direct: bool, clock: &ManualClock, chance: &Chance) -> ConnectOptions {
-    let chance = chance.clone();
-    ConnectOptions::new().wait_for_broker(true).broker(broker, direct).clock(clock).random(move || chance.next())
-}
-
-/// Runs as many schedules as `FITZ_SCHEDULES` says, or the given number, each with its own seed and clock. `FITZ_SEED`
-/// runs one of them alone.
-pub fn schedules<F: Future<Output = ()>>(normal: u64, run: impl Fn(ManualClock, Chance) -> F) {
-    run_seeds(number("FITZ_SCHEDULES").unwrap_or(normal), run);
-}
-
-/// Runs one schedule, whatever `FITZ_SCHEDULES` is.
-pub fn one_schedule<F: Future<Output = ()>>(run: impl Fn(ManualClock, Chance) -> F) {
-    run_seeds(1, run);
+/// Returns the number in `FITZ_SCHEDULES`, or else the normal one.
+pub fn schedule_count(normal: u64) -> u64 {
+    number("FITZ_SCHEDULES").unwrap_or(normal)
 }
 
 fn number(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().expect("it is a number"))
 }
 
-fn run_seeds<F: Future<Output = ()>>(count: u64, run: impl Fn(ManualClock, Chance) -> F) {
-    let seeds = number("FITZ_SEED").map_or(0..count, |seed| seed..seed + 1);
-    for seed in seeds {
-        let runtime = tokio::runtime::Builder::new_current_thread().build().expect("it needs nothing");
+/// Runs a function with each of a number of seeds, or only with `FITZ_SEED`.
+pub fn for_each_seed(count: u64, run: impl Fn(Chance)) {
+    for seed in number("FITZ_SEED").map_or(0..count, |seed| seed..seed + 1) {
         let failed = Failed(seed);
-        let clock = ManualClock::default();
-        runtime.block_on(clock.run(run(clock.clone(), Chance(Arc::new(AtomicU64::new(seed))))));
+        run(Chance(Arc::new(AtomicU64::new(seed))));
         std::mem::forget(failed);
     }
 }

@@ -21,11 +21,14 @@ pub fn run(command: &mut Command) -> String {
 }
 
 /// The broker's program. The first use builds it.
-pub static BINARY: LazyLock<PathBuf> = LazyLock::new(|| {
+pub static BINARY: LazyLock<PathBuf> = LazyLock::new(|| build("broker/cmd/fitzd"));
+
+/// Builds a Go program of the repository, and returns its path.
+pub fn build(package: &str) -> PathBuf {
     let mut above = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
     let root = above.find(|folder| folder.join("go.mod").exists()).expect("it is a part of the repository");
-    run(Command::new("go").current_dir(root).args(["run", "./tools/cmd/testbuild", "broker/cmd/fitzd"])).trim().into()
-});
+    run(Command::new("go").current_dir(root).args(["run", "./tools/cmd/testbuild", package])).trim().into()
+}
 
 impl Fitzd {
     /// Starts the broker. It keeps its files in a temporary folder of its own.
