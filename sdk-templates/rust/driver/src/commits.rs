@@ -34,7 +34,7 @@ pub async fn apply(call: &Call) -> Outcome {
     }
     let results = match call.number::<u64>("message")? {
         Some(id) => {
-            let message = lock(&call.driver.messages).get(&id).cloned();
+            let message = lock(&call.driver.messages).get(&id).map(|(message, _)| message.clone());
             message.ok_or_else(|| Failure::Mistake(format!("no such message: {id}")))?.commit(&commit).await?
         }
         None => client(call)?.commit(&commit).await?,

@@ -3,8 +3,8 @@ use std::io::Write;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use fitzwire::{
-    Client, HeldKey, InventoryObserver, KvTransaction, Lease, LeaseClient, Outbox, QueueConsumer, QueueMessage,
-    RpcWorker, StreamWriter,
+    Client, HeldKey, InventoryObserver, KvTransaction, Lease, LeaseClient, Outbox, QueueClient, QueueConsumer,
+    QueueMessage, RpcWorker, StreamWriter,
 };
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
@@ -63,7 +63,8 @@ pub struct Driver {
     state: Mutex<State>,
     pub time: Time,
     /// The latest delivery of each id.
-    pub messages: Mutex<HashMap<u64, QueueMessage>>,
+    /// Each with the client that has got it.
+    pub messages: Mutex<HashMap<u64, (QueueMessage, QueueClient)>>,
     /// Of the readers of records, by handle.
     pub positions: Mutex<HashMap<String, Value>>,
 }

@@ -57,7 +57,7 @@ impl<'a> Run<'a> {
     fn block(self, ops: &'a Value, trace: &'a Trace) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(async move {
             for op in list(ops) {
-                let seen = if op["old"] == true { self.old_op(op, trace).await? } else { self.op(op, trace).await? };
+                let seen = self.op(op, trace).await?;
                 trace.lock().unwrap().extend(seen);
             }
             Ok(())
@@ -148,19 +148,6 @@ impl<'a> Run<'a> {
             other => return Err(format!("unknown op {other:?}").into()),
         }
         Ok(None)
-    }
-
-    #[allow(deprecated, reason = "flows that began with these calls must finish")]
-    async fn old_op(self, op: &'a Value, trace: &'a Trace) -> Result<Vec<String>, Failure> {
-        let (name, timeout) = (text(&op["name"]), time(&op["timeout_ms"]));
-        let value = match text(&op["op"]) {
-            "step" => Some(self.job.step(name, || self.function(op, trace)).await?),
-            "wait" => self.job.wait(name, timeout).await?,
-            "sleep" => return Ok(self.job.sleep(name, timeout.unwrap_or_default()).await.map(|()| Vec::new())?),
-            other => return Err(format!("unknown old op {other:?}").into()),
-        };
-        let Some(value) = value else { return Ok(vec![format!("{name} timed out")]) };
-        Ok(vec![format!("{name}={}", String::from_utf8(value)?)])
     }
 
     /// The function of a step.

@@ -1,8 +1,11 @@
-//! The commands for the steps of a job.
+//! The commands for the steps of a job. They use the plain requests, as a program that calls `receive` does.
 
-#![allow(deprecated, reason = "the scenarios test the calls of earlier releases")]
+use std::time::Duration;
 
-use fitzwire::{Code, CommitSendOptions, Error, QueueMessage, QueueParent, SendOptions};
+use fitzwire::{
+    CommitSendOptions, QueueAwaitState, QueueAwaitStepOptions, QueueAwaitedStep, QueueClient, QueueMessage,
+    QueueParent, QueueSetStepOptions, QueueStepState, QueueStepsOptions, SendOptions,
+};
 use serde_json::{Value, json};
 
 use crate::call::Call;
@@ -10,41 +13,41 @@ use crate::commands::client;
 use crate::failure::{Failure, Outcome};
 use crate::values::hex;
 
-pub async fn step(message: &QueueMessage, call: &Call) -> Outcome {
-    let mut ran = false;
-    let delay = call.ms("delay_ms")?;
-    let run = || {
-        ran = true;
-        async move {
-            if let Some(delay) = delay {
-                call.driver.time.clock.sleep(delay).await;
-            }
-            call.text("fail").map_or(call.bytes("bytes"), |text| Err(Failure::Native(text)))
-        }
-    };
-    match message.step(call.word("name"), run).await {
-        Err(Failure::Native(_)) => Ok(json!({ "ran": ran, "failed": true })),
-        stored => Ok(json!({ "ran": ran, "bytes": hex(&stored?) })),
+pub async fn step(queue: &QueueClient, message: &QueueMessage, call: &Call) -> Outcome {
+    let name = call.word("name");
+    let mut steps = queue.steps(&message.route, message.id, QueueStepsOptions::default().name(&name));
+    if let Some(step) = steps.next().await.transpose()?.filter(|step| step.state == QueueStepState::Done) {
+        return Ok(json!({ "ran": false, "bytes": hex(&step.value) }));
     }
-}
-
-pub async fn wait(message: &QueueMessage, call: &Call) -> Outcome {
-    unless_suspended(message.wait(call.word("name"), call.ms("timeout_ms")?).await.map(|value| match value {
-        Some(value) => json!({ "state": "done", "bytes": hex(&value) }),
-        None => json!({ "state": "timed_out" }),
-    }))
-}
-
-pub async fn sleep(message: &QueueMessage, call: &Call) -> Outcome {
-    let slept = message.sleep(call.word("name"), call.ms("delay_ms")?.unwrap_or_default()).await;
-    unless_suspended(slept.map(|()| json!({ "state": "done" })))
-}
-
-fn unless_suspended(result: Result<Value, Error>) -> Outcome {
-    match result {
-        Err(error) if error.code() == Code::JobSuspended => Ok(json!({ "state": "suspended" })),
-        result => Ok(result?),
+    if call.text("fail").is_some() {
+        return Ok(json!({ "ran": true, "failed": true }));
     }
+    let options = QueueSetStepOptions::default();
+    let stored = queue.set_step(&message.route, message.id, name, call.bytes("bytes")?, options).await?;
+    Ok(json!({ "ran": true, "bytes": hex(&stored.value) }))
+}
+
+pub async fn wait(queue: &QueueClient, message: &QueueMessage, call: &Call) -> Outcome {
+    let awaited = await_step(queue, message, call, call.ms("timeout_ms")?).await?;
+    Ok(match awaited.state {
+        QueueAwaitState::Done => json!({ "state": "done", "bytes": hex(&awaited.value) }),
+        state => json!({ "state": state.to_string() }),
+    })
+}
+
+pub async fn sleep(queue: &QueueClient, message: &QueueMessage, call: &Call) -> Outcome {
+    let awaited = await_step(queue, message, call, Some(call.ms("delay_ms")?.unwrap_or_default())).await?;
+    Ok(json!({ "state": if awaited.state == QueueAwaitState::Suspended { "suspended" } else { "done" } }))
+}
+
+async fn await_step(
+    queue: &QueueClient,
+    message: &QueueMessage,
+    call: &Call,
+    timeout: Option<Duration>,
+) -> Result<QueueAwaitedStep, Failure> {
+    let options = timeout.into_iter().fold(QueueAwaitStepOptions::default(), QueueAwaitStepOptions::timeout);
+    Ok(queue.await_step(&message.route, message.id, message.reservation_token(), call.word("name"), options).await?)
 }
 
 pub async fn results(message: &QueueMessage, call: &Call) -> Outcome {
@@ -62,8 +65,9 @@ pub async fn results(message: &QueueMessage, call: &Call) -> Outcome {
 }
 
 pub async fn send_child(message: &QueueMessage, call: &Call) -> Outcome {
-    let options =
-        SendOptions::default().parent(message.as_parent(call.word("name"))).allow_failure(call.flag("allow_failure"));
+    let options = SendOptions::default()
+        .parent(QueueParent::new(&message.route, message.id, call.word("name")))
+        .allow_failure(call.flag("allow_failure"));
     let id = client(call)?.queue().send(call.word("route"), call.bytes("bytes")?, options).await?;
     Ok(json!({ "message": id.to_string() }))
 }

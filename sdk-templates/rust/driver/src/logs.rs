@@ -128,8 +128,8 @@ async fn consume(call: &Call) -> Outcome {
         options = options.since(since);
     }
     let deliveries = Arc::<Deliveries>::default();
-    let (shared, events) = (Arc::clone(&deliveries), call.clone());
-    let handler = move |message| handle(Arc::clone(&shared), events.clone(), message);
+    let (shared, events, queue) = (Arc::clone(&deliveries), call.clone(), client(call)?.queue().clone());
+    let handler = move |message| handle(Arc::clone(&shared), events.clone(), queue.clone(), message);
     let consumer = client(call)?.stream().consume(call.word("selector"), call.word("queue"), handler, options).await?;
     call.keep(Handle::Consumer(Arc::new(consumer), deliveries));
     Ok(Value::Null)

@@ -1,7 +1,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
-use fitzwire::{ConsumeOptions, PauseOptions, QueueMessage, ReceiveOptions, RetryOptions, SendOptions};
+use fitzwire::{ConsumeOptions, PauseOptions, QueueClient, QueueMessage, ReceiveOptions, RetryOptions, SendOptions};
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
@@ -29,18 +29,18 @@ impl Drop for Watched {
     }
 }
 
-pub async fn handle(deliveries: Arc<Deliveries>, events: Call, message: QueueMessage) -> Handled {
+pub async fn handle(deliveries: Arc<Deliveries>, events: Call, queue: QueueClient, message: QueueMessage) -> Handled {
     let (finish, finished) = oneshot::channel();
     lock(&deliveries).insert(message.id, finish);
     let mut watched = Watched(Some(events.clone()), message.id);
-    events.emit("queue.message", keep(&events, message));
+    events.emit("queue.message", keep(&events, queue, message));
     let handled = finished.await;
     watched.0 = None;
     handled.expect("the runner has not asked for a crash")
 }
 
 /// Keeps the latest delivery of a message under its id.
-fn keep(call: &Call, message: QueueMessage) -> Value {
+fn keep(call: &Call, queue: QueueClient, message: QueueMessage) -> Value {
     let written = json!({
         "message": message.id.to_string(),
         "route": message.route,
@@ -55,14 +55,16 @@ fn keep(call: &Call, message: QueueMessage) -> Value {
         "priority": message.priority,
     });
     let written = with(written, message.attachment);
-    lock(&call.driver.messages).insert(message.id, message);
+    lock(&call.driver.messages).insert(message.id, (message, queue));
     written
 }
 
 pub async fn command(act: &str, call: &Call) -> Outcome {
     let (selector, id) = (call.word("selector"), call.number("message")?.unwrap_or_default());
     let unknown = || Failure::Mistake(format!("no such message or handler: {id}"));
-    let message = || lock(&call.driver.messages).get(&id).cloned().ok_or_else(unknown);
+    let kept = || lock(&call.driver.messages).get(&id).cloned().ok_or_else(unknown);
+    let message = || kept().map(|(message, _)| message);
+    let queue = || kept().map(|(_, queue)| queue);
     let consumer = || match call.handle(&call.of)? {
         Handle::Consumer(consumer, deliveries) => Ok((consumer, deliveries)),
         _ => mistake(call),
@@ -77,8 +79,11 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
         "receive" => {
             let mut options = ReceiveOptions::default().attachments(call.flag("attachments"));
             set!(call, options, number "count" => count, ms "wait_ms" => wait, ms "reservation_ms" => reservation,);
-            let messages = client(call)?.queue().receive(selector, options).await?;
-            return Ok(json!({ "items": messages.into_iter().map(|one| keep(call, one)).collect::<Value>() }));
+            let queue = client(call)?.queue().clone();
+            let messages = queue.receive(selector, options).await?;
+            return Ok(
+                json!({ "items": messages.into_iter().map(|one| keep(call, queue.clone(), one)).collect::<Value>() }),
+            );
         }
         "extend" => message()?.extend(call.ms("reservation_ms")?.unwrap_or_default()).await?,
         "set_result" => message()?.set_result(call.bytes("bytes")?)?,
@@ -96,9 +101,9 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
             let options = PauseOptions::default().whole_queue(call.flag("whole_queue"));
             message()?.pause(call.ms("delay_ms")?.unwrap_or_default(), options).await?;
         }
-        "step" => return flows::step(&message()?, call).await,
-        "wait_step" => return flows::wait(&message()?, call).await,
-        "sleep" => return flows::sleep(&message()?, call).await,
+        "step" => return flows::step(&queue()?, &message()?, call).await,
+        "wait_step" => return flows::wait(&queue()?, &message()?, call).await,
+        "sleep" => return flows::sleep(&queue()?, &message()?, call).await,
         "results" => return flows::results(&message()?, call).await,
         "send_child" => return flows::send_child(&message()?, call).await,
         "subscribe" => {
@@ -113,8 +118,8 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
             set!(call, options, number "concurrency" => concurrency, ms "reservation_ms" => reservation,);
             set!(call, options, number "prefetch" => prefetch, ms "timeout_ms" => timeout,);
             let deliveries = Arc::<Deliveries>::default();
-            let (shared, events) = (Arc::clone(&deliveries), call.clone());
-            let handler = move |message| handle(Arc::clone(&shared), events.clone(), message);
+            let (shared, events, queue) = (Arc::clone(&deliveries), call.clone(), client(call)?.queue().clone());
+            let handler = move |message| handle(Arc::clone(&shared), events.clone(), queue.clone(), message);
             let consumer = client(call)?.queue().consume(selector, handler, options).await?;
             call.keep(Handle::Consumer(Arc::new(consumer), deliveries));
         }

@@ -1,17 +1,14 @@
-//! Keeps a handler from acting on a step that was interrupted, but has not failed.
+//! Fixes the outcome of a delivery whose flow cannot continue, whatever its handler returns.
 //!
-//! A handler cannot tell the error of a request from that of a step's function, and may undo work that has succeeded.
-//! So no other step begins until the interrupted one has succeeded, and a handler that tries one runs again later.
-//! A call that a flow rejects fixes the outcome in the same way, as a dead letter.
+//! After an interrupted step the job runs again without using an attempt. After a call that the flow rejects it
+//! becomes a dead letter.
 
-use std::collections::BTreeMap;
 use std::sync::Mutex;
 
-use crate::base::error::{Error, failure, invalid};
+use crate::base::error::{Error, failure};
 use crate::base::mutex::lock;
-use crate::durable::rejected_parent::RejectedParent;
-use crate::generated::defaults::FLOW_OPENED_TWICE_MESSAGE;
 use crate::generated::errors::Code;
+use crate::generated::names::operation::ATTACHMENT_DOWNLOAD;
 
 /// What has cut the steps and waits of one delivery short.
 #[derive(Default)]
@@ -19,15 +16,12 @@ pub(super) struct Interruptions(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    /// The steps that have not succeeded since their interruption, with its error.
-    steps: BTreeMap<String, Error>,
-    /// The interruption for which a call was first rejected. That has fixed the delivery's outcome.
+    /// The step that was interrupted first, with its error. That has fixed the delivery's outcome.
     fixed_by: Option<(String, Error)>,
-    /// The result of a rejected `as_parent`, which had no way to fail, and so cancels the handler.
-    rejected_parent: Option<RejectedParent>,
     /// The step whose wait the handler has dropped in flight.
     dropped_wait: Option<String>,
     /// The handler has opened a flow.
+    #[cfg(feature = "typed")]
     has_scope: bool,
     /// The error of a call that the flow has rejected. That has fixed the delivery's outcome.
     rejected_call: Option<Error>,
@@ -45,48 +39,31 @@ fn rejection(step: &str, cause: &Error) -> Error {
 }
 
 impl Interruptions {
-    pub fn add(&self, step: &str, cause: &Error) {
-        lock(&self.0).steps.insert(step.to_owned(), cause.clone());
-    }
-
-    pub fn succeeded(&self, step: &str) {
-        lock(&self.0).steps.remove(step);
-    }
-
-    /// Fails, and thereby fixes the outcome, if only other steps than this one were interrupted.
-    pub fn admit(&self, step: &str) -> Result<(), Error> {
-        {
-            let mut state = lock(&self.0);
-            if !state.is_fixed() && !state.steps.contains_key(step) {
-                state.fixed_by = state.steps.pop_first();
-            }
-        }
-        self.check_unfixed()
-    }
-
-    /// Fails if a rejected call has fixed the outcome.
+    /// Fails if the outcome is fixed.
     pub fn check_unfixed(&self) -> Result<(), Error> {
         let state = lock(&self.0);
         state.rejected_call.clone().map_or(Ok(()), Err)?;
         state.fixed_by.as_ref().map_or(Ok(()), |(step, cause)| Err(rejection(step, cause)))
     }
 
-    /// Fails, and thereby fixes the outcome, if the handler has opened a flow.
-    pub fn check_no_scope(&self) -> Result<(), Error> {
-        if !lock(&self.0).has_scope {
-            return Ok(());
-        }
-        self.reject(invalid(format_args!("flow: {FLOW_OPENED_TWICE_MESSAGE}")));
-        self.check_unfixed()
+    /// Notes that the handler opens a flow. False: it has opened one before.
+    #[cfg(feature = "typed")]
+    pub fn open_scope(&self) -> bool {
+        !std::mem::replace(&mut lock(&self.0).has_scope, true)
     }
 
-    /// Notes that the handler opens a flow. It fails for a second one, and after an interrupted step.
-    #[cfg(feature = "typed")]
-    pub fn open_scope(&self) -> Result<(), Error> {
-        if std::mem::replace(&mut lock(&self.0).has_scope, true) {
-            return self.check_no_scope();
+    /// Fixes the outcome if an error is that of a fetch: the job runs again without using an attempt, or becomes a dead
+    /// letter if the value is corrupt.
+    pub fn note_failed_fetch(&self, step: &str, error: &Error) {
+        if error.operation() != ATTACHMENT_DOWNLOAD {
+            return;
         }
-        self.admit("") // no step has this name
+        if error.code() == Code::AttachmentCorrupt {
+            let text = format!("step {step:?} has a value that cannot be read: {error}");
+            self.reject(failure(Code::AttachmentCorrupt, text).because(error.clone()));
+        } else {
+            self.fix(step, error.clone());
+        }
     }
 
     /// Fixes the outcome as that of an interrupted step, unless it is fixed.
@@ -114,15 +91,7 @@ impl Interruptions {
         lock(&self.0).fixed_by.as_ref().map(|(_, cause)| cause.clone())
     }
 
-    /// Cancels the handler, and returns a step name with which a send fails with the rejection.
-    pub fn reject_parent(&self, rejection: Error) -> String {
-        lock(&self.0).rejected_parent.get_or_insert_with(|| RejectedParent::new(rejection)).step().to_owned()
-    }
-
-    pub fn cancels_handler(&self) -> bool {
-        lock(&self.0).rejected_parent.is_some()
-    }
-
+    #[cfg(feature = "typed")]
     pub fn drop_wait(&self, step: &str) {
         lock(&self.0).dropped_wait = Some(step.to_owned());
     }

@@ -10,7 +10,6 @@ use super::client::{QueueClient, check_reservation};
 use super::job::Job;
 use super::result::{JobResult, completion};
 use super::stale::StaleMessages;
-use super::suspension::{WaitState, Waits};
 use super::traces::Traces;
 use super::uploads::WhenFull;
 use crate::base::clock::Finally;
@@ -108,35 +107,6 @@ impl Holder {
             Self::Consumer(job) => job.end_commit(settled),
         }
     }
-
-    /// Fails if the delivery has an outcome.
-    pub(super) fn check_open(&self) -> Result<(), Error> {
-        match self {
-            Self::Consumer(job) if !job.is_open() => Err(already_settled()),
-            _ => self.reservation().check_open(),
-        }
-    }
-
-    /// Keeps outcomes out while a wait is in flight. It fails if the delivery already has one.
-    pub(super) fn begin_wait(&self) -> Result<(), Error> {
-        let began = match self {
-            Self::Caller(held) => held.waits.begin(|| !held.settled.load(Ordering::Relaxed)),
-            Self::Consumer(job) => job.begin_wait(),
-        };
-        if began { Ok(()) } else { Err(already_settled()) }
-    }
-
-    pub(super) fn end_wait(&self, state: WaitState) {
-        match self {
-            Self::Caller(held) => {
-                held.waits.end(state);
-                if state == WaitState::InDoubt {
-                    StaleMessages::release(&held.session, held.request(Verdict::RELEASE));
-                }
-            }
-            Self::Consumer(job) => job.end_wait(state),
-        }
-    }
 }
 
 impl fmt::Debug for QueueMessage {
@@ -174,6 +144,13 @@ options!(PauseOptions {
 });
 
 impl QueueMessage {
+    /// Identifies this delivery's reservation for [`QueueClient::await_step`], which a program that uses
+    /// [`receive`](QueueClient::receive) calls. A handler uses `flow` instead.
+    #[must_use]
+    pub fn reservation_token(&self) -> u64 {
+        self.holder.reservation().token
+    }
+
     /// Lets the reservation expire after a time from now on, which may be shorter than before: a message that is
     /// extended and dropped is delivered again after that time.
     ///
@@ -400,8 +377,8 @@ impl QueueMessage {
         self.settle(Verdict { pause, pause_queue: options.whole_queue, ..Verdict::RELEASE }).await
     }
 
-    /// Notes why a result or a step's value can never be stored. A handler that fails with it makes a dead letter.
-    pub(crate) fn note_unstorable(&self, error: &Error) {
+    /// Notes why a result can never be stored. A handler that fails with it makes a dead letter.
+    fn note_unstorable(&self, error: &Error) {
         *lock(&self.holder.reservation().result_error) = Some(error.clone());
     }
 
@@ -584,9 +561,8 @@ pub(crate) struct Reservation {
     /// An outcome has failed with its session, so a later session releases the message.
     released: AtomicBool,
     pub(super) result: JobResult,
-    /// Why `set_result` or `step` last could not store a value.
+    /// Why a result last could not be stored.
     result_error: Mutex<Option<Error>>,
-    pub(super) waits: Waits,
 }
 
 impl Reservation {
@@ -604,7 +580,6 @@ impl Reservation {
             released: AtomicBool::new(false),
             result: JobResult::default(),
             result_error: Mutex::default(),
-            waits: Waits::default(),
         }
     }
 
@@ -613,8 +588,8 @@ impl Reservation {
         self.max_attempts.is_some_and(|limit| self.attempt >= limit)
     }
 
-    /// Whether a handler's failure comes from `set_result` or `step`. The reason has the messages of all its causes, so
-    /// this also finds an error whose type a wrapper hides.
+    /// Whether a handler's failure comes from a result that cannot be stored. The reason has the messages of all its
+    /// causes, so this also finds an error whose type a wrapper hides.
     pub(super) fn failed_of_result(&self, reason: &str) -> bool {
         lock(&self.result_error).as_ref().is_some_and(|error| reason.contains(&error.to_string()))
     }
@@ -656,13 +631,12 @@ impl Reservation {
     }
 
     fn check_open(&self) -> Result<(), Error> {
-        let ended = self.settled.load(Ordering::Relaxed) || self.waits.have_ended_delivery();
-        if ended { Err(already_settled()) } else { Ok(()) }
+        if self.settled.load(Ordering::Relaxed) { Err(already_settled()) } else { Ok(()) }
     }
 
-    /// Notes that the caller sends an outcome. False: the delivery has one, or a wait may give it one.
+    /// Notes that the caller sends an outcome. False: the delivery has one.
     fn begin_outcome(&self) -> bool {
-        self.waits.if_idle(|| !self.settled.swap(true, Ordering::Relaxed))
+        !self.settled.swap(true, Ordering::Relaxed)
     }
 
     /// Releases a received message of an ended session after a failed outcome, which shows that the program has
@@ -722,9 +696,6 @@ impl Reservation {
     async fn complete(&self, verdict: Verdict) -> Result<(), Error> {
         if verdict.result_file.is_some() || verdict.result_dropped || self.result.inline().is_some() {
             return self.settle(operation::QUEUE_COMPLETE, verdict).await; // COMPLETE cannot carry it
-        }
-        if !self.waits.is_idle() {
-            return Err(already_settled().named(operation::QUEUE_COMPLETE, &self.route));
         }
         let request = QueueCompleteRequest {
             route: self.route.clone(),

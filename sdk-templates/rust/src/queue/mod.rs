@@ -1,11 +1,11 @@
 //! Queues, their consumers and outboxes.
 
+mod children;
 pub(crate) mod client;
 pub(crate) mod closing;
 pub(crate) mod consumer;
 mod delivery;
 mod escapes;
-mod fetches;
 #[cfg(feature = "typed")]
 pub(crate) mod flow;
 mod interruptions;
@@ -20,14 +20,9 @@ mod receive;
 mod renewal;
 mod reporter;
 mod result;
-mod running_steps;
 pub(crate) mod send;
 pub(crate) mod service;
 pub(crate) mod stale;
-mod step_call;
-mod step_history;
-pub(crate) mod steps;
-mod suspension;
 mod traces;
 mod uploads;
 mod watchdog;

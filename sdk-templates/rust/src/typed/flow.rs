@@ -6,10 +6,9 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::codec::{Codec, invalid_payload};
+use super::codec::{Codec, invalid_payload, step_subject};
 use super::flow_value::{decode, encode};
 use super::queue::StepJob;
-use super::steps::subject;
 use crate::base::error::Error;
 use crate::core::options::Failure;
 use crate::generated::methods::{QueueJobState, QueueParent};
@@ -22,7 +21,7 @@ use crate::queue::message::QueueMessage;
 type Decode<'a, T> = &'a (dyn Fn(&[u8]) -> Result<T, Failure> + Sync);
 
 impl QueueMessage {
-    /// Runs a flow, and returns the result of its code. It needs the feature `typed`.
+    /// Runs a flow, and returns the result of its code. It needs the default feature `typed`.
     ///
     /// The handler runs again from the top after each suspension or failure. In every run, the calls of the [`Flow`]
     /// return the same results in the same order, so put all effects into its steps.
@@ -252,7 +251,7 @@ impl Flow {
     ) -> Result<T, StepFailed> {
         Ended::or_pending(Box::pin(async {
             match self.0.attend(|number| Box::pin(self.0.step(number, name, run, encode, options))).await? {
-                Ok(stored) => self.decoded(subject(&stored.step), decode(&stored.value)).map(Ok),
+                Ok(stored) => self.decoded(step_subject(&stored.step), decode(&stored.value)).map(Ok),
                 Err(failed) => Ok(Err(failed)),
             }
         }))
@@ -262,7 +261,7 @@ impl Flow {
     async fn wait_as<T>(&self, name: &str, timeout: Option<Duration>, decode: Decode<'_, T>) -> Option<FlowSignal<T>> {
         Ended::or_pending(Box::pin(async {
             let Some(stored) = self.0.wait(name, timeout).await? else { return Ok(None) };
-            let value = self.decoded(subject(&stored.step), decode(&stored.value))?;
+            let value = self.decoded(step_subject(&stored.step), decode(&stored.value))?;
             Ok(Some(FlowSignal { name: name.to_owned(), value }))
         }))
         .await
@@ -276,7 +275,7 @@ impl Flow {
     ) -> Option<FlowSignal<T>> {
         Ended::or_pending(Box::pin(async {
             let Some((index, stored)) = self.0.first(&names, timeout).await? else { return Ok(None) };
-            let value = self.decoded(subject(&stored.step), decode(&stored.value))?;
+            let value = self.decoded(step_subject(&stored.step), decode(&stored.value))?;
             Ok(Some(FlowSignal { name: names[index].clone(), value }))
         }))
         .await

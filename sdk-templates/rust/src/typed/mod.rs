@@ -1,4 +1,4 @@
-//! Handles that send and receive a route's payloads as values. They need the feature `typed`.
+//! Handles that send and receive a route's payloads as values. They need the default feature `typed`.
 //!
 //! A handle is made from a client, a route and its types: [`Queue`], [`Stream`], [`Kv`], [`Notice`] or [`Call`]. Making
 //! one sends nothing, and a clone is cheap. Its methods take the options of the client's methods of the same name.
@@ -45,7 +45,6 @@ mod notice;
 mod portable;
 mod queue;
 mod segment;
-mod steps;
 mod stream;
 
 pub use call::Call;
@@ -57,6 +56,4 @@ pub use kv::{Changes, Kv};
 pub use notice::{Notice, NoticeEvent};
 pub use queue::{Job, Queue, StepJob};
 pub use segment::segment;
-#[allow(deprecated, reason = "programs of earlier releases use them")]
-pub use steps::{step, step_with_codec, wait, wait_with_codec};
 pub use stream::Stream;

@@ -6,12 +6,11 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::codec::{Codec, Payload, invalid_payload};
+use super::codec::{Codec, Payload, invalid_payload, step_subject};
 use super::handler::decoding;
 use super::items::Items;
 use super::json::{Json, to_json};
 use super::keep::Keep;
-use super::steps::subject;
 use crate::base::channel::Updates;
 use crate::base::error::Error;
 use crate::client::Client;
@@ -272,7 +271,8 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
         options: QueueSignalOptions,
     ) -> Result<QueueSignalReceipt, Error> {
         let name = name.as_ref();
-        let invalid = |problem| invalid_payload(subject(name), problem).named(operation::QUEUE_SIGNAL, self.route());
+        let invalid =
+            |problem| invalid_payload(step_subject(name), problem).named(operation::QUEUE_SIGNAL, self.route());
         let value = to_json(value).map_err(invalid)?;
         self.client.signal(self.route(), id, name, value, options).await
     }
@@ -291,7 +291,8 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
         options: QueueSetStepOptions,
     ) -> Result<QueueStepValue, Error> {
         let name = name.as_ref();
-        let invalid = |problem| invalid_payload(subject(name), problem).named(operation::QUEUE_SET_STEP, self.route());
+        let invalid =
+            |problem| invalid_payload(step_subject(name), problem).named(operation::QUEUE_SET_STEP, self.route());
         let value = to_json(value).map_err(invalid)?;
         self.client.set_step(self.route(), id, name, value, options).await
     }

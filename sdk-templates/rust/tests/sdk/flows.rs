@@ -1,14 +1,16 @@
-//! What the scenarios cannot show of flows: dropped futures, concurrent waits, large batches and typed values.
+//! What the scenarios cannot show of flows: suspensions, received jobs, large batches and typed handles.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use fitzwire::{
-    Client, Code, Commit, CommitSendOptions, ConnectOptions, ConsumeOptions, Error, QueueEntry, QueueJobState,
-    QueueMessage, QueueSetStepOptions, ReceiveOptions, SendManyOptions, SendOptions, handler, typed,
+    Client, Code, Commit, CommitSendOptions, ConnectOptions, ConsumeOptions, Error, QueueAwaitState,
+    QueueAwaitStepOptions, QueueEntry, QueueJobState, QueueMessage, QueueParent, QueueSetStepOptions, ReceiveOptions,
+    SendManyOptions, SendOptions, handler, typed,
 };
-use futures_util::{FutureExt, TryStreamExt};
+use futures_util::TryStreamExt;
 
+use crate::support::flows::value;
 use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, finished, pass_in_child, suspended_at, with_client};
 
 const CHILDREN: &str = "queue://a/b/children";
@@ -32,10 +34,15 @@ async fn a_handler_that_ignores_errors_is_still_suspended_and_nothing_is_logged(
     };
     let client = fitzwire::connect(url).await.unwrap();
     let naive = |message: QueueMessage| async move {
-        let _ = tokio::join!(message.wait("a", None), message.sleep("b", HOUR));
-        for nap in 0..10 {
-            let _ = message.sleep(format!("nap {nap}"), Duration::from_nanos(1)).await;
-        }
+        let code = message.flow(async |flow| {
+            flow.wait::<()>("a", None).await;
+            flow.sleep("b", HOUR).await;
+            for _ in 0..10 {
+                flow.sleep("nap", Duration::from_nanos(1)).await;
+            }
+            Ok::<_, Error>(())
+        });
+        let _ = code.await;
         PASSED.fetch_add(message.attempt, Ordering::Relaxed);
         Ok(())
     };
@@ -52,54 +59,23 @@ async fn a_handler_that_ignores_errors_is_still_suspended_and_nothing_is_logged(
     assert_eq!(PASSED.load(Ordering::Relaxed), 2);
 }
 
-/// Q-151, Q-152.
 #[tokio::test]
-async fn a_handler_that_drops_or_detaches_a_wait_does_not_complete_its_job() {
+async fn a_received_job_waits_with_its_reservation_token() {
     with_client(ConnectOptions::new(), &[], async |client| {
-        let hasty = |message: QueueMessage| async move {
-            let detaches = message.body == b"detach";
-            let mut wait = Box::pin(async move { message.wait("a", None).await });
-            assert!(wait.as_mut().now_or_never().is_none()); // it lets concurrent steps begin
-            assert!(wait.as_mut().now_or_never().is_none());
-            if detaches {
-                tokio::spawn(wait);
-            }
-            Ok(())
+        let (queue, message) = (client.queue(), receive_new(client).await);
+        let await_step = async |message: &QueueMessage, name, timeout: Option<Duration>| {
+            let options = timeout.into_iter().fold(QueueAwaitStepOptions::default(), QueueAwaitStepOptions::timeout);
+            let awaited = queue.await_step(JOBS, message.id, message.reservation_token(), name, options).await;
+            awaited.map(|awaited| (awaited.state, awaited.value)).map_err(|error| error.code())
         };
-        for how in ["drop", "detach"] {
-            let consumer = client.queue().consume(JOBS, hasty, ConsumeOptions::default()).await.unwrap();
-            let id = send(client, how).await;
-            suspended_at(client, id, "a").await;
-            consumer.drain().await.unwrap();
-            assert!(
-                !client
-                    .queue()
-                    .set_step(JOBS, id, "other", "", QueueSetStepOptions::default())
-                    .await
-                    .expect("the job exists")
-                    .duplicate
-            );
-        }
-    })
-    .await;
-}
+        assert_eq!(format!("{message:#?}"), format!("QueueMessage({JOBS} {})", message.id));
+        assert_eq!(await_step(&message, "now", Some(Duration::ZERO)).await, Ok((QueueAwaitState::TimedOut, vec![])));
+        assert_eq!(await_step(&message, "long", Some(Duration::MAX)).await, Err(Code::ConfigInvalid));
+        assert_eq!(await_step(&message, "go", None).await, Ok((QueueAwaitState::Suspended, vec![])));
 
-/// Q-150, Q-151.
-#[tokio::test]
-async fn a_received_job_has_steps_and_no_outcome_after_its_suspension() {
-    with_client(ConnectOptions::new(), &[], async |client| {
-        let message = receive_new(client).await;
-        let failed = message.step("a", async || Err::<(), _>(anyhow::anyhow!("declined"))).await;
-        assert_eq!(failed.unwrap_err().to_string(), "declined");
-        assert_eq!(message.step("a", async || anyhow::Ok(())).await.unwrap(), b"");
-        assert_eq!(message.step("a", async || Err::<(), _>(anyhow::anyhow!("ran again"))).await.unwrap(), b"");
-        assert_eq!(message.wait("now", Some(Duration::ZERO)).await.unwrap(), None);
-        assert_eq!(message.sleep("long", Duration::MAX).await.unwrap_err().code(), Code::ConfigInvalid);
-
-        let (first, second) = tokio::join!(message.wait("b", None), message.wait("c", None));
-        assert_eq!([first, second].map(|wait| wait.unwrap_err().code()), [Code::JobSuspended; 2]);
-        let late = [message.complete().await, message.reject("").await, message.commit(&Commit::new()).await.map(drop)];
-        assert_eq!(late.map(|outcome| outcome.unwrap_err().code()), [Code::HandleStale; 3]);
+        queue.set_step(JOBS, message.id, "go", "yes", QueueSetStepOptions::default()).await.unwrap();
+        let again = queue.receive(JOBS, ReceiveOptions::default().wait(HOUR / 60)).await.unwrap().remove(0);
+        assert_eq!(await_step(&again, "go", None).await, Ok((QueueAwaitState::Done, b"yes".to_vec())));
     })
     .await;
 }
@@ -112,17 +88,14 @@ async fn a_batch_of_any_size_is_one_step_and_is_stored_once() {
         for (step, count, size) in [("empty", 0, 0), ("uploaded", 300, 1000), ("large", 2, 200_000)] {
             let entries = vec![QueueEntry::new(vec![0; size]); count];
             for rerun in [false, true] {
-                let options = SendManyOptions::default().parent(message.as_parent(step));
+                let options = SendManyOptions::default().parent(QueueParent::new(JOBS, message.id, step));
                 assert_eq!(
                     client.queue().send_many(CHILDREN, entries.clone(), options).await.unwrap().duplicate,
                     rerun
                 );
             }
             assert_eq!(message.results(step).try_collect::<Vec<_>>().await.unwrap().len(), count);
-            let as_value = message.step(step, async || Ok::<_, Error>(())).await;
-            assert_eq!(as_value.unwrap_err().code(), Code::ConfigInvalid);
         }
-        assert_eq!(message.wait("empty", None).await.unwrap(), Some(Vec::new()));
 
         let entry = || QueueEntry::new(vec![0; 30_000]);
         let last = CommitSendOptions::default().after([0, 1]);
@@ -132,23 +105,21 @@ async fn a_batch_of_any_size_is_one_step_and_is_stored_once() {
     .await;
 }
 
-/// Q-150, Q-154.
+/// Q-176.
 #[tokio::test]
-async fn a_value_that_cannot_be_stored_makes_a_dead_letter() {
+async fn too_many_steps_make_a_dead_letter() {
     with_client(ConnectOptions::new(), &["--limit=queue_steps_max=1"], async |client| {
         let store = handler(async |message: QueueMessage| {
-            match message.body.as_slice() {
-                b"queue_value_bytes_max" => _ = message.step("a", async || anyhow::Ok(vec![0; (16 << 20) + 1])).await?,
-                b"payload.invalid" => _ = typed::step(&message, "a", async || anyhow::Ok(f64::NAN)).await?,
-                _ => _ = message.step("a", || message.step("b", async || anyhow::Ok(()))).await?,
-            }
-            anyhow::Ok(())
+            let code = message.flow(async |flow| {
+                flow.step("a", || value(())).await?;
+                anyhow::Ok(flow.step("b", || value(())).await?)
+            });
+            code.await
         });
         let _consumer = client.queue().consume(JOBS, store, ConsumeOptions::default()).await.unwrap();
-        for cause in ["queue_value_bytes_max", "payload.invalid", "queue_steps_max"] {
-            let job = finished(client, send(client, cause).await).await;
-            assert!(job.state == QueueJobState::Dead && job.attempts == 1 && job.last_error.contains(cause), "{job:?}");
-        }
+        let job = finished(client, send(client, "").await).await;
+        assert_eq!((job.state, job.attempts), (QueueJobState::Dead, 1));
+        assert!(job.last_error.contains("queue_steps_max"), "{job:?}");
     })
     .await;
 }
@@ -167,35 +138,24 @@ async fn typed_handles_run_a_flow() {
         };
         let _packers = packing.consume(double, ConsumeOptions::default()).await.unwrap();
         let order = typed::handler(async move |size, message: QueueMessage| {
-            let sizes = typed::step(&message, "plan", async || anyhow::Ok(vec![size, 0])).await?;
-            let options = SendManyOptions::default().parent(message.as_parent("pack")).allow_failure(true);
-            packing.send_many(&sizes, options).await?;
-            message.wait("pack", None).await?;
+            let packing = &packing;
+            let code = message.flow(async |flow| {
+                let sizes = &flow.step("plan", || value(vec![size, 0])).await?;
+                let options = SendManyOptions::default().allow_failure(true);
+                flow.send("pack", |parent| packing.send_many(sizes, options.parent(parent))).await;
+                flow.wait::<()>("pack", None).await;
+                anyhow::Ok(flow.wait::<String>("approval", None).await.unwrap().value)
+            });
+            let approval = code.await?;
             let labels: Vec<_> = packing.results(&message, "pack").map_ok(|job| job.result).try_collect().await?;
-            let approval = typed::wait::<String>(&message, "approval", None).await?;
-            let late = typed::wait::<Option<u32>>(&message, "late", Some(Duration::ZERO)).await?;
-            let error = typed::wait::<u32>(&message, "approval", None).await.unwrap_err();
-            anyhow::Ok(format!("{labels:?} {approval:?} {late:?} {} {:.15}", error.code(), error.text()))
+            anyhow::Ok(format!("{labels:?} {approval}"))
         });
         let _workers = orders.consume(order, ConsumeOptions::default()).await.unwrap();
         let id = orders.send(&3, SendOptions::default()).await.unwrap();
         suspended_at(client, id, "approval").await;
         orders.set_step(id, "approval", "yes", QueueSetStepOptions::default()).await.unwrap();
         let result: String = serde_json::from_slice(&finished(client, id).await.result).unwrap();
-        assert_eq!(result, r#"[Some(6), None] Some("yes") None payload.invalid step "approval""#);
-    })
-    .await;
-}
-
-/// Q-151. The signal may depend on the step, so the job would otherwise wait forever.
-#[tokio::test]
-async fn a_wait_lets_a_concurrent_step_finish() {
-    with_client(ConnectOptions::new(), &[], async |client| {
-        let message = receive_new(client).await;
-        let ask = message.step("ask", || message.sleep("nested", Duration::ZERO));
-        let (waited, asked) = tokio::join!(message.wait("approval", None), ask);
-        assert_eq!(asked.unwrap(), b"");
-        assert_eq!(waited.unwrap_err().code(), Code::JobSuspended);
+        assert_eq!(result, "[Some(6), None] yes");
     })
     .await;
 }

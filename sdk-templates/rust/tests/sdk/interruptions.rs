@@ -1,17 +1,16 @@
-//! Steps whose requests fail, waits that a handler drops, and the warnings about steps (Q-152, Q-155, Q-156).
+//! Steps whose requests fail, waits that a handler drops, and the warnings about steps (Q-152, Q-155, Q-178).
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use fitzwire::testing::ManualClock;
 use fitzwire::{
-    Client, Code, Commit, CommitSendOptions, ConnectOptions, ConsumeOptions, Error, QueueCancelOptions, QueueEntry,
-    QueueGetOptions, QueueJobRecord, QueueJobState, QueueMessage, QueueSetStepOptions, ReceiveOptions, RetryOptions,
-    SendOptions, handler,
+    Client, Code, Commit, ConnectOptions, ConsumeOptions, Error, QueueCancelOptions, QueueGetOptions, QueueJobRecord,
+    QueueJobState, QueueMessage, QueueSetStepOptions, RetryOptions, SendOptions, handler,
 };
-use futures_util::FutureExt;
 use tokio::sync::Notify;
 
+use crate::support::flows::value;
 use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, finished, pass_in_child, peek, suspended_at};
 use crate::support::proxy::{AWAIT_STEP, Fault, Proxy, SET_STEP, STEPS};
 
@@ -67,12 +66,22 @@ impl World {
     }
 }
 
+/// Runs a flow of one step.
 async fn step(message: &QueueMessage, name: &str) -> Result<(), Error> {
-    message.step(name, async || Ok::<_, Error>(())).await.map(drop)
+    let code = message.flow(async |flow| {
+        flow.step(name, || value(())).await.expect("only its function can fail a step");
+        Ok(())
+    });
+    code.await
 }
 
-async fn failing_step(message: &QueueMessage, name: &str) {
-    message.step(name, async || Err::<(), _>(anyhow::anyhow!("declined"))).await.unwrap_err();
+/// Runs a flow of one sleep.
+async fn sleep(message: &QueueMessage, name: &str, time: Duration) -> Result<(), Error> {
+    let code = message.flow(async |flow| {
+        flow.sleep(name, time).await;
+        Ok(())
+    });
+    code.await
 }
 
 #[tokio::test]
@@ -95,30 +104,28 @@ async fn a_value_is_resent_beyond_the_request_timeout() {
 }
 
 #[tokio::test]
-async fn after_an_interruption_another_step_is_rejected_and_the_job_is_snoozed() {
+async fn after_an_interruption_every_outcome_is_rejected_and_the_job_is_snoozed() {
     static CHECKED: AtomicU32 = AtomicU32::new(0);
     let logged = World::logged(async |world| {
         let saga = handler(async |message: QueueMessage| {
             let first = if message.body == b"wait" {
-                message.sleep("ship", Duration::ZERO).await
+                sleep(&message, "ship", Duration::ZERO).await
             } else {
                 step(&message, "ship").await
             };
             assert_eq!(first.unwrap_err().code(), Code::QueueFull);
-            let refund = message.step("refund", async || -> Result<(), Error> { unreachable!() }).await.unwrap_err();
-            let cause = std::error::Error::source(&refund).and_then(|cause| cause.downcast_ref::<Error>());
-            assert!(refund.text().contains(r#""ship""#) && cause.unwrap().code() == Code::QueueFull, "{refund}");
+            let late = message.complete().await.unwrap_err();
+            let cause = std::error::Error::source(&late).and_then(|cause| cause.downcast_ref::<Error>());
+            assert!(late.text().contains("was interrupted") && cause.unwrap().code() == Code::QueueFull, "{late}");
             let later = [
-                Err(refund),
-                step(&message, "ship").await,
-                message.sleep("nap", HOUR).await,
-                message.complete().await,
+                Err(late),
+                step(&message, "refund").await,
                 message.commit(&Commit::new()).await.map(drop),
                 message.retry("", RetryOptions::default()).await,
                 message.reject("").await,
                 message.snooze(HOUR).await,
             ];
-            assert_eq!(later.map(|call| call.unwrap_err().code()), [Code::HandleStale; 8]);
+            assert_eq!(later.map(|call| call.unwrap_err().code()), [Code::HandleStale; 6]);
             CHECKED.fetch_add(1, Ordering::Relaxed);
             if message.body == b"fail" { Err("refunded") } else { Ok(()) }
         });
@@ -127,7 +134,10 @@ async fn after_an_interruption_another_step_is_rejected_and_the_job_is_snoozed()
             (0..tries).for_each(|_| world.proxy.fail(kind, Fault::Full));
             world.snoozed(world.send(body).await).await;
         }
-        assert_eq!((CHECKED.load(Ordering::Relaxed), world.proxy.seen(STEPS), world.proxy.seen(AWAIT_STEP)), (3, 4, 1));
+        assert_eq!(
+            (CHECKED.load(Ordering::Relaxed), world.proxy.seen(SET_STEP), world.proxy.seen(AWAIT_STEP)),
+            (3, 1, 1)
+        );
     });
     if let Some(lines) = logged.await {
         let is_report = |line: &String| line.starts_with("fitz.queue.request_failed") && line.contains("(4005)");
@@ -136,14 +146,13 @@ async fn after_an_interruption_another_step_is_rejected_and_the_job_is_snoozed()
 }
 
 #[tokio::test]
-async fn a_handler_that_times_out_after_a_rejected_step_uses_its_attempt() {
+async fn a_handler_that_times_out_after_an_interruption_uses_its_attempt() {
     for returns in [false, true] {
         let clock = ManualClock::default();
         let logged = World::logged_with(ConnectOptions::new().clock(&clock).request_timeout(HOUR), async |world| {
             let clock = clock.clone();
             let slow = handler(async move |message: QueueMessage| {
-                step(&message, "ship").await.unwrap_err();
-                assert_eq!(step(&message, "refund").await.unwrap_err().code(), Code::HandleStale);
+                assert_eq!(step(&message, "ship").await.unwrap_err().code(), Code::QueueFull);
                 clock.advance(TIMEOUT);
                 if !returns {
                     std::future::pending::<()>().await;
@@ -167,67 +176,27 @@ async fn a_handler_that_times_out_after_a_rejected_step_uses_its_attempt() {
 }
 
 #[tokio::test]
-async fn without_a_rejected_call_the_result_of_the_handler_counts() {
-    World::logged(async |world| {
-        let saga = handler(async |message: QueueMessage| {
-            let first = step(&message, "ship").await;
-            if message.body == b"give up" {
-                return first;
-            }
-            first.unwrap_err();
-            step(&message, "ship").await?;
-            step(&message, "mail").await
-        });
-        let _consumer = world.worker.queue().consume(JOBS, saga, ConsumeOptions::default()).await.unwrap();
-        for (body, state) in [("repeat", QueueJobState::Completed), ("give up", QueueJobState::Dead)] {
-            world.proxy.fail(SET_STEP, Fault::Full);
-            assert_eq!(finished(&world.watcher, world.send(body).await).await.state, state);
-        }
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn a_received_job_continues_after_an_interruption() {
-    World::logged(async |world| {
-        world.send("").await;
-        let message = world.worker.queue().receive(JOBS, ReceiveOptions::default()).await.unwrap().remove(0);
-        world.proxy.fail(SET_STEP, Fault::Full);
-        step(&message, "ship").await.unwrap_err();
-        step(&message, "refund").await.unwrap();
-        message.complete().await.unwrap();
-    })
-    .await;
-}
-
-#[tokio::test]
 async fn after_an_interruption_no_child_is_sent_and_a_running_step_is_stored() {
     World::logged(async |world| {
         let (client, proxy) = (world.worker.clone(), world.proxy.clone());
         let saga = handler(async move |message: QueueMessage| {
-            let (runs, rejected) = (Notify::new(), Notify::new());
-            let slow = message.step("slow", async || {
-                runs.notify_one();
-                rejected.notified().await;
-                Ok::<_, Error>("kept")
+            let runs = Notify::new();
+            let code = message.flow(async |flow| {
+                let slow = flow.step("slow", || async {
+                    runs.notify_one();
+                    eventually(async || (proxy.seen(SET_STEP) > 0).then_some(())).await;
+                    value("kept".to_owned()).await
+                });
+                let refund = async {
+                    runs.notified().await;
+                    proxy.fail(SET_STEP, Fault::Full);
+                    let _ = flow.step("ship", || value(())).await;
+                    let send = |parent| client.queue().send(CHILDREN, "", SendOptions::default().parent(parent));
+                    flow.send("refund", send).await;
+                };
+                anyhow::Ok(tokio::join!(slow, refund).0?)
             });
-            let refund = async {
-                runs.notified().await;
-                proxy.fail(SET_STEP, Fault::Full);
-                let _ = step(&message, "ship").await;
-                let parent = message.as_parent("refund");
-                let sent = client.queue().send(CHILDREN, "", SendOptions::default().parent(parent.clone())).await;
-                let options = CommitSendOptions::default().parent(parent);
-                let committed = client.commit(&Commit::new().send_with(CHILDREN, QueueEntry::new(""), options)).await;
-                for error in [sent.unwrap_err(), committed.unwrap_err()] {
-                    let cause = std::error::Error::source(&error).and_then(|cause| cause.downcast_ref::<Error>());
-                    assert_eq!((error.code(), cause.map(Error::code)), (Code::HandleStale, Some(Code::QueueFull)));
-                    assert!(error.text().contains(r#""ship""#), "{error}");
-                }
-                rejected.notify_one();
-                std::future::pending::<Result<(), Error>>().await
-            };
-            tokio::join!(slow, refund).1
+            code.await.map(drop)
         });
         let _consumer = world.worker.queue().consume(JOBS, saga, ConsumeOptions::default()).await.unwrap();
         let id = world.send("").await;
@@ -243,10 +212,15 @@ async fn after_an_interruption_no_child_is_sent_and_a_running_step_is_stored() {
 async fn a_dropped_wait_fails_the_attempt_unless_it_has_suspended_the_job() {
     const REASON: &str = r#"the handler cancelled its wait for step "approved"; use the wait's timeout instead"#;
     let logged = World::logged(async |world| {
-        let hasty = handler(async |message: QueueMessage| {
-            let mut wait = Box::pin(message.wait("approved", (message.body == b"answered").then_some(Duration::ZERO)));
-            assert!(wait.as_mut().now_or_never().is_none()); // it lets concurrent steps begin
-            assert!(wait.as_mut().now_or_never().is_none());
+        let proxy = world.proxy.clone();
+        let hasty = handler(async move |message: QueueMessage| {
+            let timeout = if message.body == b"answered" { Duration::ZERO } else { HOUR };
+            let sent = proxy.seen(AWAIT_STEP);
+            proxy.hold(Some(AWAIT_STEP));
+            tokio::select! {
+                _ = sleep(&message, "approved", timeout) => unreachable!("its request is held"),
+                () = eventually(async || (proxy.seen(AWAIT_STEP) > sent).then_some(())) => proxy.hold(None),
+            }
             Ok::<_, Error>(())
         });
         let consumer = world.worker.queue().consume(JOBS, hasty, ConsumeOptions::default()).await.unwrap();
@@ -266,7 +240,7 @@ async fn a_dropped_wait_fails_the_attempt_unless_it_has_suspended_the_job() {
 #[tokio::test]
 async fn a_wait_that_is_dropped_with_its_cancelled_handler_uses_no_attempt() {
     World::logged(async |world| {
-        let patient = handler(async |message: QueueMessage| message.sleep("nap", HOUR).await);
+        let patient = handler(async |message: QueueMessage| sleep(&message, "nap", HOUR).await);
         let consumer = world.worker.queue().consume(JOBS, patient, ConsumeOptions::default()).await.unwrap();
         world.proxy.fail(AWAIT_STEP, Fault::Lose);
         let id = world.send("").await;
@@ -280,7 +254,6 @@ async fn a_wait_that_is_dropped_with_its_cancelled_handler_uses_no_attempt() {
 }
 
 /// Q-178: the first job is correct, and the others have a timer around their sleep.
-#[cfg(feature = "typed")]
 #[tokio::test]
 async fn a_consumer_warns_once_of_a_timer_that_a_suspension_drops() {
     let logged = World::logged(async |world| {
@@ -306,38 +279,5 @@ async fn a_consumer_warns_once_of_a_timer_that_a_suspension_drops() {
     if let Some(lines) = logged.await {
         let [line] = &lines[..] else { panic!("{lines:?}") };
         assert!(line.contains(r#"step "timed" has suspended the job while the flow's code waited"#), "{line}");
-    }
-}
-
-#[tokio::test]
-async fn a_consumer_warns_once_of_each_mistake_with_steps() {
-    let logged = World::logged(async |world| {
-        let client = world.worker.clone();
-        let flow = handler(async move |message: QueueMessage| {
-            failing_step(&message, "retried").await;
-            step(&message, "retried").await?;
-            client.queue().send(CHILDREN, "", SendOptions::default().parent(message.as_parent("child"))).await?;
-            message.sleep("child", Duration::ZERO).await?;
-            step(&message, "mail").await?;
-            if message.body == b"wrong" {
-                message.sleep("mail", HOUR).await?;
-                step(&message, "retried").await?;
-                failing_step(&message, "ship").await;
-                step(&message, "refund").await?;
-                step(&message, "apologize").await?;
-            }
-            Ok::<_, Error>(())
-        });
-        let _consumer = world.worker.queue().consume(JOBS, flow, ConsumeOptions::default()).await.unwrap();
-        for body in ["right", "wrong", "wrong"] {
-            assert_eq!(finished(&world.watcher, world.send(body).await).await.state, QueueJobState::Completed);
-        }
-    });
-    if let Some(lines) = logged.await {
-        let [repeated, after] = &lines[..] else { panic!("{lines:?}") };
-        assert!(repeated.starts_with(r#"fitz.queue.step_repeated "step name is used twice;"#), "{repeated}");
-        assert!(repeated.contains("error=job ") && repeated.contains(r#"step "mail""#), "{repeated}");
-        assert!(after.starts_with(r#"fitz.queue.step_after_failure "step begins after another failed;"#), "{after}");
-        assert!(after.contains(JOBS) && after.contains(r#"step "refund" begins after step "ship""#), "{after}");
     }
 }

@@ -7,14 +7,13 @@ use std::time::Duration;
 
 use fitzwire::testing::{BrokerProcess, ManualClock};
 use fitzwire::{
-    Client, Code, Commit, ConnectOptions, ConsumeOptions, Error, QueueConsumer, QueueGetOptions, QueueJobState,
-    QueueMessage, QueueSetStepOptions, QueueSignalOptions, QueueStepsOptions, QueueWaitOptions, ReceiveOptions,
-    SendOptions, handler, typed,
+    Client, Code, Commit, ConnectOptions, ConsumeOptions, Error, QueueAwaitState, QueueAwaitStepOptions, QueueConsumer,
+    QueueGetOptions, QueueJobState, QueueMessage, QueueParent, QueueSetStepOptions, QueueSignalOptions,
+    QueueStepsOptions, QueueWaitOptions, ReceiveOptions, SendOptions, handler, typed,
 };
 use futures_util::TryStreamExt;
 
 use crate::support::jobs::{HOUR, JOBS, broker, eventually, finished, peek, suspended_at};
-use crate::support::older::{JOB_HISTORY, without};
 use crate::support::proxy::{CREATE, Fault, Proxy, READ, SET_STEP, SIGNAL};
 
 type Failure = Box<dyn std::error::Error + Send + Sync>;
@@ -211,37 +210,38 @@ async fn a_slow_fetch_of_the_winner_restarts_the_time_of_the_abandoned_loser() {
 }
 
 #[tokio::test]
-async fn the_scope_and_the_deprecated_calls_read_large_signals_and_results() {
+async fn a_flow_and_its_message_read_large_signals_and_results() {
     let setup = Setup::new(&[]).await;
     let child = async |job: QueueMessage| Ok(job.set_result(value(LARGE))?);
     let _children = setup.client.queue().consume(CHILDREN, child, ConsumeOptions::default()).await.unwrap();
     let queue = setup.client.queue().clone();
     let parent = handler(async move |job: QueueMessage| {
         let send = |parent| queue.send(CHILDREN, "", SendOptions::default().parent(parent));
-        let seen = if job.body == b"scope" {
-            let seen = job.flow(async |flow| {
-                let own = flow.step("own", || step_value(LARGE)).await?;
-                flow.send("child", send).await;
-                flow.wait::<()>("child", None).await;
-                let signal = flow.first::<Vec<u8>>(&["go", "stop"], None).await.unwrap().value;
-                anyhow::Ok([own, signal, flow.results("child").await.remove(0).result.unwrap()])
-            });
-            seen.await?
-        } else {
-            let own = job.step("own", || step_value(LARGE)).await?;
-            send(job.as_parent("child")).await?;
-            job.wait("child", None).await?;
-            [own, job.wait("go", None).await?.unwrap(), job.results("child").next().await.unwrap()?.result]
-        };
+        let seen = job.flow(async |flow| {
+            let own = flow.step("own", || step_value(LARGE)).await?;
+            flow.send("child", send).await;
+            flow.wait::<()>("child", None).await;
+            let signal = flow.first::<Vec<u8>>(&["go", "stop"], None).await.unwrap().value;
+            anyhow::Ok([own, signal, flow.results("child").await.remove(0).result.unwrap()].concat())
+        });
+        let seen = [seen.await?, job.results("child").next().await.unwrap()?.result];
         anyhow::Ok(job.set_result(seen.concat())?)
     });
     let _parents = setup.consume(parent).await;
-    for (body, awaited) in [("scope", "first:go"), ("deprecated", "go")] {
-        let id = setup.send(body).await;
-        suspended_at(&setup.client, id, awaited).await;
-        setup.client.queue().signal(JOBS, id, "go", value(LARGE), QueueSignalOptions::default()).await.unwrap();
-        assert!(setup.result(id).await == value(LARGE).repeat(3), "{body}");
-    }
+    let id = setup.send("").await;
+    suspended_at(&setup.client, id, "first:go").await;
+    setup.client.queue().signal(JOBS, id, "go", value(LARGE), QueueSignalOptions::default()).await.unwrap();
+    assert!(setup.result(id).await == value(LARGE).repeat(4));
+}
+
+#[tokio::test]
+async fn await_step_returns_a_large_signal() {
+    let setup = Setup::new(&[]).await;
+    let (queue, id) = (setup.worker.queue(), setup.send("").await);
+    queue.signal(JOBS, id, "go", value(LARGE), QueueSignalOptions::default()).await.unwrap();
+    let token = queue.receive(JOBS, ReceiveOptions::default()).await.unwrap()[0].reservation_token();
+    let awaited = queue.await_step(JOBS, id, token, "go", QueueAwaitStepOptions::default()).await.unwrap();
+    assert!(awaited.state == QueueAwaitState::Done && awaited.value == value(LARGE), "{:?}", awaited.state);
 }
 
 #[tokio::test]
@@ -373,14 +373,19 @@ async fn a_failed_fetch_uses_no_attempt_unless_the_value_is_corrupt() {
     let run = async |body: &str, fault| {
         let setup = Setup::new(&[]).await;
         let id = setup.send(body).await;
-        setup.client.queue().set_step(JOBS, id, "a", value(LARGE), QueueSetStepOptions::default()).await.unwrap();
+        let queue = setup.client.queue();
+        queue.set_step(JOBS, id, "a", value(LARGE), QueueSetStepOptions::default()).await.unwrap();
+        queue.send(CHILDREN, "", SendOptions::default().parent(QueueParent::new(JOBS, id, "child"))).await.unwrap();
+        let child = queue.receive(CHILDREN, ReceiveOptions::default()).await.unwrap().remove(0);
+        child.set_result(value(LARGE)).unwrap();
+        child.complete().await.unwrap();
         setup.proxy.fail(READ, fault);
         let read = handler(async |job: QueueMessage| {
             let stored = if job.body == b"scope" {
                 let step = async |flow: &fitzwire::Flow| flow.step("a", || step_value(1)).await;
                 job.flow(async |flow| anyhow::Ok(step(flow).await.unwrap_or_else(|_| b"caught".into()))).await?
             } else {
-                job.step("a", || step_value(1)).await.unwrap_or_else(|_| b"caught".into())
+                job.results("child").next().await.unwrap().map_or_else(|_| b"caught".into(), |child| child.result)
             };
             anyhow::Ok(job.set_result(stored)?)
         });
@@ -392,7 +397,7 @@ async fn a_failed_fetch_uses_no_attempt_unless_the_value_is_corrupt() {
             assert!(job.state == QueueJobState::Completed && job.result == value(LARGE), "{body}: {}", job.last_error);
         }
     };
-    let cases = ["scope", "deprecated"].into_iter().flat_map(|body| [run(body, BACKEND_ERROR), run(body, CORRUPT)]);
+    let cases = ["scope", "results"].into_iter().flat_map(|body| [run(body, BACKEND_ERROR), run(body, CORRUPT)]);
     futures_util::future::join_all(cases).await;
 }
 
@@ -420,17 +425,4 @@ async fn a_method_uploads_again_a_few_times_and_a_listing_fetches_lazily() {
     assert_eq!(setup.proxy.seen(READ), reads + 1);
     setup.proxy.fail(READ, BACKEND_ERROR);
     assert_eq!(steps.try_next().await.unwrap_err().code(), Code::AttachmentBackendError);
-}
-
-#[tokio::test]
-async fn an_older_broker_keeps_the_limit_of_16_kib() {
-    let broker = broker(&[]);
-    let client = fitzwire::connect(without(JOB_HISTORY, broker.url()).await).await.unwrap();
-    client.queue().send(JOBS, "", SendOptions::default()).await.unwrap();
-    let job = client.queue().receive(JOBS, ReceiveOptions::default()).await.unwrap().remove(0);
-    let signal = client.queue().signal(JOBS, job.id, "a", value(LARGE), QueueSignalOptions::default()).await;
-    let step = job.step("a", || step_value(LARGE)).await;
-    for error in [signal.unwrap_err(), step.unwrap_err(), job.set_result(value(LARGE)).unwrap_err()] {
-        assert!(error.code() == Code::ConfigInvalid && error.text().contains("queue_result_bytes_max"), "{error}");
-    }
 }

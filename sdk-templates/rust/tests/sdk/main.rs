@@ -1,8 +1,6 @@
 //! The SDK's tests, which need `--all-features`. They are one program, because every file directly in `tests/` would be
 //! compiled and linked separately. A test that depends on the state of the whole process uses `support::child`.
 
-#![allow(deprecated, reason = "`TestBroker` and the message's own steps must keep working")]
-
 mod access;
 mod calls;
 mod client;

@@ -305,8 +305,12 @@ async fn one_trace_without_errors_runs_through_a_flow() {
     traced(ConnectOptions::new(), async |client| {
         let (queue, sender) = (client.queue(), client.queue().clone());
         let parent = handler(async move |message: QueueMessage| {
-            sender.send(CHILDREN, "", SendOptions::default().parent(message.as_parent("child"))).await?;
-            message.wait("child", None).await.map(drop)
+            let code = message.flow(async |flow| {
+                flow.send("child", |parent| sender.send(CHILDREN, "", SendOptions::default().parent(parent))).await;
+                flow.wait::<()>("child", None).await;
+                Ok::<_, fitzwire::Error>(())
+            });
+            code.await
         });
         let parents = queue.consume(JOBS, parent, ConsumeOptions::default()).await.unwrap();
         let id = queue.send(JOBS, "", SendOptions::default()).await.unwrap();

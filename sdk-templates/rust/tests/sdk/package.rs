@@ -69,7 +69,7 @@ fn the_package_works_in_an_empty_project_and_its_examples_run() {
     fs::write(folder.join("quick/src/main.rs"), quick).expect("it is a folder");
     let manifest = format!(
         "[package]\nname = \"quick\"\nedition = \"2024\"\n[workspace]\n[dependencies]\n\
-         fitzwire = {{ path = \"../fitzwire-{version}\", features = [\"typed\"] }}\n\
+         fitzwire = {{ path = \"../fitzwire-{version}\" }}\n\
          anyhow = \"1\"\nserde = {{ version = \"1\", features = [\"derive\"] }}\n\
          tokio = {{ version = \"1\", features = [\"macros\", \"rt-multi-thread\"] }}\n\
          [profile.dev]\ndebug = \"line-tables-only\"\n"
@@ -78,7 +78,7 @@ fn the_package_works_in_an_empty_project_and_its_examples_run() {
     let output = cargo(&folder.join("quick"), &broker, "run --quiet");
     assert!(output.starts_with("completed, total 6"), "{output}");
 
-    // That project has the default features and typed, and QUIC is not among them.
+    // That project has the default features, and QUIC is not among them.
     let mut quick = Command::new(PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("../debug/quick"));
     let failed = quick.env("FITZ_URL", "fitzs://127.0.0.1:1,quic://127.0.0.1:1").output().expect("it was built");
     let error = String::from_utf8_lossy(&failed.stderr);

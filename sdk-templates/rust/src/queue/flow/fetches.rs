@@ -1,4 +1,4 @@
-//! Counts a delivery's fetches of large step values, which delay the winner of a race in a replay.
+//! Counts a scope's fetches of large step values, which delay the winner of a race in a replay.
 
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 
@@ -21,7 +21,6 @@ impl Fetches {
     }
 
     /// Waits for a period to pass, and returns whether a fetch has run at any time during it.
-    #[cfg(feature = "typed")]
     pub async fn ran_during(&self, period: impl Future<Output = ()>) -> bool {
         let ended_before = self.ended.load(SeqCst);
         period.await;

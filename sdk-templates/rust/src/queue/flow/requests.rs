@@ -1,0 +1,69 @@
+//! Stores the values and failures of a scope's steps through any outage.
+
+use super::scope::Scope;
+use crate::base::error::Error;
+use crate::base::operation::Operation;
+use crate::generated::defaults::RETRY_BACKOFF;
+use crate::generated::errors::Outcome;
+use crate::generated::queue::{QueueSetStepReply, QueueSetStepRequest};
+use crate::queue::send::resending;
+use crate::queue::uploads::WhenFull;
+use crate::transfer::values::{LargeValue, Offer, fetch_into, is_large, needs_new_upload};
+
+impl Scope {
+    /// Sends `SET_STEP` or `FAIL_STEP`, and resends it until the broker answers or the delivery ends, because the
+    /// step's work is done. An error response is never resent, so a full quota cannot stall the handler.
+    pub(super) async fn send_until_answered<R: Operation + Clone>(&self, request: R) -> Result<R::Reply, Error> {
+        let engine = self.engine();
+        let is_unanswered = |error: &Error| error.is_transient() && !error.from_broker();
+        let mut result = resending(engine, request.clone(), 0).await;
+        let mut failures = 0_u32;
+        while result.as_ref().is_err_and(is_unanswered) {
+            let resend = async {
+                engine.pause(engine.delay(RETRY_BACKOFF, failures)).await?;
+                resending(engine, request.clone(), 0).await
+            };
+            tokio::select! {
+                biased;
+                () = self.job.concluded() => break,
+                resent = Box::pin(resend) => result = resent.map_err(|error| error.but(Outcome::Unknown)),
+            }
+            failures = failures.saturating_add(1);
+        }
+        result
+    }
+
+    /// Makes a value ready to be stored, by uploading a large one.
+    pub(super) async fn offer_value(&self, bytes: Vec<u8>) -> Result<Offer, Error> {
+        let file = if is_large(&bytes) { Some(self.holder.upload(&bytes, WhenFull::Repeat).await?) } else { None };
+        Ok(Offer { bytes, file })
+    }
+
+    /// Sends `SET_STEP`, and returns its reply with the stored value inline.
+    pub(super) async fn set_step(&self, step: &str, mut offer: Offer) -> Result<QueueSetStepReply, Error> {
+        let (route, message_id) = (self.route().to_owned(), self.job.reservation.id);
+        let request = QueueSetStepRequest { route, message_id, name: step.to_owned(), ..Default::default() };
+        let mut failures = 0_u32;
+        let mut reply = loop {
+            match self.send_until_answered(offer.within(&request)).await {
+                Err(error) if offer.file.is_some() && needs_new_upload(&error) => {
+                    self.holder.pause_before_upload(error, failures).await?;
+                }
+                result => break result?,
+            }
+            offer = self.offer_value(offer.bytes).await?;
+            failures = failures.saturating_add(1);
+        };
+        offer.restore(&mut reply);
+        self.fetch_into(step, &mut reply).await.map(|()| reply)
+    }
+
+    /// Replaces the file that a reply names for a step with its bytes.
+    pub(super) async fn fetch_into(&self, step: &str, record: &mut impl LargeValue) -> Result<(), Error> {
+        if record.file().is_none() {
+            return Ok(());
+        }
+        let fetched = self.fetches.count(Box::pin(fetch_into(self.engine(), self.route(), record))).await;
+        fetched.inspect_err(|error| self.job.interruptions.note_failed_fetch(step, error))
+    }
+}
