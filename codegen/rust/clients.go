@@ -54,7 +54,7 @@ func (f *file) subscription(s *descriptor.Subscription) {
 		function(s.SDKName), typeIdentifier(s.Item.Name))
 	f.P("        let request = %s { %s: selector.as_ref().to_owned(), %s: () };",
 		wire(s.Request), member(s.Domain.Feed().Selector.Name), extensible)
-	f.P("        crate::core::subscription::subscribe_items(&self.0, request, Some(options)).await")
+	f.P("        crate::core::subscription::subscribe_items(&self.0, request, options).await")
 	f.P("    }")
 	f.P("}")
 }

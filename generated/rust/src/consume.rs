@@ -132,8 +132,8 @@ fn only_declared(types: Vec<String>, handler: Arc<Handler>) -> Arc<Handler> {
     })
 }
 
-/// Creates the consumer, and returns the options of its watch, with the first receipt if the broker issues one. It
-/// starts over after transient errors, and if the consumer is gone between the two requests, until the request timeout.
+/// Creates the consumer, and returns the options of its watch, with the first receipt. It starts over after
+/// transient errors, and if the consumer is gone between the two requests, until the request timeout.
 async fn ensure_consumer(
     streams: &StreamClient,
     queue: &str,
@@ -151,7 +151,6 @@ async fn ensure_consumer(
         let error = match streams.create_consumer(queue, selector, create.clone()).await {
             Ok(()) => match streams.watch_consumer(queue, selector, Duration::ZERO, watch.clone()).await {
                 Ok(receipt) => return Ok(StreamWatchConsumerOptions { receipt, ..watch }),
-                Err(error) if error.code() == Code::ConnUnsupported => return Ok(watch),
                 Err(error) => error,
             },
             Err(error) => error,
@@ -188,7 +187,7 @@ async fn watch(
         match error.code() {
             Code::StreamConsumerNotFound | Code::StreamConsumerConflict | Code::StreamInvalidSetting => return error,
             _ if error.from_broker() => log.limited(REQUEST_FAILED.of(&queue).error(&error)),
-            _ => {} // also a missing capability, because the broker may be upgraded
+            _ => {}
         }
         engine.clock().sleep(engine.delay(GAP_BACKOFF, failures)).await;
         failures = failures.saturating_add(1);

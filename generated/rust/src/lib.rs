@@ -67,7 +67,6 @@ pub use crate::queue::consumer::{ConsumeOptions, QueueConsumer, QueueHandler};
 pub use crate::queue::flow::{failure::FinalError, failure::StepFailed, step::StepOptions};
 pub use crate::queue::message::{PauseOptions, QueueMessage, RetryOptions};
 pub use crate::queue::outbox::{Outbox, OutboxCounts, OutboxFull, OutboxInDoubt, OutboxOptions};
-pub use crate::queue::steps::IntoStepValue;
 pub use crate::rpc::client::{CallOptions, RpcClient};
 pub use crate::rpc::worker::{RpcHandler, RpcRequest, RpcWorker, ServeOptions};
 pub use crate::schedule::client::ScheduleClient;

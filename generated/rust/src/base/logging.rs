@@ -75,12 +75,7 @@ pub(crate) const STALLED: Kind = Kind(name::QUEUE_STALLED, Some("queue consumer 
 pub(crate) const STUCK: Kind = Kind(name::QUEUE_STUCK, Some("queue consumer is stuck: every handler is overdue"));
 pub(crate) const CONSUMER_FAILED: Kind = Kind(name::QUEUE_CONSUMER_FAILED, Some("queue consumer stopped"));
 pub(crate) const REQUEST_FAILED: Kind = Kind(name::QUEUE_REQUEST_FAILED, Some("queue request failed"));
-pub(crate) const STEP_REPEATED: Kind =
-    Kind(name::QUEUE_STEP_REPEATED, Some("step name is used twice; the second use returns the first result"));
-pub(crate) const STEP_AFTER_FAILURE: Kind = Kind(
-    name::QUEUE_STEP_AFTER_FAILURE,
-    Some("step begins after another failed; a retry runs the failed step again, so return its failure as a value"),
-);
+#[cfg(feature = "typed")]
 pub(crate) const STEP_OVERDUE: Kind =
     Kind(name::QUEUE_STEP_OVERDUE, Some("step still runs, but its job no longer waits for it; it may run again"));
 #[cfg(feature = "typed")]

@@ -10,7 +10,6 @@ use crate::base::pattern::Grammar;
 use crate::core::method::{encode_route, unless_zero};
 use crate::core::options::options;
 use crate::durable::headers::encode_headers;
-use crate::durable::rejected_parent::check_parent;
 use crate::generated::commit::{
     CommitFence, CommitFile, CommitParent, CommitPart, CommitPartAppend, CommitPartCheck, CommitPartIncrement,
     CommitPartInsert, CommitPartPut, CommitPartRemove, CommitPartSend,
@@ -94,7 +93,7 @@ options!(CommitAppendOptions {
     expected_offset: impl Into<Option<u64>>,
 });
 
-/// The options of [`Commit::send_with`]. They need the broker's capability `flows`.
+/// The options of [`Commit::send_with`].
 #[derive(Clone, Debug, Default)]
 pub struct CommitSendOptions {
     after: Vec<usize>,
@@ -106,8 +105,8 @@ options!(CommitSendOptions {
     /// The indexes of earlier sends with the same parent, counting all parts from 0. The job is delivered once those
     /// have completed, and reads their results as its step `after`. By default it waits for none.
     after: impl Into<Vec<usize>>,
-    /// Makes the job a child, from [`as_parent`](crate::QueueMessage::as_parent). Sends with the same parent form one
-    /// step. The default is no parent.
+    /// Makes the job a child, with the parent that a flow's `send` passes to its function. Sends with the same parent
+    /// form one step. The default is no parent.
     parent: impl Into<Option<QueueParent>>,
     /// Counts dead and cancelled jobs of either step as ended. By default the waiting job becomes a dead letter too.
     allow_failure: bool,
@@ -244,7 +243,6 @@ impl Commit {
         let index = |index| u32::try_from(index).map_err(|_| invalid(format!("after: no part has the index {index}")));
         let parent = |of: QueueParent| CommitParent { route: of.route, id: of.id, step: of.step, ..Default::default() };
         self.with_part(&routes::QUEUE, route.as_ref(), |route| {
-            options.parent.as_ref().map_or(Ok(()), |parent| check_parent(&parent.step))?;
             Ok(CommitPart::Send(CommitPartSend {
                 route,
                 after: unless_zero(options.after.into_iter().map(index).collect::<Result<_, _>>()?),

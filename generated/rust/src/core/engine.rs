@@ -398,11 +398,6 @@ impl Engine {
         lock(&self.latest).clone()
     }
 
-    /// As [`Session::require_transfer`] for the latest session, without waiting for one.
-    pub fn require_transfer(&self) -> Result<(), Error> {
-        self.latest().map_or_else(|| self.refused(), |session| session.require_transfer())
-    }
-
     /// Whether the latest session takes a request of a size that needs some capabilities.
     pub fn can_send(&self, size: usize, needs: u64) -> bool {
         lock(&self.latest).as_ref().is_some_and(|session| size <= session.value_max() && session.require(needs).is_ok())

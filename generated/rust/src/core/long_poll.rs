@@ -26,7 +26,7 @@ pub(super) async fn outlast<R: Operation>(engine: &Arc<Engine>, request: &R, nee
         let result = match engine.ready(bytes, left()).await {
             Ok(session) => {
                 session.require(request.needs() | needs)?;
-                let rest = if delayed { rest_of(request, waited(), &session) } else { None };
+                let rest = if delayed { rest_of(request, waited()) } else { None };
                 poll(&session, rest.as_deref().unwrap_or(request)).await
             }
             Err(error) => Err(error),
@@ -48,10 +48,10 @@ pub(super) async fn outlast<R: Operation>(engine: &Arc<Engine>, request: &R, nee
     }
 }
 
-/// Returns the request for the rest of the wait. It includes the time already waited if the broker supports that.
-fn rest_of<R: Operation>(request: &R, waited: Duration, session: &Session) -> Option<Box<R>> {
+/// Returns the request for the rest of the wait. It includes the time already waited if it has a field for that.
+fn rest_of<R: Operation>(request: &R, waited: Duration) -> Option<Box<R>> {
     let rest = request.with_wait(request.wait().saturating_sub(waited))?;
-    Some(rest.known_longer(waited).filter(|longer| session.require(longer.needs()).is_ok()).unwrap_or(rest))
+    Some(rest.known_longer(waited).unwrap_or(rest))
 }
 
 async fn poll<R: Operation>(session: &Arc<Session>, request: &R) -> Result<R::Reply, Error> {

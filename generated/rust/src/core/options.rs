@@ -36,11 +36,6 @@ pub(crate) type Headers = BTreeMap<String, String>;
 pub(crate) type Inject = Arc<dyn Fn() -> Headers + Send + Sync>;
 pub(crate) type Extract = Arc<dyn Fn(&Headers) -> Span + Send + Sync>;
 
-/// Opens a connection to a broker in memory. None: it is refused.
-#[cfg(feature = "test-util")]
-pub(crate) type InMemory =
-    Arc<dyn Fn() -> Pin<Box<dyn Future<Output = Option<tokio::io::DuplexStream>> + Send>> + Send + Sync>;
-
 /// Where the token of a session comes from.
 #[derive(Clone)]
 pub(crate) enum Token {
@@ -103,8 +98,6 @@ pub struct ConnectOptions {
     pub(crate) extract: Option<Extract>,
     pub(crate) omit_route_in_span_names: bool,
     pub(crate) instrumentation: Option<Arc<dyn Instrumentation>>,
-    #[cfg(feature = "test-util")]
-    pub(crate) broker: Option<InMemory>,
     pub(crate) clock: Clock,
     pub(crate) random: Arc<dyn Fn() -> f64 + Send + Sync>,
 }
@@ -144,8 +137,6 @@ impl Default for ConnectOptions {
             extract: None,
             omit_route_in_span_names: false,
             instrumentation: None,
-            #[cfg(feature = "test-util")]
-            broker: None,
             clock: Clock::default(),
             random: Arc::new(uniform),
         }
@@ -318,15 +309,6 @@ impl ConnectOptions {
     pub fn random(mut self, random: impl Fn() -> f64 + Send + Sync + 'static) -> Self {
         self.random = Arc::new(random);
         self
-    }
-
-    /// Whether the client connects to a test broker in memory.
-    #[cfg_attr(not(feature = "test-util"), allow(clippy::unused_self, reason = "there is no such broker"))]
-    pub(crate) fn is_in_memory(&self) -> bool {
-        cfg_select! {
-            feature = "test-util" => self.broker.is_some(),
-            _ => false,
-        }
     }
 
     /// Whether the program has set an option of TLS.

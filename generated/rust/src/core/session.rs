@@ -26,11 +26,8 @@ use crate::generated::errors::{Code, MEANINGS, Outcome};
 use crate::generated::names::LeaseLostReason;
 use crate::generated::names::SubscriptionLostReason;
 use crate::generated::session::{
-    ClientHello, Connect, Goaway, LifecycleHello, ServerHello, SessionMetadata, capability,
+    ClientHello, Connect, Goaway, LifecycleHello, REQUIRED_CAPABILITIES, ServerHello, SessionMetadata, capability,
 };
-
-/// The capabilities that the SDK needs.
-const WANTED: u64 = capability::CORRELATION | capability::LIFECYCLE | capability::LIVE_INVENTORY;
 
 /// The capabilities that the SDK uses without asking for them. It asks for all others of the specification.
 const UNASKED: u64 =
@@ -185,7 +182,7 @@ impl Session {
         let session = Arc::new(Self {
             engine: Arc::clone(engine),
             purpose,
-            issues_tickets: !token.is_empty() && capabilities & capability::TICKETS != 0,
+            issues_tickets: !token.is_empty(),
             open_stream,
             lifetime: lifecycle.broker_lifetime_id.iter().map(|byte| format!("{byte:02x}")).collect(),
             capabilities,
@@ -236,21 +233,10 @@ impl Session {
 
     /// Fails with `conn.unsupported` unless the broker has all the capabilities.
     pub fn require(&self, capabilities: u64) -> Result<(), Error> {
-        if self.engine.options.is_in_memory() {
-            return Ok(()); // the in-memory broker rejects what it lacks, with an error that names the alternative
-        }
         match capability::NAMES.iter().find(|(_, bit)| capabilities & !self.capabilities & bit != 0) {
             Some((name, _)) => Err(failure(Code::ConnUnsupported, format!("the broker lacks the capability {name}"))),
             None => Ok(()),
         }
-    }
-
-    /// Fails with `conn.unsupported` unless the broker has attachments.
-    pub fn require_transfer(&self) -> Result<(), Error> {
-        if self.can(capability::TRANSFER) {
-            return Ok(());
-        }
-        Err(failure(Code::ConnUnsupported, "the broker lacks the capability transfer"))
     }
 
     /// Whether the broker has announced a capability.
@@ -350,7 +336,7 @@ pub(super) fn stale() -> Error {
 }
 
 /// Returns capabilities as a hello carries them: bits 0 to 31, and the higher ones if any is set.
-pub(crate) fn split_capabilities(all: u64) -> (u32, Option<u32>) {
+fn split_capabilities(all: u64) -> (u32, Option<u32>) {
     #[allow(clippy::cast_possible_truncation, reason = "the rest is in the other half")]
     let (low, high) = (all as u32, (all >> u32::BITS) as u32);
     (low, (high != 0).then_some(high))
@@ -369,12 +355,10 @@ fn greeted((kind, value): (u16, &[u8]), token: &str) -> Result<(u64, LifecycleHe
     let ServerHello { capabilities, lifecycle, .. } = decode(value)?;
     let more = lifecycle.as_ref().and_then(|lifecycle| lifecycle.more_capabilities).unwrap_or_default();
     let capabilities = u64::from(more) << u32::BITS | u64::from(capabilities);
-    match lifecycle {
-        Some(lifecycle) if capabilities & WANTED == WANTED => Ok((capabilities, lifecycle)),
-        _ => {
-            let missing = capability::NAMES.iter().filter(|(_, bit)| WANTED & !capabilities & bit != 0);
-            let names: Vec<&str> = missing.map(|&(name, _)| name).collect();
-            Err(failure(Code::ConnUnsupported, format!("the broker lacks {}, which this SDK needs", names.join(", "))))
-        }
+    let missing = capability::NAMES.iter().filter(|(_, bit)| REQUIRED_CAPABILITIES & !capabilities & bit != 0);
+    if let Some((name, _)) = missing.min_by_key(|(_, bit)| bit) {
+        let text = format!("the broker lacks the capability {name}, which this SDK needs: upgrade the broker");
+        return Err(failure(Code::ConnUnsupported, text));
     }
+    Ok((capabilities, lifecycle.ok_or_else(|| violation("a hello without the fields of the capability lifecycle"))?))
 }

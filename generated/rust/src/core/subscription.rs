@@ -62,7 +62,7 @@ options!(SubscribeOptions {
     /// Items that are kept for the reader. More end a subscription of leases; one of notices drops the oldest.
     buffer: usize,
     /// Leaves out the notices that this client publishes, also after a reconnect. Only a subscription to notices
-    /// accepts it. The subscription fails with `conn.unsupported` on a broker that lacks the capability `no_echo`.
+    /// accepts it.
     no_echo: bool,
 });
 
@@ -215,23 +215,22 @@ impl Stream for NoticeSubscription {
 pub(crate) async fn subscribe<R: Subscribe + Send + Sync + 'static>(
     client: &Arc<Open>,
     request: R,
-    options: Option<SubscribeOptions>,
+    options: SubscribeOptions,
 ) -> Result<NoticeSubscription, Error> {
     Ok(NoticeSubscription { notices: subscribe_items(client, request, options).await? })
 }
 
-/// Subscribes in a domain whose service makes a `SubscriptionEvent<T>` of each push. Without options the items are
-/// merged: an unread one stands for all later ones, because the reader only wants to know when to read again.
+/// Subscribes in a domain whose service makes a `SubscriptionEvent<T>` of each push.
 pub(crate) async fn subscribe_items<R: Subscribe + Send + Sync + 'static, T: Clone + Send + 'static>(
     client: &Arc<Open>,
     request: R,
-    options: Option<SubscribeOptions>,
+    options: SubscribeOptions,
 ) -> Result<Subscription<T>, Error> {
-    let (pattern, engine, merged) = (request.subject().to_owned(), client.engine(), options.is_none());
+    let (pattern, engine) = (request.subject().to_owned(), client.engine());
     let run = async {
-        let buffer = options.unwrap_or_default().checked_buffer()?;
+        let buffer = options.checked_buffer()?;
         R::check(&pattern).map_err(invalid)?;
-        let inbox = Arc::new(Inbox { request, buffer, merged, items: Queue::new(buffer) });
+        let inbox = Arc::new(Inbox { request, buffer, items: Queue::new(buffer) });
         let first = loop {
             match inbox.register(&engine.ready(0, Duration::ZERO).await?, None).await {
                 Err(error) if error.is_unsent() => {}
@@ -250,7 +249,6 @@ pub(crate) async fn subscribe_items<R: Subscribe + Send + Sync + 'static, T: Clo
 struct Inbox<R, T> {
     request: R,
     buffer: usize,
-    merged: bool,
     items: Queue<Result<SubscriptionEvent<T>, Error>>,
 }
 
@@ -316,9 +314,6 @@ impl<R: Subscribe + Send + Sync + 'static, T: Clone + Send + 'static> Inbox<R, T
 
     /// Keeps an item for the reader. One gap in front of a full buffer stands for all that was dropped.
     fn add(&self, item: SubscriptionEvent<T>) {
-        if self.merged && self.items.unread() > 0 {
-            return;
-        }
         self.items.put(vec![Ok(item)], |unread, items| {
             unread.extend(items);
             let dropped = unread.drain(..unread.len() - self.buffer).flatten();

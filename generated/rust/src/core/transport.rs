@@ -61,20 +61,18 @@ pub(super) struct Dialer<'a> {
 impl<'a> Dialer<'a> {
     /// Fails with `config.invalid` if the address cannot work with these options, features or files.
     pub fn new(address: &'a Address, options: &'a ConnectOptions) -> Result<Self, Error> {
-        if !options.is_in_memory() {
-            check(address, options)?;
-        }
+        check(address, options)?;
         Ok(Self {
             address,
             options,
             #[cfg(feature = "rustls")]
-            tls: (address.tls && !options.is_in_memory()).then(|| Tls::new(address, options)).transpose()?,
+            tls: address.tls.then(|| Tls::new(address, options)).transpose()?,
         })
     }
 
     /// Whether the address must be resolved before it is dialled.
     pub(super) fn has_name(&self) -> bool {
-        !self.address.unix && !self.address.pipe && !self.options.is_in_memory()
+        !self.address.unix && !self.address.pipe
     }
 
     /// Returns every IP address of the name, and at least one.
@@ -101,11 +99,6 @@ impl<'a> Dialer<'a> {
     /// Connects to one of the resolved IP addresses, or without one to the Unix socket or named pipe.
     #[cfg_attr(not(feature = "quic"), allow(unused_variables, reason = "only QUIC has tasks of its own"))]
     pub async fn dial(&self, engine: &Engine, ip: Option<SocketAddr>) -> Result<Transport, Error> {
-        #[cfg(feature = "test-util")]
-        if let Some(open) = &self.options.broker {
-            let stream = open().await.ok_or_else(|| refused("the connection was refused"))?;
-            return Ok(framed(Box::new(stream), self.options));
-        }
         #[cfg(feature = "quic")]
         if let (true, Some(tls), Some(ip)) = (self.address.quic, &self.tls, ip) {
             let (first, open_stream) = Box::pin(super::quic::connect(engine, self.address, tls, ip)).await?;

@@ -5,7 +5,6 @@
 pub(crate) mod headers;
 pub(crate) mod levels;
 pub(crate) mod propagation;
-pub(crate) mod rejected_parent;
 pub(crate) mod sending;
 pub(crate) mod transaction;
 pub(crate) mod writing;

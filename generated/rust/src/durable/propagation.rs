@@ -12,38 +12,32 @@ use crate::core::session::Session;
 use crate::generated::bounds::STREAM_BATCH_BYTES_MAX;
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
 use crate::generated::rpc::RpcCallRequest;
-use crate::generated::session::capability;
 use crate::generated::stream::StreamAppendBatchRequest;
 use crate::transfer::bodies::{Bodies, is_over_limit};
 
 /// A request that can send messages.
 pub(crate) trait Carrier: Clone {
     /// Whether it has an item that can get headers.
-    fn takes_headers(&self, _engine: &Engine) -> bool {
+    fn takes_headers(&self) -> bool {
         true
     }
 
     /// Adds headers to each item that has none of their name.
-    fn add_headers(&mut self, engine: &Engine, added: &Headers);
+    fn add_headers(&mut self, added: &Headers);
 }
 
 impl Carrier for QueueEnqueueRequest {
-    fn add_headers(&mut self, _: &Engine, added: &Headers) {
+    fn add_headers(&mut self, added: &Headers) {
         add_headers(&mut self.headers, added);
     }
 }
 
 impl Carrier for QueueEnqueueBatchRequest {
-    fn add_headers(&mut self, _: &Engine, added: &Headers) {
+    fn add_headers(&mut self, added: &Headers) {
         for entry in &mut self.entries {
             add_headers(&mut entry.headers, added);
         }
     }
-}
-
-/// Whether the broker stores the headers of records.
-pub(crate) fn records_take_headers(engine: &Engine) -> bool {
-    engine.latest().is_some_and(|session| session.can(capability::STREAM_CONTROL))
 }
 
 /// Adds headers to a list in a request, unless the request is invalid with them.
@@ -90,11 +84,11 @@ fn injected(engine: &Engine) -> Option<Headers> {
 
 /// Returns a copy of a request with the headers of the `inject` hook, if there are any.
 pub(crate) fn inject<R: Carrier>(engine: &Engine, request: &R) -> Option<R> {
-    if !injects(engine) || !request.takes_headers(engine) {
+    if !injects(engine) || !request.takes_headers() {
         return None;
     }
     let (added, mut traced) = (injected(engine)?, request.clone());
-    traced.add_headers(engine, &added);
+    traced.add_headers(&added);
     Some(traced)
 }
 
@@ -110,9 +104,9 @@ fn fits_commit(batch: &StreamAppendBatchRequest, added: &Headers) -> bool {
     sizes.sum::<usize>() as u64 <= STREAM_BATCH_BYTES_MAX
 }
 
-/// Adds the headers of the `inject` hook to the records of an append, as far as they and the broker take them.
+/// Adds the headers of the `inject` hook to the records of an append, as far as they fit.
 pub(crate) fn inject_records(engine: &Engine, batch: &mut StreamAppendBatchRequest) {
-    if !injects(engine) || !records_take_headers(engine) {
+    if !injects(engine) {
         return;
     }
     let Some(added) = injected(engine).filter(|added| fits_commit(batch, added)) else { return };
@@ -122,11 +116,9 @@ pub(crate) fn inject_records(engine: &Engine, batch: &mut StreamAppendBatchReque
     }
 }
 
-/// Adds the headers of the `inject` hook to a call, if it and the broker take them (P-47).
+/// Adds the headers of the `inject` hook to a call, if they fit (P-47).
 pub(crate) fn inject_call(session: &Session, call: &mut RpcCallRequest) {
-    if session.can(capability::CALL_HEADERS)
-        && let Some(added) = injected(&session.engine)
-    {
+    if let Some(added) = injected(&session.engine) {
         let fits = |call: &mut RpcCallRequest| call.encode().is_ok_and(|value| value.len() <= session.value_max());
         add_if_valid(call, |call| Some(&mut call.headers), &added, fits);
     }

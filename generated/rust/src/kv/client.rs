@@ -152,12 +152,8 @@ impl KvClient {
         pattern: impl AsRef<str>,
         options: SubscribeOptions,
     ) -> Result<NoticeSubscription, Error> {
-        subscribe(
-            &self.0,
-            KvSubscribeRequest { pattern: pattern.as_ref().to_owned(), ..Default::default() },
-            Some(options),
-        )
-        .await
+        subscribe(&self.0, KvSubscribeRequest { pattern: pattern.as_ref().to_owned(), ..Default::default() }, options)
+            .await
     }
 
     /// Yields the keys of a route that have a prefix: first all of them, then after a commit those that differ, in the
@@ -165,7 +161,6 @@ impl KvClient {
     /// goes on over reconnects and restarts, and ends only with an error.
     ///
     /// It keeps the prefix in memory, at most `obs_view_items_max` keys, and receives only the keys that have changed.
-    /// If the broker lacks the capability `kv_control`, it rereads the whole prefix after every commit.
     #[must_use]
     pub fn watch_prefix(
         &self,
@@ -285,7 +280,7 @@ impl KvTransaction {
     ///
     /// # Errors
     ///
-    /// `conn.unsupported` if the broker lacks the capability `kv_control`, or as [`put`](Self::put).
+    /// As [`put`](Self::put).
     pub async fn put_with_ttl(
         &self,
         key: impl AsRef<[u8]>,
@@ -316,7 +311,7 @@ impl KvTransaction {
         attachment: Option<Attachment>,
         ttl: Duration,
     ) -> Result<(), Error> {
-        let (ttl, needs) = encode_ttl(ttl);
+        let ttl = encode_ttl(ttl);
         let put = KvPutRequest {
             tx: self.tx,
             route: self.route.clone(),
@@ -326,7 +321,7 @@ impl KvTransaction {
             ttl,
             ..Default::default()
         };
-        self.named(self.transaction.put(put, needs).await)
+        self.named(self.transaction.put(put).await)
     }
 
     /// Sets the value of a key that is absent.
@@ -342,16 +337,16 @@ impl KvTransaction {
     ///
     /// # Errors
     ///
-    /// `conn.unsupported` if the broker lacks the capability `kv_control`, or as [`insert`](Self::insert).
+    /// As [`insert`](Self::insert).
     pub async fn insert_with_ttl(
         &self,
         key: impl AsRef<[u8]>,
         value: impl AsRef<[u8]>,
         ttl: Duration,
     ) -> Result<(), Error> {
-        let (key, value, (ttl, needs)) = (key.as_ref().to_vec(), value.as_ref().to_vec(), encode_ttl(ttl));
+        let (key, value, ttl) = (key.as_ref().to_vec(), value.as_ref().to_vec(), encode_ttl(ttl));
         let insert = KvInsertRequest { tx: self.tx, route: self.route.clone(), key, value, ttl, ..Default::default() };
-        self.named(self.transaction.insert(insert, needs).await)
+        self.named(self.transaction.insert(insert).await)
     }
 
     /// Removes a key, if it is present.
@@ -427,11 +422,10 @@ impl KvTransaction {
     }
 }
 
-/// Returns the time to live of a transaction's write, and the capability that it needs. The codec checks its range, so
-/// that a bad one fails the transaction as any invalid write does.
-fn encode_ttl(ttl: Duration) -> (Option<u64>, u64) {
-    let ttl = unless_zero(whole_millis(ttl));
-    (ttl, ttl.map_or(0, |_| capability::KV_CONTROL))
+/// Returns the time to live of a transaction's write. The codec checks its range, so that a bad one fails the
+/// transaction as any invalid write does.
+fn encode_ttl(ttl: Duration) -> Option<u64> {
+    unless_zero(whole_millis(ttl))
 }
 
 /// Hands the hints of keyspaces to their subscriptions.

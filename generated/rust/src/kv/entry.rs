@@ -17,7 +17,6 @@ use crate::durable::writing::{until_accepted, write_once, writer_wait};
 use crate::generated::bounds::{KV_KEY_BYTES_MAX, KV_TTL_MS_MAX, KV_VALUE_BYTES_MAX};
 use crate::generated::kv::{KvPutRequest, KvReadRequest, KvVerb, KvWriteRequest};
 use crate::generated::names::operation;
-use crate::generated::session::capability;
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::{Files, attached, move_out, store_bodies, whole_body};
 
@@ -197,7 +196,6 @@ pub(super) async fn write(
     holder: Option<[u8; 16]>,
 ) -> Result<u64, Error> {
     let engine = kv.0.engine();
-    let needs = holder.map_or(0, |_| capability::KV_UPDATES); // an older broker would end the hold
     let name = match verb {
         KvVerb::Put => operation::KV_PUT,
         KvVerb::Insert => operation::KV_INSERT,
@@ -220,16 +218,10 @@ pub(super) async fn write(
         };
         let large = move_out(engine, &mut request)?;
         check_sizes(route, key, &request.value)?;
-        if !large.is_empty() {
-            engine.session().map_or(Ok(()), |session| session.require(needs))?; // saves the upload
-        }
         store_bodies(engine, &mut request, &large).await?;
         drop(large);
         let request = &request;
-        let attempt = |session: Arc<Session>| async move {
-            session.require(needs)?;
-            write_once(&session, request).await
-        };
+        let attempt = |session: Arc<Session>| async move { write_once(&session, request).await };
         Ok(until_accepted(engine, route, attempt).await?.version)
     };
     engine.operation(name, route, Box::pin(run)).await // keeps futures of callers small

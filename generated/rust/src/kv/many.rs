@@ -12,7 +12,6 @@ use crate::core::engine::Engine;
 use crate::core::method::{decode_instant, unless_zero};
 use crate::generated::bounds::KV_SCAN_PAGE_MAX;
 use crate::generated::kv::{KvGetManyReply, KvGetManyRequest, KvNamedKey};
-use crate::generated::session::capability;
 use crate::transfer::bodies::{Files, whole_body};
 
 /// The encoded size of a `GET_MANY` without its route and keys: two lengths, a flag and the transaction.
@@ -24,7 +23,7 @@ impl KvClient {
     ///
     /// # Errors
     ///
-    /// `conn.unsupported` if the broker lacks the capability `kv_control`, or as [`get`](Self::get).
+    /// As [`get`](Self::get).
     pub async fn get_many(
         &self,
         route: impl AsRef<str>,
@@ -61,7 +60,6 @@ fn page(route: &str, keys: &[KvNamedKey], tx: Option<u64>, max: usize) -> KvGetM
 
 async fn read_pages(tx: KvTransaction, keys: &[KvNamedKey]) -> Result<Vec<Option<KvEntry>>, Error> {
     let session = &tx.transaction.session;
-    session.require(capability::KV_CONTROL)?;
     let mut found = Vec::with_capacity(keys.len());
     while found.len() < keys.len() {
         let request = page(&tx.route, &keys[found.len()..], Some(tx.tx), session.value_max());

@@ -9,7 +9,6 @@ use crate::core::service::Service;
 use crate::core::session::Session;
 use crate::core::session_requests::Follow;
 use crate::generated::queue::QueueClosingRequest;
-use crate::generated::session::capability;
 
 /// Whether the client has called `receive`.
 #[derive(Default)]
@@ -28,7 +27,6 @@ impl Receives {
 pub(crate) async fn announce_close(session: &Arc<Session>) {
     let has_received = session.engine.state::<Receives>().0.load(Ordering::Relaxed);
     if has_received
-        && session.can(capability::ORDERLY_CLOSE)
         && !session.leaving.happened()
         && let Ok(pending) = session.start(&QueueClosingRequest::default(), Follow::Urgent)
     {

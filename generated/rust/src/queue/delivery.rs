@@ -74,9 +74,6 @@ impl Delivery {
 pub(crate) async fn take(session: &Arc<Session>, request: &QueueTakeRequest) -> Result<Vec<Delivery>, Error> {
     let run = async {
         session.require(request.needs())?;
-        if request.attachments.is_some() {
-            session.require_transfer()?;
-        }
         let clock = session.engine.clock();
         let (sent, selector) = (clock.now(), request.selector.clone());
         let undo = move |session: &Session, late: QueueTakeReply| release(session, &selector, &with_files(late));

@@ -15,16 +15,12 @@ use tracing::Instrument;
 use super::consumer::{Consumer, Event, Handler};
 use super::delivery::Delivery;
 use super::escapes::Escapes;
-use super::fetches::Fetches;
 use super::interruptions::Interruptions;
 use super::message::{QueueMessage, Reservation, Verdict, already_settled, reservation_ended};
 use super::outcomes::{Answer, Outcome};
 use super::panics::Panic;
 use super::reporter::Failed;
 use super::result::completion;
-use super::step_call::warn_of_overdue_step;
-use super::step_history::StepHistory;
-use super::suspension::WaitState;
 use super::traces::Traces;
 use super::uploads::WhenFull;
 use super::watchdog::Stall;
@@ -36,7 +32,7 @@ use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::core::engine::Engine;
 use crate::core::spans::{OTHER_ERROR, error_type};
-use crate::generated::defaults::{QUEUE_FAILURE_JOIN_MAX, QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, RENEW_FRACTION};
+use crate::generated::defaults::{QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, RENEW_FRACTION};
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::queue::QueueProgressRequest;
@@ -50,7 +46,6 @@ const TIMER_SLACK: Duration = Duration::from_millis(500);
 pub(super) const CLOSED: &str = "the consumer or its client was closed";
 const LOST: &str = "the reservation may have ended";
 const WAIT_ENDED: &str = "a wait may have suspended the job";
-const STEP_INTERRUPTED: &str = "a step was interrupted";
 const RECALLED: &str = "the job was cancelled";
 
 /// How far a job is with its outcome.
@@ -60,6 +55,24 @@ enum Stage {
     /// The message was retried or released because the handler was cancelled. A later success still completes it.
     Abandoned,
     Settled,
+}
+
+/// What a flow's waits have done to a delivery. Only an idle one may be completed, because the broker accepts a
+/// completion with a stale token, which would skip the rest of the flow.
+#[derive(Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(not(feature = "typed"), allow(dead_code, reason = "only a flow waits"))]
+pub(super) enum WaitState {
+    Idle,
+    InFlight,
+    Suspended,
+    /// A wait has ended without an answer, so the job may be suspended.
+    InDoubt,
+}
+
+impl WaitState {
+    fn has_ended_delivery(self) -> bool {
+        matches!(self, Self::Suspended | Self::InDoubt)
+    }
 }
 
 /// Why a handler is cancelled.
@@ -73,6 +86,7 @@ enum Cancellation {
 #[allow(clippy::struct_excessive_bools, reason = "they are independent")]
 struct State {
     stage: Stage,
+    wait: WaitState,
     /// When the reservation counts as expired.
     deadline: Duration,
     /// When the handler times out. That is never, while it waits for the first KEEP.
@@ -106,9 +120,7 @@ pub(crate) struct Job {
     pub(super) renewal_due: Duration,
     attempt: u32,
     pub(super) interruptions: Interruptions,
-    pub(super) history: StepHistory,
     pub(super) escapes: Escapes,
-    pub(super) fetches: Fetches,
     state: Mutex<State>,
     changed: Notify,
 }
@@ -130,11 +142,10 @@ impl Job {
             renewal_due: first_keep.min(times_out),
             attempt: delivery.reservation.attempt,
             interruptions: Interruptions::default(),
-            history: StepHistory::default(),
             escapes: Escapes::default(),
-            fetches: Fetches::default(),
             state: Mutex::new(State {
                 stage: Stage::Open,
+                wait: WaitState::Idle,
                 deadline,
                 times_out,
                 pulse: (now, first_keep.max(now)),
@@ -173,9 +184,9 @@ impl Job {
                 message.body = Box::pin(self.fetch(body)).await?;
             }
             let result = handler(message).await;
-            if !self.reservation.waits.is_idle() {
+            if self.wait_state() != WaitState::Idle {
                 // A wait, perhaps in another task, decides the outcome. If it ends the delivery, this is cancelled.
-                Box::pin(self.until(|_| self.reservation.waits.is_idle())).await;
+                Box::pin(self.until(|state| state.wait == WaitState::Idle)).await;
             }
             result
         };
@@ -184,11 +195,7 @@ impl Job {
             () = self.cancelled() => None, // first, so that the handler never resumes without its reservation
             handled = caught_panic(handle).instrument(traced.span.clone()) => Some(handled.map_err(Panic::caught)),
         };
-        if handled.is_some() && !self.reservation.waits.steps.is_empty() {
-            let succeeded = matches!(handled, Some(Ok(Ok(()))));
-            Box::pin(self.finish_steps(succeeded)).instrument(traced.span.clone()).await;
-        }
-        if self.reservation.waits.state() == WaitState::Suspended {
+        if self.wait_state() == WaitState::Suspended {
             self.engine().end_span(&traced, None);
             return;
         }
@@ -264,23 +271,6 @@ impl Job {
     pub(super) fn report_failed_request(&self, error: impl Display) {
         let Reservation { route, id, .. } = &*self.reservation;
         self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(error));
-    }
-
-    /// Lets the steps that run in other tasks finish if the job is about to be redelivered, which would repeat them
-    ///
-    async fn finish_steps(&self, succeeded: bool) {
-        if succeeded && self.interruptions.fixed_by().is_none() {
-            return;
-        }
-        let finished = self.engine().clock().at_most(QUEUE_FAILURE_JOIN_MAX, self.reservation.waits.steps.close());
-        let overdue = tokio::select! {
-            biased;
-            () = self.cancelled() => false,
-            finished = finished => finished.is_none(),
-        };
-        if overdue {
-            warn_of_overdue_step(self, "queue_failure_join_max");
-        }
     }
 
     /// Gives the message the outcome that a flow's rejected call, an interrupted step or a dropped wait has fixed,
@@ -425,14 +415,14 @@ impl Job {
     /// Replaces the result, unless the message is or may be completed. That of a cancelled handler can still be.
     pub(super) fn set_result(&self, result: &[u8]) -> Result<(), Error> {
         let state = lock(&self.state); // so that no completion begins meanwhile
-        if state.stage == Stage::Settled || state.committing {
+        if state.stage == Stage::Settled || state.committing || state.wait.has_ended_delivery() {
             return Err(already_settled());
         }
         self.reservation.set_result(result)
     }
 
-    /// Sends PROGRESS. A kept reservation belongs to its token, so any session will do. A transient error or a
-    /// missing capability is only logged, because it must not cost the job an attempt.
+    /// Sends PROGRESS. A kept reservation belongs to its token, so any session will do. A transient error is
+    /// only logged, because it must not cost the job an attempt.
     pub(super) async fn progress(&self, request: &QueueProgressRequest) -> Result<(), Error> {
         if lock(&self.state).stage != Stage::Open {
             return Err(already_settled());
@@ -443,7 +433,7 @@ impl Job {
             session.exchange(request).await
         };
         match report.await {
-            Err(error) if error.passes() || error.is_unsent() || error.code() == Code::ConnUnsupported => {
+            Err(error) if error.passes() || error.is_unsent() => {
                 self.report_failed_request(error);
                 Ok(())
             }
@@ -455,7 +445,7 @@ impl Job {
     pub(super) fn begin_commit(&self) -> bool {
         self.detect_stall();
         let mut state = lock(&self.state);
-        let open = state.stage != Stage::Settled && self.reservation.waits.is_idle();
+        let open = state.stage != Stage::Settled && state.wait == WaitState::Idle;
         open && !std::mem::replace(&mut state.committing, true)
     }
 
@@ -473,17 +463,23 @@ impl Job {
     }
 
     /// Notes that a wait is in flight. False: the message has an outcome, or a commit is in flight.
+    #[cfg(feature = "typed")]
     pub(super) fn begin_wait(&self) -> bool {
         self.detect_stall();
-        let state = lock(&self.state);
-        self.reservation.waits.begin(|| state.stage == Stage::Open && !state.committing)
+        let mut state = lock(&self.state);
+        let begins = state.wait == WaitState::Idle && state.stage == Stage::Open && !state.committing;
+        if begins {
+            state.wait = WaitState::InFlight;
+        }
+        begins
     }
 
     /// Notes the end of a wait. A suspension leaves nothing for the consumer to send, and cancels the handler.
+    #[cfg(feature = "typed")]
     pub(super) fn end_wait(&self, ended: WaitState) {
         {
             let mut state = lock(&self.state);
-            self.reservation.waits.end(ended);
+            state.wait = ended;
             if ended == WaitState::Suspended {
                 state.stage = Stage::Settled;
             }
@@ -492,10 +488,22 @@ impl Job {
         self.wake();
     }
 
+    pub(super) fn wait_state(&self) -> WaitState {
+        lock(&self.state).wait
+    }
+
+    /// Fails if the delivery has an outcome, or a wait may have ended it.
+    #[cfg(feature = "typed")]
+    pub(super) fn check_open(&self) -> Result<(), Error> {
+        let State { stage, wait, .. } = *lock(&self.state);
+        if stage == Stage::Open && !wait.has_ended_delivery() { Ok(()) } else { Err(already_settled()) }
+    }
+
     pub(super) fn is_open(&self) -> bool {
         self.stage() == Stage::Open
     }
 
+    #[cfg(feature = "typed")]
     pub(super) fn is_cancelled(&self) -> bool {
         self.cancellation().is_some()
     }
@@ -516,7 +524,7 @@ impl Job {
     /// may be suspended can only be abandoned.
     fn conclude(&self, verdict: Verdict, from: &[Stage], to: Stage, answer: Option<Answer>) -> bool {
         let mut state = lock(&self.state);
-        if !from.contains(&state.stage) || to == Stage::Settled && !self.reservation.waits.is_idle() {
+        if !from.contains(&state.stage) || to == Stage::Settled && state.wait != WaitState::Idle {
             return false;
         }
         state.stage = to;
@@ -535,7 +543,7 @@ impl Job {
     /// or while it commits.
     fn cancellation(&self) -> Option<Cancellation> {
         let now = self.engine().clock().now();
-        let State { stage, deadline, times_out, stall, kept, committing, recalled, .. } = *lock(&self.state);
+        let State { stage, wait, deadline, times_out, stall, kept, committing, recalled, .. } = *lock(&self.state);
         let reserved = stage == Stage::Open && !committing;
         if let Some(stall) = stall.filter(|_| reserved) {
             Some(Cancellation::Stalled(stall))
@@ -545,11 +553,9 @@ impl Job {
             Some(Cancellation::Interrupted(CLOSED))
         } else if reserved && recalled {
             Some(Cancellation::Interrupted(RECALLED))
-        } else if reserved && self.interruptions.cancels_handler() && self.reservation.waits.steps.is_empty() {
-            Some(Cancellation::Interrupted(STEP_INTERRUPTED))
         } else {
             let lost = reserved && (now >= deadline || !kept && self.reservation.session.is_over());
-            let ended = self.reservation.waits.have_ended_delivery().then_some(WAIT_ENDED);
+            let ended = wait.has_ended_delivery().then_some(WAIT_ENDED);
             lost.then_some(LOST).or(ended).map(Cancellation::Interrupted)
         }
     }
@@ -642,7 +648,7 @@ impl Job {
 
     /// Waits until the message has no outcome and no commit or wait in flight. After an outcome it never returns.
     pub(super) async fn undecided(&self) {
-        self.until(|state| state.stage == Stage::Open && !state.committing && self.reservation.waits.is_idle()).await;
+        self.until(|state| state.stage == Stage::Open && !state.committing && state.wait == WaitState::Idle).await;
     }
 
     /// Waits until the handler's task has ended.

@@ -2,12 +2,12 @@
 
 //! Queues, their consumers and outboxes.
 
+mod children;
 pub(crate) mod client;
 pub(crate) mod closing;
 pub(crate) mod consumer;
 mod delivery;
 mod escapes;
-mod fetches;
 #[cfg(feature = "typed")]
 pub(crate) mod flow;
 mod interruptions;
@@ -22,14 +22,9 @@ mod receive;
 mod renewal;
 mod reporter;
 mod result;
-mod running_steps;
 pub(crate) mod send;
 pub(crate) mod service;
 pub(crate) mod stale;
-mod step_call;
-mod step_history;
-pub(crate) mod steps;
-mod suspension;
 mod traces;
 mod uploads;
 mod watchdog;

@@ -29,7 +29,6 @@ use crate::generated::errors::{Code, Outcome};
 use crate::generated::methods::{QueueEntry, encode_queue_entry};
 use crate::generated::names::operation;
 use crate::generated::queue::QueueEnqueueBatchRequest;
-use crate::generated::session::capability;
 use crate::transfer::bodies::move_out;
 
 words! {
@@ -264,7 +263,7 @@ impl Shared {
         let bytes = body + headers + alone.entries[0].later_size();
         let size = alone.encode().map_err(invalid)?.len();
         if let Some(session) = self.engine.latest() {
-            session.require(capability::LEVELS | capability::JOBS | alone.needs())?;
+            session.require(alone.needs())?;
             if size > session.value_max() {
                 return Err(invalid(format!("a message of {size} bytes does not fit the broker's frame_recv_max")));
             }

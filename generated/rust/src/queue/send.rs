@@ -10,11 +10,10 @@ use crate::base::operation::Operation;
 use crate::core::engine::Engine;
 use crate::core::session_requests::{Follow, Pending};
 use crate::durable::propagation::Carrier;
-use crate::durable::rejected_parent::check_parent;
 use crate::durable::sending::prepare;
 use crate::generated::defaults::QUEUE_KEYED_RESEND;
 use crate::generated::errors::{Code, Outcome};
-use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueParent};
+use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
 use crate::transfer::bodies::move_out;
 use crate::transfer::packing::{Packable, Prepared};
 
@@ -22,18 +21,12 @@ use crate::transfer::packing::{Packable, Prepared};
 pub(crate) trait Enqueue: Packable + Carrier {
     fn is_idempotent(&self) -> bool;
 
-    fn parent(&self) -> Option<&QueueParent>;
-
     fn messages(&self) -> usize;
 }
 
 impl Enqueue for QueueEnqueueRequest {
     fn is_idempotent(&self) -> bool {
         self.key.is_some() || self.parent.is_some()
-    }
-
-    fn parent(&self) -> Option<&QueueParent> {
-        self.parent.as_ref()
     }
 
     fn messages(&self) -> usize {
@@ -44,10 +37,6 @@ impl Enqueue for QueueEnqueueRequest {
 impl Enqueue for QueueEnqueueBatchRequest {
     fn is_idempotent(&self) -> bool {
         self.key.is_some() || self.parent.is_some()
-    }
-
-    fn parent(&self) -> Option<&QueueParent> {
-        self.parent.as_ref()
     }
 
     fn messages(&self) -> usize {
@@ -70,7 +59,6 @@ pub(crate) async fn ask_traced<R: Enqueue>(
     engine
         .moving(name, &route, move |_, _| messages, async {
             R::check(&route).map_err(invalid)?;
-            request.parent().map_or(Ok(()), |parent| check_parent(&parent.step))?;
             let large = move_out(engine, &mut request)?;
             let mut prepared = prepare(engine, request, large).await?;
             prepared.needs |= needs;

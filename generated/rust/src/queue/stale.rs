@@ -5,7 +5,6 @@
 
 use std::sync::Mutex;
 
-use super::message::drop_unsupported_marks;
 use crate::base::mutex::lock;
 use crate::core::service::Service;
 use crate::core::session::Session;
@@ -19,7 +18,7 @@ impl StaleMessages {
     /// Sends a release once, without waiting: in the messages' session, or in a later one if that has ended.
     pub(super) fn release(session: &Session, request: QueueSettleRequest) {
         if !session.is_over() {
-            insist(session, request);
+            session.insist(&request);
             return;
         }
         let stale = session.engine.state::<Self>();
@@ -32,14 +31,9 @@ impl StaleMessages {
     fn send(&self, session: &Session) {
         let waiting = std::mem::take(&mut *lock(&self.0));
         for request in waiting {
-            insist(session, request);
+            session.insist(&request);
         }
     }
-}
-
-fn insist(session: &Session, mut request: QueueSettleRequest) {
-    drop_unsupported_marks(&mut request, session);
-    session.insist(&request);
 }
 
 impl Service for StaleMessages {

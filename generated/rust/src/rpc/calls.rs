@@ -277,9 +277,6 @@ pub(super) fn responded(session: &Session, state: &mut State, value: &[u8]) -> R
 /// Sends the 300 of a worker.
 pub(super) fn enlist(session: &Arc<Session>, worker: &Arc<Worker>) -> Result<Pending, Error> {
     check_rpc(session)?;
-    if worker.request.attachments.is_some() {
-        session.require_transfer()?;
-    }
     let state = &mut *session.lock();
     let pending = session.start_locked(state, &worker.request)?; // urgent, so that its 301 cannot overtake it
     rpc(state).workers.insert(pending.label, Enlistment { worker: Arc::clone(worker), withdrawn: false });

@@ -26,7 +26,7 @@ use crate::generated::bounds::RPC_BUDGET_MS_MAX;
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::names::operation;
 use crate::generated::rpc::{RpcBudgetExt, RpcCallRequest, RpcCallerReason, RpcHeader};
-use crate::generated::session::{CODED_STATUS, capability, decode_refusal};
+use crate::generated::session::{CODED_STATUS, decode_refusal};
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::{Files, attached, move_out};
 use crate::transfer::link::Transfers;
@@ -85,7 +85,6 @@ impl CallOptions {
     }
 
     /// Strings that the handler gets with the call: at most 32 (`rpc_headers_max`) and 8 KiB (`rpc_headers_bytes_max`).
-    /// The call fails with `conn.unsupported` if the broker lacks the capability `call_headers`.
     #[must_use]
     pub fn headers(mut self, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>) -> Self {
         self.headers = map_of(headers);
@@ -261,9 +260,6 @@ impl Call {
     ) -> Result<(RpcCallRequest, Option<Outgoing>), Error> {
         let engine = &self.engine;
         RpcCallRequest::check(&self.route).map_err(invalid)?;
-        if self.downloads {
-            engine.require_transfer()?;
-        }
         let mut request = RpcCallRequest {
             call_id: [0; 16],
             route: self.route.clone(),
@@ -299,9 +295,6 @@ impl Call {
         let bytes = request.encode().map_err(invalid)?.len();
         loop {
             let session = self.engine.ready(bytes, Duration::ZERO).await?;
-            if self.headers.is_some() && !session.can(capability::CALL_HEADERS) {
-                return Err(failure(Code::ConnUnsupported, "the broker lacks the capability call_headers"));
-            }
             request.ext = Some(budget(self.left().unwrap_or(Duration::MAX)));
             request.headers.clone_from(&self.headers);
             inject_call(&session, request);

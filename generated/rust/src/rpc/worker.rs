@@ -92,12 +92,12 @@ impl RpcRequest {
 }
 
 /// Whether the body of a frame travels through a pipe.
-fn is_large(invocation: &Invocation, body: &[u8]) -> bool {
-    body.len() as u64 > RPC_RESPONSE_BODY_MAX && invocation.session.require_transfer().is_ok()
+fn is_large(body: &[u8]) -> bool {
+    body.len() as u64 > RPC_RESPONSE_BODY_MAX
 }
 
 async fn send_frame(invocation: &Invocation, route: &str, body: Vec<u8>) -> Result<(), Error> {
-    if !is_large(invocation, &body) {
+    if !is_large(&body) {
         return invocation.send(body, Files::default()).await;
     }
     check_body(&invocation.session.engine, body.len())?;
@@ -111,7 +111,6 @@ async fn send_pipe(
     body_size: Option<u64>,
     source: impl AsyncRead + Unpin,
 ) -> Result<(), Error> {
-    invocation.session.require_transfer()?;
     let sent = async {
         let pipe = Upload::pipe(&invocation.session.engine, route, None).await?;
         let files = match body_size {
@@ -420,7 +419,7 @@ impl Running {
                 Box::pin(fetch_body(&self.worker.engine, &self.route, body, Medium::Pipe)).await.map_err(text)?;
         }
         let result = (self.worker.handler)(request).await?;
-        if !is_large(&self.invocation, &result) {
+        if !is_large(&result) {
             return Ok(result);
         }
         Box::pin(send_frame(&self.invocation, &self.route, result)).await.map_err(text)?;

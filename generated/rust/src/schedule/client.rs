@@ -34,7 +34,7 @@ impl ScheduleClient {
         subscribe(
             &self.0,
             ScheduleSubscribeRequest { selector: selector.as_ref().to_owned(), ..Default::default() },
-            Some(options),
+            options,
         )
         .await
     }

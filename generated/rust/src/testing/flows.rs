@@ -57,8 +57,8 @@ impl RunFlowOptions {
     }
 }
 
-/// Drives a job until it has finished or is a dead letter, and returns its record. It needs the feature `typed`, and
-/// the test runs the workers.
+/// Drives a job until it has finished or is a dead letter, and returns its record. It needs the default feature
+/// `typed`, and the test runs the workers.
 ///
 /// It skips the delays, backoffs and sleeps of the job and its children. A wait gets the next of the given signals with
 /// its name. Without one it times out, unless it waits for unfinished children. Times below 250 ms

@@ -3,21 +3,14 @@
 //! What tests of programs use: a broker process, a runner for flows, a clock that moves by hand, and the records of the
 //! protocol.
 
-#[allow(deprecated, reason = "it implements `TestBroker`")]
-mod broker;
-mod calls;
 #[cfg(feature = "typed")]
 mod flows;
-mod leases;
 mod named;
-mod notices;
 mod process;
 
-#[allow(deprecated, reason = "programs of earlier releases use `TestBroker`")]
-pub use self::broker::{Garble, TestBroker};
 #[cfg(feature = "typed")]
 pub use self::flows::{RunFlowOptions, run_flow};
-pub use self::named::{NamedEvent, NamedSubscription, NamedValue, call_method, with_named_options};
+pub use self::named::{NamedEvent, NamedSubscription, NamedValue, with_named_options};
 pub use self::process::BrokerProcess;
 pub use crate::base::codec::{CodecError, Refusal, push_record, split_records};
 pub use crate::base::manual_clock::ManualClock;

@@ -11,10 +11,10 @@ use futures_core::Stream;
 
 use crate::base::error::{Error, invalid};
 use crate::core::subscription::{NoticeGap, Subscription, SubscriptionEvent};
-use crate::generated::calls::{call_named, set_queue_entry};
+use crate::generated::calls::set_queue_entry;
 use crate::generated::methods::QueueEntry;
 
-/// An argument or result of [`call_named`]: JSON in which every number and bool is a string.
+/// An argument or result of [`call_named`](super::call_named): JSON in which every number and bool is a string.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NamedValue {
     /// An absent value.
@@ -108,18 +108,4 @@ impl NamedSubscription {
     pub async fn next(&mut self) -> Option<Result<NamedEvent, Error>> {
         poll_fn(&mut self.0).await
     }
-}
-
-/// Calls `lease.query` with positional values. Prefer [`call_named`], which knows every generated method.
-///
-/// # Errors
-///
-/// `config.invalid` for any other method, or the error of the query.
-pub async fn call_method(client: &crate::client::Client, name: &str, v: &[&str]) -> Result<Vec<Option<String>>, Error> {
-    let ("lease.query", [route]) = (name, v) else {
-        return Err(invalid(format!("there is no method {name} with {} arguments", v.len())));
-    };
-    let info = call_named(client, name, &NamedValue::record([("route", NamedValue::text(route))])).await?;
-    let fields = ["held", "owner_id", "ttl_remaining", "pending_waiters"];
-    Ok(fields.iter().map(|field| info.get(field).and_then(|value| value.parse().ok())).collect())
 }

@@ -102,18 +102,11 @@ pub(crate) fn check_body(engine: &Engine, size: usize) -> Result<(), Error> {
     Err(invalid(format!("the body has {size} bytes, and body_max is {most}: send it as an attachment")))
 }
 
-/// Moves out the bodies that keep a request from fitting. If the broker has no attachments it moves none, and
-/// encoding the request reports the limit.
+/// Moves out the bodies that keep a request from fitting.
 pub(crate) fn move_out<R: Bodies>(engine: &Engine, request: &mut R) -> Result<Vec<LargeBody>, Error> {
-    if request.files().is_some() {
-        engine.require_transfer()?;
-    }
     let mut movable: Vec<(usize, usize)> = (0..request.count())
         .filter_map(|index| Some((index, request.item(index)?.body.len())).filter(|&(_, size)| size > SMALL_BODY))
         .collect();
-    if movable.is_empty() || engine.require_transfer().is_err() {
-        return Ok(Vec::new());
-    }
     movable.sort_by_key(|&(_, size)| Reverse(size));
     let mut inline: u64 = movable.iter().map(|&(_, size)| size as u64).sum();
     let mut moved = Vec::new();

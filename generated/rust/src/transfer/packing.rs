@@ -9,7 +9,6 @@ use crate::base::operation::Operation;
 use crate::core::engine::Engine;
 use crate::generated::bounds::{BATCH_UPLOAD_BYTES_MAX, QUEUE_BATCH_MAX};
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
-use crate::generated::session::capability;
 
 /// The items of a request, as the content of an upload.
 pub(crate) struct Packed {
@@ -82,10 +81,8 @@ pub(crate) fn fit<R: Packable>(engine: &Engine, mut request: R) -> Result<(Prepa
         Err(error) => error,
     };
     engine.refused()?;
-    let uploads = engine.latest().is_some_and(|session| session.can(capability::WORKERS));
-    let packed = if uploads { request.pack() } else { None };
-    let packed = packed.ok_or_else(|| R::unfit(error))??;
+    let packed = request.pack().ok_or_else(|| R::unfit(error))??;
     request.set_upload([0; 16]);
     let size = request.encode().map_err(invalid)?.len();
-    Ok((Prepared { request, size, needs: needs | capability::WORKERS }, Some(packed)))
+    Ok((Prepared { request, size, needs }, Some(packed)))
 }

@@ -32,6 +32,11 @@ pub(super) fn invalid_payload(subject: impl Display, problem: Failure) -> Error 
     failure(Code::PayloadInvalid, format_args!("{subject}: {}", with_causes(&*problem))).because_of(problem)
 }
 
+/// Returns how an error names a step.
+pub(super) fn step_subject(name: &str) -> String {
+    format!("step {name:?}")
+}
+
 /// A codec with the route of its handle.
 pub(super) struct Payload<T> {
     pub route: Arc<str>,

@@ -8,10 +8,9 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::codec::{Codec, invalid_payload};
+use super::codec::{Codec, invalid_payload, step_subject};
 use super::flow_value::{decode, encode};
 use super::queue::StepJob;
-use super::steps::subject;
 use crate::base::error::Error;
 use crate::core::options::Failure;
 use crate::generated::methods::{QueueJobState, QueueParent};
@@ -24,7 +23,7 @@ use crate::queue::message::QueueMessage;
 type Decode<'a, T> = &'a (dyn Fn(&[u8]) -> Result<T, Failure> + Sync);
 
 impl QueueMessage {
-    /// Runs a flow, and returns the result of its code. It needs the feature `typed`.
+    /// Runs a flow, and returns the result of its code. It needs the default feature `typed`.
     ///
     /// The handler runs again from the top after each suspension or failure. In every run, the calls of the [`Flow`]
     /// return the same results in the same order, so put all effects into its steps.
@@ -60,8 +59,7 @@ impl QueueMessage {
     /// - `payload.invalid` for a stored value that does not decode, `handle.stale` for a call after the delivery has
     ///   an outcome, or another error of a request.
     ///
-    /// Before any code runs: `conn.unsupported` if the broker lacks the capability `flow_scope`, or `config.invalid`
-    /// for a message of `receive` or a second flow.
+    /// Before any code runs: `config.invalid` for a message of `receive` or a second flow.
     pub async fn flow<T, E: From<Error>>(&self, code: impl AsyncFnOnce(&Flow) -> Result<T, E>) -> Result<T, E> {
         let flow = Flow(Box::pin(Scope::open(self)).await?);
         flow.0.run(Box::pin(code(&flow))).await
@@ -89,8 +87,8 @@ impl QueueMessage {
 /// Values are stored as [JSON](super::Json), except that a `Vec<u8>` is stored as it is. `()` ignores a stored value. A
 /// `String` also takes text that is not JSON, and an `Option` an empty value.
 ///
-/// A value has at most 16 MiB (`queue_value_bytes_max`). One above 16 KiB (`queue_result_bytes_max`) needs the broker's
-/// capability `job_history`, and travels as a file that every later run fetches again.
+/// A value has at most 16 MiB (`queue_value_bytes_max`). One above 16 KiB (`queue_result_bytes_max`) travels as a
+/// file that every later run fetches again.
 pub struct Flow(Scope);
 
 impl fmt::Debug for Flow {
@@ -254,7 +252,7 @@ impl Flow {
     ) -> Result<T, StepFailed> {
         Ended::or_pending(Box::pin(async {
             match self.0.attend(|number| Box::pin(self.0.step(number, name, run, encode, options))).await? {
-                Ok(stored) => self.decoded(subject(&stored.step), decode(&stored.value)).map(Ok),
+                Ok(stored) => self.decoded(step_subject(&stored.step), decode(&stored.value)).map(Ok),
                 Err(failed) => Ok(Err(failed)),
             }
         }))
@@ -264,7 +262,7 @@ impl Flow {
     async fn wait_as<T>(&self, name: &str, timeout: Option<Duration>, decode: Decode<'_, T>) -> Option<FlowSignal<T>> {
         Ended::or_pending(Box::pin(async {
             let Some(stored) = self.0.wait(name, timeout).await? else { return Ok(None) };
-            let value = self.decoded(subject(&stored.step), decode(&stored.value))?;
+            let value = self.decoded(step_subject(&stored.step), decode(&stored.value))?;
             Ok(Some(FlowSignal { name: name.to_owned(), value }))
         }))
         .await
@@ -278,7 +276,7 @@ impl Flow {
     ) -> Option<FlowSignal<T>> {
         Ended::or_pending(Box::pin(async {
             let Some((index, stored)) = self.0.first(&names, timeout).await? else { return Ok(None) };
-            let value = self.decoded(subject(&stored.step), decode(&stored.value))?;
+            let value = self.decoded(step_subject(&stored.step), decode(&stored.value))?;
             Ok(Some(FlowSignal { name: names[index].clone(), value }))
         }))
         .await

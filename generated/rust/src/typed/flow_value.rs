@@ -14,7 +14,7 @@ pub(super) fn encode<T: Serialize + 'static>(value: &T) -> Result<Vec<u8>, Failu
     (value as &dyn Any).downcast_ref::<Vec<u8>>().map_or_else(|| to_json(value), |bytes| Ok(bytes.clone()))
 }
 
-/// Also decodes what is not JSON: the empty value of children, and the text of a shell or a deprecated call.
+/// Also decodes what is not JSON: the empty value of children, and text that a shell or `set_step` has stored.
 pub(super) fn decode<T: DeserializeOwned + 'static>(stored: &[u8]) -> Result<T, Failure> {
     if is::<T, Vec<u8>>() {
         let bytes: Box<dyn Any> = Box::new(stored.to_vec());

@@ -6,7 +6,7 @@ use fitzwire::{
     CommitSendOptions, QueueAwaitState, QueueAwaitStepOptions, QueueAwaitedStep, QueueClient, QueueMessage,
     QueueParent, QueueSetStepOptions, QueueStepState, QueueStepsOptions, SendOptions,
 };
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::call::Call;
 use crate::commands::client;

@@ -10,7 +10,7 @@ use crate::core::engine::Engine;
 use crate::core::options::Headers;
 use crate::core::session::Session;
 use crate::durable::headers::add_headers;
-use crate::durable::propagation::{Carrier, add_to_record, records_take_headers};
+use crate::durable::propagation::{Carrier, add_to_record};
 use crate::durable::sending::prepare;
 use crate::durable::writing::{until_accepted, write_once, writer_wait};
 use crate::generated::bounds::COMMIT_PARTS_MAX;
@@ -103,19 +103,15 @@ impl Bodies for CommitApplyRequest {
 }
 
 impl Carrier for CommitApplyRequest {
-    fn takes_headers(&self, engine: &Engine) -> bool {
-        let records = records_take_headers(engine);
-        self.parts
-            .iter()
-            .any(|part| matches!(part, CommitPart::Send(_)) || records && matches!(part, CommitPart::Append(_)))
+    fn takes_headers(&self) -> bool {
+        self.parts.iter().any(|part| matches!(part, CommitPart::Send(_) | CommitPart::Append(_)))
     }
 
-    fn add_headers(&mut self, engine: &Engine, added: &Headers) {
-        let records = records_take_headers(engine);
+    fn add_headers(&mut self, added: &Headers) {
         for index in 0..self.parts.len() {
             if let CommitPart::Send(send) = &mut self.parts[index] {
                 add_headers(&mut send.headers, added);
-            } else if records {
+            } else {
                 let encodes = |commit: &Self| commit.parts[index].encode().is_ok();
                 add_to_record(self, index, |commit| record_headers(&mut commit.parts[index]), added, encodes);
             }

@@ -91,7 +91,7 @@ options!(CommitAppendOptions {
     expected_offset: impl Into<Option<u64>>,
 });
 
-/// The options of [`Commit::send_with`]. They need the broker's capability `flows`.
+/// The options of [`Commit::send_with`].
 #[derive(Clone, Debug, Default)]
 pub struct CommitSendOptions {
     after: Vec<usize>,

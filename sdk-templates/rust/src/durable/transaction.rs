@@ -135,10 +135,9 @@ impl Transaction {
         self.write_when_ready::<R>(self.session.submit(request, Follow::Plain)).await
     }
 
-    /// As write, after uploading a large value. The broker must have the capabilities `needs`.
-    pub async fn put<R: Operation + Bodies + 'static>(&self, mut request: R, needs: u64) -> Result<(), Error> {
+    /// As write, after uploading a large value.
+    pub async fn put<R: Operation + Bodies + 'static>(&self, mut request: R) -> Result<(), Error> {
         let start = async {
-            self.session.require(needs)?;
             upload_large_bodies(&self.session.engine, &mut request).await?;
             self.session.submit(&request, Follow::Plain).await
         };
@@ -161,9 +160,8 @@ impl Transaction {
     }
 
     /// As put, for a request whose reply is waited for.
-    pub async fn insert<R: Operation + Bodies>(&self, mut request: R, needs: u64) -> Result<(), Error> {
+    pub async fn insert<R: Operation + Bodies>(&self, mut request: R) -> Result<(), Error> {
         let send = async {
-            self.session.require(needs)?;
             upload_large_bodies(&self.session.engine, &mut request).await?;
             self.exchange(&request).await
         };

@@ -45,9 +45,8 @@ impl KvClient {
     /// # Errors
     ///
     /// `kv.key_exists` when the wait is over, or `request.timeout` if the client is disconnected then; `config.invalid`
-    /// for a bad route or ttl or a value that does not fit one record; `conn.unsupported` if the broker lacks the
-    /// capability `kv_control`; `kv.busy` if the broker gives no other answer for the request timeout; or the error of
-    /// a request.
+    /// for a bad route or ttl or a value that does not fit one record; `kv.busy` if the broker gives no other
+    /// answer for the request timeout; or the error of a request.
     pub async fn hold(
         &self,
         route: impl AsRef<str>,
@@ -192,8 +191,7 @@ impl HeldKey {
     ///
     /// # Errors
     ///
-    /// `kv.hold_lost` if the key was lost, `handle.stale` if it was released, `conn.unsupported` if the broker lacks
-    /// the capability `kv_updates`, or as [`KvClient::put`].
+    /// `kv.hold_lost` if the key was lost, `handle.stale` if it was released, or as [`KvClient::put`].
     pub async fn set_value(&self, value: impl AsRef<[u8]>) -> Result<(), Error> {
         let Owner { route, key, holder, tenure, kv, .. } = &*self.0;
         if tenure.state() != LeaseState::Held {

@@ -1,4 +1,4 @@
-//! Follows the keys of a prefix: by their changes (K-37), or by rereading them if the broker cannot tell those (K-34).
+//! Follows the keys of a prefix by their changes (K-37).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,12 +9,10 @@ use crate::base::channel::Output;
 use crate::base::error::{Error, closed, failure, invalid, subscription_lost};
 use crate::base::operation::Request;
 use crate::core::engine::Engine;
-use crate::core::subscription::subscribe;
 use crate::generated::bounds::{KV_WAIT_MS_MAX, OBS_VIEW_ITEMS_MAX};
 use crate::generated::errors::Code;
-use crate::generated::kv::{KvChangesReply, KvChangesRequest, KvSubscribeRequest};
+use crate::generated::kv::{KvChangesReply, KvChangesRequest};
 use crate::generated::names::{SubscriptionLostReason, operation};
-use crate::generated::session::capability;
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::{Files, whole_body};
 
@@ -53,46 +51,20 @@ impl Watch {
                 return subscription_lost(&self.route, SubscriptionLostReason::ClientClosed, 0, Some(error));
             }
             error
-        })?;
-        self.follow_hints().await
+        })
     }
 
-    async fn follow_hints(&mut self) -> Result<(), Error> {
-        let request = KvSubscribeRequest { pattern: self.route.clone(), ..Default::default() };
-        let mut hints = subscribe(&self.kv.0, request, None).await?;
-        self.reread().await?;
-        while let Some(hint) = hints.next().await {
-            hint?;
-            self.reread().await?;
-        }
-        Ok(())
-    }
-
-    /// Follows the changes, and returns as soon as the broker lacks the capability, as one may during an upgrade.
     async fn follow_changes(&mut self) -> Result<(), Error> {
         let (engine, wait) = (Arc::clone(self.engine()), Duration::from_millis(KV_WAIT_MS_MAX));
         let mut request = KvChangesRequest {
             route: self.route.clone(),
             prefix: self.prefix.clone(),
             wait: u32::try_from(KV_WAIT_MS_MAX).unwrap_or(u32::MAX),
+            paged: Some(true),
             ..Default::default()
         };
-        let can = |needs| engine.latest().is_some_and(|session| session.can(needs));
-        while can(capability::KV_CONTROL) {
-            request.paged = can(capability::KV_UPDATES).then_some(true);
-            let needs = request.paged.map_or(0, |_| capability::KV_UPDATES);
-            let ask = || async {
-                match engine.ask_as(KvChangesRequest::NAME, &request, wait, needs).await {
-                    Err(error) if error.code() == Code::ConnUnsupported => Ok(None),
-                    reply => reply.map(Some),
-                }
-            };
-            let Some(mut reply) = engine.persist(ask).await? else {
-                if request.paged.is_some() && !can(capability::KV_UPDATES) {
-                    continue; // the next session's broker is older, and may still tell changes without pages
-                }
-                break;
-            };
+        loop {
+            let mut reply = engine.persist(|| engine.ask_as(KvChangesRequest::NAME, &request, wait, 0)).await?;
             request.cursor = std::mem::take(&mut reply.cursor);
             if reply.reset || self.view.is_none() {
                 self.reread().await?;
@@ -109,7 +81,6 @@ impl Watch {
                 Err(error) => return Err(error.named(KvChangesRequest::NAME, &self.route)),
             }
         }
-        Ok(())
     }
 
     /// Adds a reply's keys to the pending ones, after fetching their large values.

@@ -35,7 +35,7 @@ impl NoticeClient {
     ) -> Result<NoticeSubscription, Error> {
         let mut options = options;
         let (pattern, no_echo) = (pattern.as_ref().to_owned(), options.take_no_echo());
-        subscribe(&self.0, NoticeSubscribeRequest { pattern, no_echo, ..Default::default() }, Some(options)).await
+        subscribe(&self.0, NoticeSubscribeRequest { pattern, no_echo, ..Default::default() }, options).await
     }
 }
 

@@ -111,7 +111,7 @@ impl QueueClient {
         subscribe(
             &self.0,
             QueueSubscribeRequest { pattern: pattern.as_ref().to_owned(), ..Default::default() },
-            Some(options),
+            options,
         )
         .await
     }

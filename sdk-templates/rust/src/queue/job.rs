@@ -419,8 +419,8 @@ impl Job {
         self.reservation.set_result(result)
     }
 
-    /// Sends PROGRESS. A kept reservation belongs to its token, so any session will do. A transient error or a
-    /// missing capability is only logged, because it must not cost the job an attempt.
+    /// Sends PROGRESS. A kept reservation belongs to its token, so any session will do. A transient error is
+    /// only logged, because it must not cost the job an attempt.
     pub(super) async fn progress(&self, request: &QueueProgressRequest) -> Result<(), Error> {
         if lock(&self.state).stage != Stage::Open {
             return Err(already_settled());
@@ -431,7 +431,7 @@ impl Job {
             session.exchange(request).await
         };
         match report.await {
-            Err(error) if error.passes() || error.is_unsent() || error.code() == Code::ConnUnsupported => {
+            Err(error) if error.passes() || error.is_unsent() => {
                 self.report_failed_request(error);
                 Ok(())
             }

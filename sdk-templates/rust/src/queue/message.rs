@@ -26,14 +26,13 @@ use crate::generated::bounds::{
     QUEUE_PROGRESS_BYTES_MAX, QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX, QUEUE_WORKER_PAUSE_MS_MAX,
 };
 use crate::generated::commit::CommitPartComplete;
-use crate::generated::defaults::{QUEUE_FETCH_PAUSE, QUEUE_UNDECODABLE_ATTEMPTS};
+use crate::generated::defaults::QUEUE_FETCH_PAUSE;
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::queue::{
     QueueCompleteRequest, QueueDelivery, QueueExtendRequest, QueueOutcome, QueueProgressRequest, QueueSettleRequest,
     QueueSettlement,
 };
-use crate::generated::session::capability;
 use crate::transfer::attachment::Attachment;
 use crate::transfer::values::{LargeValue, check_value, is_large, needs_new_upload};
 
@@ -49,8 +48,7 @@ pub struct QueueMessage {
     pub body: Vec<u8>,
     /// The number of this attempt, starting at 1. A snooze or an orderly shutdown does not increase it.
     pub attempt: u32,
-    /// The attempt whose failure makes the message a dead letter. It is None if there is no limit, or if the broker
-    /// lacks the capability `job_control`.
+    /// The attempt whose failure makes the message a dead letter. It is None if there is no limit.
     pub max_attempts: Option<u32>,
     /// When the broker accepted the message, truncated to milliseconds.
     pub sent_at: SystemTime,
@@ -58,11 +56,11 @@ pub struct QueueMessage {
     pub headers: BTreeMap<String, String>,
     /// Why the previous attempt failed. It is empty if none has failed.
     pub last_error: String,
-    /// The job's group. It is empty if the job has none, or if the broker lacks the capability `job_steering`.
+    /// The job's group. It is empty if the job has none.
     pub group: String,
-    /// The job's unique key. It is empty in the same cases as `group`.
+    /// The job's unique key. It is empty if the job has none.
     pub unique: String,
-    /// The job's priority. It is 0 if the broker lacks the capability `job_steering`.
+    /// The job's priority.
     pub priority: i32,
     /// The attachment that it was sent with. [`Client::download`](crate::Client::download) reads it.
     pub attachment: Option<Attachment>,
@@ -127,8 +125,7 @@ options!(RetryOptions {
     /// selects the broker's backoff, which grows with the message's attempts.
     delay: Duration,
     /// Reports that this worker cannot decode the body, which a newer one may. A message without a limit of attempts
-    /// becomes a dead letter after an hour of such retries (`queue_undecodable_ms`), or at its 24th attempt if the
-    /// broker lacks the capability `job_endings`.
+    /// becomes a dead letter after an hour of such retries (`queue_undecodable_ms`).
     undecodable: bool,
 });
 
@@ -177,10 +174,9 @@ impl QueueMessage {
     ///
     /// # Errors
     ///
-    /// `config.invalid` above 16 MiB (`queue_value_bytes_max`), or above 16 KiB if the broker lacks the capability
-    /// `job_history`; `conn.unsupported` if it lacks `job_control`; or `handle.stale` if this delivery already has an
-    /// outcome, or its completion or commit is in flight. If a handler fails with one of the first two, its job becomes
-    /// a dead letter, because a retry would repeat the work and fail again.
+    /// `config.invalid` above 16 MiB (`queue_value_bytes_max`), or `handle.stale` if this delivery already has an
+    /// outcome, or its completion or commit is in flight. If a handler fails with the former, its job becomes a dead
+    /// letter, because a retry would repeat the work and fail again.
     pub fn set_result(&self, body: impl AsRef<[u8]>) -> Result<(), Error> {
         let (reservation, result) = (self.holder.reservation(), body.as_ref());
         checked(operation::QUEUE_COMPLETE, &self.route, || reservation.check_result(result))
@@ -193,14 +189,13 @@ impl QueueMessage {
 
     /// Reports how far the job has come, and returns when the broker has answered. [`get`](QueueClient::get) returns
     /// the last text until the reservation ends. It does not extend the reservation. The text is cut to 256 bytes
-    /// (`queue_progress_bytes_max`) at a character boundary. In a handler, a lost connection, a transient error or a
-    /// missing capability is only logged.
+    /// (`queue_progress_bytes_max`) at a character boundary. In a handler, a lost connection or a transient error
+    /// is only logged.
     ///
     /// # Errors
     ///
-    /// `conn.unsupported` if the broker lacks the capability `job_control`, `handle.stale` if this delivery already has
-    /// an outcome or has ended with its session, or the error of the request, such as `queue.message_not_found` for a
-    /// job that was cancelled.
+    /// `handle.stale` if this delivery already has an outcome or has ended with its session, or the error of the
+    /// request, such as `queue.message_not_found` for a job that was cancelled.
     pub async fn progress(&self, text: impl AsRef<str>) -> Result<(), Error> {
         let reservation = self.holder.reservation();
         let request = QueueProgressRequest {
@@ -317,12 +312,7 @@ impl QueueMessage {
 
     fn retry_verdict(&self, reason: &str, options: &RetryOptions) -> Result<Verdict, Error> {
         let delay = unless_zero(self.milliseconds(options.delay)?);
-        let Reservation { session, attempt, max_attempts, .. } = self.holder.reservation();
-        let is_endless = max_attempts.is_none() && !session.can(capability::JOB_ENDINGS);
-        if options.undecodable && is_endless && *attempt >= QUEUE_UNDECODABLE_ATTEMPTS {
-            return Ok(Verdict::reject(reason)); // that broker would retry it forever
-        }
-        let mark = (options.undecodable && session.can(capability::JOB_ENDINGS)).then_some(Mark::Undecodable);
+        let mark = options.undecodable.then_some(Mark::Undecodable);
         Ok(Verdict { delay, mark, ..Verdict::retry(reason) })
     }
 
@@ -366,12 +356,10 @@ impl QueueMessage {
     ///
     /// # Errors
     ///
-    /// `config.invalid` above a day (`queue_worker_pause_ms_max`), `conn.unsupported` if the broker lacks the
-    /// capability `job_steering`, or as [`retry`](Self::retry).
+    /// `config.invalid` above a day (`queue_worker_pause_ms_max`), or as [`retry`](Self::retry).
     pub async fn pause(&self, duration: Duration, options: PauseOptions) -> Result<(), Error> {
         checked(operation::QUEUE_SETTLE, &self.route, || {
-            check_range("duration", duration, Duration::ZERO, Duration::from_millis(QUEUE_WORKER_PAUSE_MS_MAX))?;
-            self.holder.reservation().latest_session().require(capability::JOB_STEERING)
+            check_range("duration", duration, Duration::ZERO, Duration::from_millis(QUEUE_WORKER_PAUSE_MS_MAX))
         })?;
         let pause = Some(whole_millis(duration).max(1));
         self.settle(Verdict { pause, pause_queue: options.whole_queue, ..Verdict::RELEASE }).await
@@ -418,20 +406,11 @@ pub(super) const TRACES_BYTES: usize = 4 * size_of::<u32>() + 9 * size_of::<u8>(
 /// the first one.
 pub(super) const LARGE_RESULT_BYTES: usize = 2 * size_of::<u32>() + 16 + size_of::<u64>() + 9 * size_of::<u8>();
 
-/// What a broker with the capability `job_endings` is told besides the outcome.
+/// What the broker is told besides the outcome.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Mark {
     Unstarted,
     Undecodable,
-}
-
-/// Removes the marks that a session's broker does not know. It would reject the whole request.
-pub(super) fn drop_unsupported_marks(request: &mut QueueSettleRequest, session: &Session) {
-    if !session.can(capability::JOB_ENDINGS) {
-        for settlement in &mut request.settlements {
-            (settlement.unstarted, settlement.undecodable) = (None, None);
-        }
-    }
 }
 
 /// An outcome with its delay and reason.
@@ -609,16 +588,15 @@ impl Reservation {
     }
 
     /// Returns the client's latest session, in which a commit or a consumer would complete the message.
-    pub(super) fn latest_session(&self) -> Arc<Session> {
+    fn latest_session(&self) -> Arc<Session> {
         self.session.engine.latest().unwrap_or_else(|| Arc::clone(&self.session))
     }
 
     /// Checks that a completion can carry a result.
     fn check_result(&self, result: &[u8]) -> Result<(), Error> {
-        check_value(&self.session.engine, result).map_err(|problem| invalid(format!("result: {problem}")))?;
+        check_value(result).map_err(|problem| invalid(format!("result: {problem}")))?;
         let size = result.len();
         let session = self.latest_session();
-        session.require(capability::JOB_CONTROL)?;
         let added = if is_large(result) { LARGE_RESULT_BYTES } else { RESULT_BYTES + size };
         if SETTLE_BYTES + self.route.len() + SETTLEMENT_BYTES + added > session.value_max() {
             return Err(invalid(format!("a result of {size} bytes does not fit the broker's frame_recv_max")));
@@ -654,26 +632,18 @@ impl Reservation {
         self.session.exchange(request).await.map(drop)
     }
 
-    /// Applies a commit with the completion as its last part, which has the token if the broker knows that field.
+    /// Applies a commit with the completion as its last part.
     async fn commit(&self, commit: &Commit, result_file: Option<Attachment>) -> Result<Vec<u64>, Error> {
-        let token = || self.latest_session().can(capability::JOB_CONTROL).then_some(self.token);
-        loop {
-            let offered = token();
-            let mut completion = CommitPartComplete {
-                route: self.route.clone(),
-                message_id: self.id,
-                sent_at: self.sent_at,
-                token: offered,
-                result: self.result.inline(),
-                ..Default::default()
-            };
-            completion.set_file(result_file);
-            match commit.apply(&self.session.engine, Some(completion)).await {
-                // Nothing was applied, and the client has meanwhile reconnected to a broker of another release.
-                Err(error) if error.code() == Code::ConnUnsupported && token() != offered => {}
-                result => return result,
-            }
-        }
+        let mut completion = CommitPartComplete {
+            route: self.route.clone(),
+            message_id: self.id,
+            sent_at: self.sent_at,
+            token: Some(self.token),
+            result: self.result.inline(),
+            ..Default::default()
+        };
+        completion.set_file(result_file);
+        commit.apply(&self.session.engine, Some(completion)).await
     }
 
     async fn extend(&self, time: Duration) -> Result<(), Error> {

@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 
 use super::message::{
     LARGE_RESULT_BYTES, MARK_BYTES, PAUSE_BYTES, RESULT_BYTES, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES,
-    TRACES_BYTES, Verdict, drop_unsupported_marks, reservation_ended,
+    TRACES_BYTES, Verdict, reservation_ended,
 };
 use crate::base::error::{Error, failure};
 use crate::base::logging::{Log, REQUEST_FAILED};
@@ -23,8 +23,7 @@ use crate::generated::bounds::QUEUE_BATCH_MAX;
 use crate::generated::defaults::RETRY_BACKOFF;
 use crate::generated::errors::{self, Code};
 use crate::generated::names::operation;
-use crate::generated::queue::{QueueOutcome, QueueSettleReply, QueueSettleRequest, QueueSettlement};
-use crate::generated::session::capability;
+use crate::generated::queue::{QueueSettleReply, QueueSettleRequest, QueueSettlement};
 
 /// Tells a handler that has chosen an outcome what became of it.
 pub(super) type Answer = oneshot::Sender<Result<(), Error>>;
@@ -100,48 +99,9 @@ impl Batch {
         self.request.settlements.push(outcome.settlement);
     }
 
-    /// Drops the results, and logs that, if the session's broker is of a release without records. It would reject the
-    /// whole batch, and finished jobs would run again.
-    fn drop_unsupported_results(&mut self, log: &Log, session: &Session) {
-        if session.can(capability::JOB_CONTROL) {
-            return;
-        }
-        let count = self.request.settlements.iter_mut().filter_map(|one| one.result.take()).count();
-        if count > 0 {
-            let error = failure(Code::ConnUnsupported, "results were dropped: the broker lacks job_control");
-            log.limited(REQUEST_FAILED.of(&self.request.route).count(count as u64).error(error));
-        }
-    }
-
-    /// Replaces completions that have a large result with retries, and logs that, if the session's broker would reject
-    /// the whole batch. A plain completion would show the result as empty.
-    fn retry_for_unsupported_large_results(&mut self, log: &Log, session: &Session) {
-        if session.can(capability::JOB_HISTORY) {
-            return;
-        }
-        for one in self.request.settlements.iter_mut().filter(|one| has_large_result(one)) {
-            let text = "the result was not stored: the broker lacks the capability job_history";
-            *one = Verdict::retry(text).of(one.message_id, one.token, one.sent_at);
-            log.limited(REQUEST_FAILED.of(&self.request.route).error(failure(Code::ConnUnsupported, text)));
-        }
-    }
-
-    /// Replaces pauses with snoozes, and logs that, if the session's broker would reject the whole batch.
-    fn snooze_for_unsupported_pauses(&mut self, log: &Log, session: &Session) {
-        if session.can(capability::JOB_STEERING) {
-            return;
-        }
-        for one in self.request.settlements.iter_mut().filter(|one| one.pause.is_some()) {
-            (one.outcome, one.delay, one.pause_queue) = (QueueOutcome::Snooze, one.pause.take(), None);
-            let text = "pause became a snooze: the broker lacks the capability job_steering";
-            log.limited(REQUEST_FAILED.of(&self.request.route).error(failure(Code::ConnUnsupported, text)));
-        }
-    }
-
-    /// Drops causes and traces if the session's broker does not know them, or its frames are too small for them. The
-    /// outcomes matter more.
-    fn drop_unsupported_traces(&mut self, session: &Session) {
-        if !session.can(capability::JOB_HISTORY) || self.bytes > session.value_max() {
+    /// Drops causes and traces if the session's frames are too small for them. The outcomes matter more.
+    fn drop_oversized_traces(&mut self, session: &Session) {
+        if self.bytes > session.value_max() {
             for settlement in &mut self.request.settlements {
                 (settlement.causes, settlement.trace) = (None, None);
             }
@@ -199,7 +159,7 @@ impl Outcomes {
     }
 
     /// Groups the new outcomes by queue, and sends every batch that is due.
-    pub fn flush(&mut self, log: &Log, session: Option<&Arc<Session>>, now: Duration) {
+    pub fn flush(&mut self, session: Option<&Arc<Session>>, now: Duration) {
         let ready = std::mem::take(&mut self.ready);
         let mut filling: BTreeMap<String, usize> = BTreeMap::new();
         for outcome in ready {
@@ -215,11 +175,7 @@ impl Outcomes {
         let Some(session) = session else { return };
         for batch in &mut self.batches {
             if matches!(batch.progress, Progress::Due(due) if due <= now) {
-                batch.drop_unsupported_results(log, session);
-                batch.retry_for_unsupported_large_results(log, session);
-                batch.snooze_for_unsupported_pauses(log, session);
-                drop_unsupported_marks(&mut batch.request, session);
-                batch.drop_unsupported_traces(session);
+                batch.drop_oversized_traces(session);
                 batch.send(session);
             }
         }

@@ -230,7 +230,7 @@ impl Receive {
             self.release_buffer();
         }
         self.running.start_renewals(now);
-        self.outcomes.flush(&self.consumer.log, self.session.as_ref(), now);
+        self.outcomes.flush(self.session.as_ref(), now);
         if let Some(reason) = &self.client_ended {
             self.outcomes.give_up(&self.consumer.log, reason);
         }

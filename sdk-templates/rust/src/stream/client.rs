@@ -19,7 +19,6 @@ use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::registry::domain;
 use crate::generated::routes;
-use crate::generated::session::capability;
 use crate::generated::stream::{
     StreamAppendBatchRequest, StreamAppendRequest, StreamBeginWaitReply, StreamBeginWaitRequest, StreamCommitRequest,
     StreamGetMetadataRequest, StreamLastRequest, StreamNewRecord, StreamNotify, StreamRollbackRequest,
@@ -96,7 +95,7 @@ impl StreamClient {
     ///
     /// # Errors
     ///
-    /// `conn.unsupported` if the broker lacks the capability `stream_control`, or as [`append`](Self::append).
+    /// As [`append`](Self::append).
     pub async fn append_with_headers(
         &self,
         route: impl AsRef<str>,
@@ -181,9 +180,6 @@ async fn append_at(
         inject_records(engine, &mut request);
         let whole = &request;
         let batch = until_accepted(engine, route, |session| async move {
-            if whole.records.iter().any(|record| record.headers.is_some()) {
-                session.require(capability::STREAM_CONTROL)?;
-            }
             if !fits_batch(whole, session.value_max()) {
                 return Ok(None);
             }
@@ -212,9 +208,6 @@ async fn append_in_session(streams: &StreamClient, batch: StreamAppendBatchReque
         return Err(failure(Code::StreamConcurrencyConflict, text));
     }
     for (index, record) in records.into_iter().enumerate() {
-        if record.headers.is_some() {
-            scope.transaction.session.require(capability::STREAM_CONTROL)?;
-        }
         let append = StreamAppendRequest {
             append_session,
             expected_offset: first.wrapping_add(index as u64),
@@ -262,7 +255,7 @@ impl StreamWriter {
     ///
     /// # Errors
     ///
-    /// `conn.unsupported` if the broker lacks the capability `stream_control`, or as [`append`](Self::append).
+    /// As [`append`](Self::append).
     pub async fn append_with_headers(&mut self, entries: &[StreamEntryWithHeaders]) -> Result<u64, Error> {
         self.append_records(records(entries)).await
     }

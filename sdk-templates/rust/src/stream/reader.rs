@@ -40,7 +40,7 @@ pub struct StreamRecord {
     pub body: Vec<u8>,
     /// Empty when there is none.
     pub metadata: Vec<u8>,
-    /// The type that it was appended with. Empty if it has none, or the broker lacks the capability `stream_control`.
+    /// The type that it was appended with. Empty if it has none.
     pub r#type: String,
     /// The headers that it was appended with.
     pub headers: BTreeMap<String, String>,

@@ -14,12 +14,10 @@ use crate::generated::errors::Code;
 /// Opens the second session, which has no effect on the client's status.
 pub(super) async fn dial_for_transfers(engine: &Arc<Engine>) -> Result<Arc<Session>, Error> {
     let main = engine.latest().filter(|main| main.issues_tickets);
-    let session = match main {
-        None => engine.open_session(Purpose::Transfers, Credential::Token, engine.ask_token()).await?,
-        Some(main) => dial_with_ticket(engine, &main).await?,
-    };
-    session.require_transfer().inspect_err(|error| session.end(error))?;
-    Ok(session)
+    match main {
+        None => engine.open_session(Purpose::Transfers, Credential::Token, engine.ask_token()).await,
+        Some(main) => dial_with_ticket(engine, &main).await,
+    }
 }
 
 /// Opens the second session with the authority of the main one, which may have outlived its JWT (T-53).

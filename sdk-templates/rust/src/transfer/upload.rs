@@ -19,7 +19,6 @@ use crate::generated::attachment::{
 use crate::generated::defaults::CONTENTION_BACKOFF;
 use crate::generated::errors::Outcome;
 use crate::generated::names::operation;
-use crate::generated::session::capability;
 
 /// Cuts a stream into blocks.
 struct Source<S> {
@@ -75,7 +74,6 @@ impl Upload {
         let (engine, until, mut failures) = (Arc::clone(&transfer.engine), transfer.deadline(), 0_u32);
         loop {
             let session = transfer.session(until).await?;
-            session.require(if is_value { capability::JOB_HISTORY } else { 0 })?;
             match session.obtain(&request, Duration::ZERO, undo).await {
                 Ok(created) => {
                     transfer.unfinished = Some(created.id);

@@ -15,7 +15,6 @@ use crate::generated::bounds::{QUEUE_RESULT_BYTES_MAX, QUEUE_VALUE_BYTES_MAX};
 use crate::generated::defaults::{RETRY_ATTEMPTS, RETRY_BACKOFF};
 use crate::generated::errors::Code;
 use crate::generated::names::operation::ATTACHMENT_DOWNLOAD;
-use crate::generated::session::capability;
 
 /// A record with a value that is either inline or a file.
 pub(crate) trait LargeValue {
@@ -28,26 +27,17 @@ pub(crate) fn is_large(value: &[u8]) -> bool {
     value.len() as u64 > QUEUE_RESULT_BYTES_MAX
 }
 
-fn takes_large_values(engine: &Engine) -> bool {
-    engine.latest().is_none_or(|session| session.can(capability::JOB_HISTORY) && session.can(capability::TRANSFER))
-}
-
-/// Checks a value against the limit of the latest session's broker.
-pub(crate) fn check_value(engine: &Engine, value: &[u8]) -> Result<(), String> {
-    let (most, limit) = if is_large(value) && takes_large_values(engine) {
-        (QUEUE_VALUE_BYTES_MAX, "queue_value_bytes_max")
-    } else {
-        (QUEUE_RESULT_BYTES_MAX, "queue_result_bytes_max")
-    };
-    if value.len() as u64 <= most {
+/// Checks a value against its limit.
+pub(crate) fn check_value(value: &[u8]) -> Result<(), String> {
+    if value.len() as u64 <= QUEUE_VALUE_BYTES_MAX {
         return Ok(());
     }
-    Err(format!("{} bytes, but at most {most} bytes fit ({limit})", value.len()))
+    Err(format!("{} bytes, but at most {QUEUE_VALUE_BYTES_MAX} bytes fit (queue_value_bytes_max)", value.len()))
 }
 
 /// Stores a large value as a file for a queue.
 pub(crate) async fn upload_value(engine: &Arc<Engine>, route: &str, value: &[u8]) -> Result<Attachment, Error> {
-    check_value(engine, value).map_err(|problem| invalid(format!("value: {problem}")))?;
+    check_value(value).map_err(|problem| invalid(format!("value: {problem}")))?;
     Box::pin(upload_file(engine, route, Cargo::Value, value)).await
 }
 
@@ -87,8 +77,7 @@ impl Offer {
         request
     }
 
-    /// Sends a generated method's request with this value. Nothing is uploaded for an invalid request. For a broker
-    /// without large values it stays inline, so that encoding the request reports the limit.
+    /// Sends a generated method's request with this value. Nothing is uploaded for an invalid request.
     pub async fn send<R: Request + LargeValue + Clone, T, F: Future<Output = Result<T, Error>>>(
         &mut self,
         engine: &Arc<Engine>,
@@ -96,7 +85,7 @@ impl Offer {
         mut request: R,
         ask: impl Fn(R) -> F,
     ) -> Result<T, Error> {
-        if !is_large(&self.bytes) || !takes_large_values(engine) {
+        if !is_large(&self.bytes) {
             *request.inline() = std::mem::take(&mut self.bytes);
             return Box::pin(ask(request)).await;
         }

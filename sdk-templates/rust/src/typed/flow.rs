@@ -57,8 +57,7 @@ impl QueueMessage {
     /// - `payload.invalid` for a stored value that does not decode, `handle.stale` for a call after the delivery has
     ///   an outcome, or another error of a request.
     ///
-    /// Before any code runs: `conn.unsupported` if the broker lacks the capability `flow_scope`, or `config.invalid`
-    /// for a message of `receive` or a second flow.
+    /// Before any code runs: `config.invalid` for a message of `receive` or a second flow.
     pub async fn flow<T, E: From<Error>>(&self, code: impl AsyncFnOnce(&Flow) -> Result<T, E>) -> Result<T, E> {
         let flow = Flow(Box::pin(Scope::open(self)).await?);
         flow.0.run(Box::pin(code(&flow))).await
@@ -86,8 +85,8 @@ impl QueueMessage {
 /// Values are stored as [JSON](super::Json), except that a `Vec<u8>` is stored as it is. `()` ignores a stored value. A
 /// `String` also takes text that is not JSON, and an `Option` an empty value.
 ///
-/// A value has at most 16 MiB (`queue_value_bytes_max`). One above 16 KiB (`queue_result_bytes_max`) needs the broker's
-/// capability `job_history`, and travels as a file that every later run fetches again.
+/// A value has at most 16 MiB (`queue_value_bytes_max`). One above 16 KiB (`queue_result_bytes_max`) travels as a
+/// file that every later run fetches again.
 pub struct Flow(Scope);
 
 impl fmt::Debug for Flow {

@@ -62,11 +62,6 @@ where
             let stored = results.as_ref().map_or(Ok(()), |results| set_result(&message, results, &result));
             match stored {
                 Ok(()) => Ok(()),
-                // The broker keeps no results, and the work is done. The consumer logs the error.
-                Err(error) if error.code() == Code::ConnUnsupported => {
-                    message.complete().await?;
-                    Err(error.into())
-                }
                 Err(error) => fail(&message, error, true).await,
             }
         })

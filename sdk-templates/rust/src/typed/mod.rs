@@ -39,7 +39,6 @@ mod flow_value;
 mod handler;
 mod items;
 mod json;
-mod keep;
 mod kv;
 mod notice;
 mod portable;

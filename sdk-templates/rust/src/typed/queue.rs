@@ -1,6 +1,5 @@
 use std::any::TypeId;
 use std::ops::Deref;
-use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -10,12 +9,10 @@ use super::codec::{Codec, Payload, invalid_payload, step_subject};
 use super::handler::decoding;
 use super::items::Items;
 use super::json::{Json, to_json};
-use super::keep::Keep;
 use crate::base::channel::Updates;
 use crate::base::error::Error;
 use crate::client::Client;
-use crate::core::engine::Engine;
-use crate::core::session::Session;
+use crate::generated::defaults::RESULT_KEEP;
 use crate::generated::methods::{
     QueueDropDeadOptions, QueueEntry, QueueGetOptions, QueueGetUniqueOptions, QueueJobRecord, QueueJobState,
     QueueReceipt, QueueRetryDeadOptions, QueueSetStepOptions, QueueSignalOptions, QueueSignalReceipt, QueueStepJob,
@@ -120,19 +117,26 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     }
 
     /// Returns a job as an entry, which can take options of its own, for a commit, an outbox or
-    /// [`QueueClient::send_many`]. With a result type it has a day as its `default_keep_finished`, or as its
-    /// `keep_finished` if the broker lacks the capability `job_endings`.
+    /// [`QueueClient::send_many`]. With a result type it has a day as its `default_keep_finished`.
     ///
     /// # Errors
     ///
     /// `payload.invalid`.
     pub fn entry(&self, job: &T) -> Result<QueueEntry, Error> {
-        self.encode(job).map(|body| entry_of(body, self.keep(Engine::latest)))
+        self.encode(job).map(|body| self.entry_of(body))
     }
 
-    /// Returns the form of the handle's default that suits a session of its client.
-    fn keep(&self, session: fn(&Engine) -> Option<Arc<Session>>) -> Keep {
-        self.results.as_ref().map_or(Keep::Nothing, |_| Keep::for_results(session(self.client.0.engine()).as_deref()))
+    fn entry_of(&self, body: Vec<u8>) -> QueueEntry {
+        let mut entry = QueueEntry::new(body);
+        self.keep_results(entry.keep_finished, &mut entry.default_keep_finished);
+        entry
+    }
+
+    /// Gives a job with a result type a default time to be kept, unless it has either time (PL-06).
+    fn keep_results(&self, keep_finished: Option<Duration>, default_keep_finished: &mut Duration) {
+        if self.results.is_some() && keep_finished.is_none() && default_keep_finished.is_zero() {
+            *default_keep_finished = RESULT_KEEP;
+        }
     }
 
     /// Sends a job and returns its ID.
@@ -140,14 +144,10 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     /// # Errors
     ///
     /// `payload.invalid`, in which case nothing is sent, or as [`QueueClient::send`].
-    pub async fn send(&self, job: &T, options: SendOptions) -> Result<u64, Error> {
+    pub async fn send(&self, job: &T, mut options: SendOptions) -> Result<u64, Error> {
         let body = self.encode(job)?;
-        let send = |keep: Keep| {
-            let mut options = options.clone();
-            keep.apply(&mut options.keep_finished, &mut options.default_keep_finished);
-            self.client.send(self.route(), body.as_slice(), options)
-        };
-        self.keep(Engine::session).send(send).await
+        self.keep_results(options.keep_finished, &mut options.default_keep_finished);
+        self.client.send(self.route(), body, options).await
     }
 
     /// As [`send`](Self::send), and also reports whether the job is a duplicate.
@@ -155,14 +155,10 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     /// # Errors
     ///
     /// `payload.invalid`, in which case nothing is sent, or as [`QueueClient::submit`].
-    pub async fn submit(&self, job: &T, options: QueueSubmitOptions) -> Result<QueueSubmission, Error> {
+    pub async fn submit(&self, job: &T, mut options: QueueSubmitOptions) -> Result<QueueSubmission, Error> {
         let body = self.payload.encode(operation::QUEUE_SUBMIT, "the job", job)?;
-        let submit = |keep: Keep| {
-            let mut options = options.clone();
-            keep.apply(&mut options.keep_finished, &mut options.default_keep_finished);
-            self.client.submit(self.route(), body.as_slice(), options)
-        };
-        self.keep(Engine::session).send(submit).await
+        self.keep_results(options.keep_finished, &mut options.default_keep_finished);
+        self.client.submit(self.route(), body, options).await
     }
 
     /// Sends jobs, all or none. To give each its own options, see [`entry`](Self::entry).
@@ -171,15 +167,12 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     ///
     /// `payload.invalid` with the job's index, in which case nothing is sent, or as [`QueueClient::send_many`].
     pub async fn send_many(&self, jobs: &[T], options: SendManyOptions) -> Result<QueueReceipt, Error> {
-        let mut bodies = Vec::with_capacity(jobs.len());
+        let mut entries = Vec::with_capacity(jobs.len());
         for (index, job) in jobs.iter().enumerate() {
-            bodies.push(self.payload.encode(operation::QUEUE_SEND_MANY, format_args!("job {index}"), job)?);
+            let body = self.payload.encode(operation::QUEUE_SEND_MANY, format_args!("job {index}"), job)?;
+            entries.push(self.entry_of(body));
         }
-        let send = |keep| {
-            let entries: Vec<_> = bodies.iter().map(|body| entry_of(body.clone(), keep)).collect();
-            self.client.send_many(self.route(), entries, options.clone())
-        };
-        self.keep(Engine::session).send(send).await
+        self.client.send_many(self.route(), entries, options).await
     }
 
     /// Starts a consumer whose handler gets each job with its message, and returns the job's result. Otherwise it is a
@@ -331,10 +324,4 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
             |results: &Payload<R>| results.decode(operation, route, format_args!("the result of job {id}"), bytes);
         results.map(decode).transpose()
     }
-}
-
-fn entry_of(body: Vec<u8>, keep: Keep) -> QueueEntry {
-    let mut entry = QueueEntry::new(body);
-    keep.apply(&mut entry.keep_finished, &mut entry.default_keep_finished);
-    entry
 }

@@ -8,7 +8,6 @@ use fitzwire::{
 };
 
 use crate::support::jobs::{HOUR, JOBS, broker, eventually, peek};
-use crate::support::older::{ORDERLY_CLOSE, without};
 use crate::support::proxy::{CLOSING, Fault, Proxy, STEPS};
 
 async fn connect(url: &str) -> Client {
@@ -51,15 +50,12 @@ async fn a_reconnect_keeps_a_received_job() {
 }
 
 #[tokio::test]
-async fn nothing_is_sent_without_a_receive_or_the_capability() {
+async fn nothing_is_sent_without_a_receive() {
     let broker = broker(&[]);
     let proxy = Proxy::start(broker.url()).await;
     let worker = connect(&proxy.url).await;
     let _consumer = worker.queue().consume(JOBS, async |_| Ok(()), ConsumeOptions::default()).await.unwrap();
     worker.close().await;
-    let older = connect(&without(ORDERLY_CLOSE, &proxy.url).await).await;
-    receive_grouped(&older).await;
-    older.close().await;
     assert_eq!(proxy.seen(CLOSING), 0);
 }
 

@@ -60,10 +60,6 @@ impl World {
         assert_eq!((job.state, job.attempts), (QueueJobState::Delayed, 0), "{job:?}");
         self.watcher.queue().cancel(JOBS, id, QueueCancelOptions::default()).await.unwrap();
     }
-
-    async fn seen(&self, kind: u16, count: usize) {
-        eventually(async || (self.proxy.seen(kind) >= count).then_some(())).await;
-    }
 }
 
 /// Runs a flow of one step.
@@ -92,7 +88,7 @@ async fn a_value_is_resent_beyond_the_request_timeout() {
         let _consumer = world.worker.queue().consume(JOBS, ship, ConsumeOptions::default()).await.unwrap();
         world.proxy.fail(SET_STEP, Fault::Lose);
         let id = world.send("").await;
-        world.seen(SET_STEP, 1).await;
+        world.proxy.await_seen(SET_STEP, 1).await;
         clock.advance(TIMEOUT);
         while world.proxy.seen(SET_STEP) < 2 && world.get(id).await.state == QueueJobState::Running {
             peek(&world.worker, JOBS).await;
@@ -184,7 +180,7 @@ async fn after_an_interruption_no_child_is_sent_and_a_running_step_is_stored() {
             let code = message.flow(async |flow| {
                 let slow = flow.step("slow", || async {
                     runs.notify_one();
-                    eventually(async || (proxy.seen(SET_STEP) > 0).then_some(())).await;
+                    proxy.await_seen(SET_STEP, 1).await;
                     value("kept".to_owned()).await
                 });
                 let refund = async {
@@ -219,7 +215,7 @@ async fn a_dropped_wait_fails_the_attempt_unless_it_has_suspended_the_job() {
             proxy.hold(Some(AWAIT_STEP));
             tokio::select! {
                 _ = sleep(&message, "approved", timeout) => unreachable!("its request is held"),
-                () = eventually(async || (proxy.seen(AWAIT_STEP) > sent).then_some(())) => proxy.hold(None),
+                () = proxy.await_seen(AWAIT_STEP, sent + 1) => proxy.hold(None),
             }
             Ok::<_, Error>(())
         });
@@ -244,7 +240,7 @@ async fn a_wait_that_is_dropped_with_its_cancelled_handler_uses_no_attempt() {
         let consumer = world.worker.queue().consume(JOBS, patient, ConsumeOptions::default()).await.unwrap();
         world.proxy.fail(AWAIT_STEP, Fault::Lose);
         let id = world.send("").await;
-        world.seen(AWAIT_STEP, 1).await;
+        world.proxy.await_seen(AWAIT_STEP, 1).await;
         consumer.close();
         consumer.wait().await.unwrap();
         let job = world.get(id).await;

@@ -2,18 +2,15 @@
 
 use std::time::Duration;
 
-use fitzwire::testing::ManualClock;
 use fitzwire::{
     Client, Commit, ConnectOptions, ConsumeOptions, QueueConfigureOptions, QueueDeadLetterOptions,
     QueueDropDeadOptions, QueueGetOptions, QueueJobRecord, QueueJobState, QueueJobWait, QueueMessage,
     QueueRetryDeadOptions, QueueSubmitOptions, QueueWaitOptions, SendManyOptions, SendOptions, StreamConsumeOptions,
     WriteOptions, typed,
 };
-use futures_util::FutureExt;
 use tokio::sync::mpsc;
 
 use crate::support::jobs::{HOUR, JOBS, broker, eventually, peek, with_client};
-use crate::support::older::{JOB_CONTROL, JOB_ENDINGS, cuttable, without};
 
 const INSTANT: Duration = Duration::from_millis(1);
 
@@ -47,21 +44,18 @@ async fn a_record_that_does_not_decode_goes_to_a_newer_worker() {
     .await;
 }
 
-/// Only the mark, or else the SDK's own limit, ends a job that has no limit of attempts.
+/// Only the mark ends a job that has no limit of attempts.
 #[tokio::test]
 async fn a_job_that_no_worker_decodes_becomes_a_dead_letter() {
     let broker = broker(&["--limit=queue_undecodable_ms=50"]);
     let client = fitzwire::connect(broker.url()).await.unwrap();
-    let older = fitzwire::connect(without(JOB_ENDINGS, broker.url()).await).await.unwrap();
     configure(&client, QueueConfigureOptions::default()).await;
-    for (worker, limit, attempts) in [(&client, 0, 2..=u32::MAX), (&older, 0, 24..=24), (&older, 26, 26..=26)] {
-        let numbers = typed::Queue::<u32>::new(worker, JOBS);
-        let consumer = numbers.consume(async |_, _| Ok(()), ConsumeOptions::default()).await.unwrap();
-        let id = client.queue().send(JOBS, "[]", SendOptions::default().max_attempts(limit)).await.unwrap();
-        let job = finished(&client, id).await;
-        assert!(job.state == QueueJobState::Dead && attempts.contains(&job.attempts), "{job:?}");
-        consumer.drain().await.unwrap();
-    }
+    let numbers = typed::Queue::<u32>::new(&client, JOBS);
+    let consumer = numbers.consume(async |_, _| Ok(()), ConsumeOptions::default()).await.unwrap();
+    let id = client.queue().send(JOBS, "[]", SendOptions::default()).await.unwrap();
+    let job = finished(&client, id).await;
+    assert!(job.state == QueueJobState::Dead && job.attempts >= 2, "{job:?}");
+    consumer.drain().await.unwrap();
 }
 
 /// Completes the jobs, and returns whether each still has a record when a later job that follows the policy has none.
@@ -81,48 +75,20 @@ async fn outlast_the_policy(client: &Client, ids: &[u64]) -> Vec<bool> {
 
 /// PL-06.
 #[tokio::test]
-async fn the_typed_keep_yields_to_a_policy_unless_the_broker_knows_no_default() {
+async fn the_typed_keep_yields_to_a_policy() {
     let broker = broker(&[]);
     let client = fitzwire::connect(broker.url()).await.unwrap();
-    let older = fitzwire::connect(without(JOB_ENDINGS, broker.url()).await).await.unwrap();
     configure(&client, QueueConfigureOptions::default().keep_finished(INSTANT)).await;
-    for (sender, kept) in [(&client, false), (&older, true)] {
-        let numbers = typed::Queue::<u32, u32>::new(sender, JOBS);
-        let ids = [
-            numbers.send(&1, SendOptions::default()).await.unwrap(),
-            numbers.send(&2, SendOptions::default().default_keep_finished(HOUR)).await.unwrap(),
-            numbers.submit(&3, QueueSubmitOptions::default()).await.unwrap().message_id,
-            numbers.send_many(&[4], SendManyOptions::default()).await.unwrap().first_id,
-            sender.commit(&Commit::new().send(JOBS, numbers.entry(&5).unwrap())).await.unwrap()[0],
-            numbers.send(&6, SendOptions::default().keep_finished(HOUR)).await.unwrap(),
-        ];
-        assert_eq!(outlast_the_policy(&client, &ids).await, [kept, kept, kept, kept, kept, true]);
-    }
-}
-
-/// PL-06. The send begins without a session, so it cannot know what the next broker supports.
-#[tokio::test]
-async fn a_typed_send_falls_back_when_it_meets_an_older_broker() {
-    let (broker, clock) = (broker(&["--limit=heartbeat_ms=0"]), ManualClock::default());
-    let (url, cut) = cuttable(JOB_ENDINGS, broker.url()).await;
-    let patient = ConnectOptions::new().clock(&clock).request_timeout(HOUR).connect_timeout(HOUR);
-    let older = patient.connect(url).await.unwrap();
-    cut.notify_one();
-    let backoff = eventually(async || older.status().reason.and(clock.next()).filter(|&next| next < HOUR / 60)).await;
-    let numbers = typed::Queue::<u32, u32>::new(&older, JOBS);
-    let mut send = Box::pin(numbers.send(&1, SendOptions::default()));
-    assert!(send.as_mut().now_or_never().is_none());
-    clock.advance(backoff);
-    let skip_backoffs = eventually(async || {
-        clock.advance(clock.next().filter(|&next| next < Duration::from_secs(5))?);
-        None::<()>
-    });
-    let id = tokio::select! {
-        id = send => id.unwrap(),
-        () = skip_backoffs => unreachable!(),
-    };
-    let client = fitzwire::connect(broker.url()).await.unwrap();
-    assert_eq!(outlast_the_policy(&client, &[id]).await, [true]);
+    let numbers = typed::Queue::<u32, u32>::new(&client, JOBS);
+    let ids = [
+        numbers.send(&1, SendOptions::default()).await.unwrap(),
+        numbers.send(&2, SendOptions::default().default_keep_finished(HOUR)).await.unwrap(),
+        numbers.submit(&3, QueueSubmitOptions::default()).await.unwrap().message_id,
+        numbers.send_many(&[4], SendManyOptions::default()).await.unwrap().first_id,
+        client.commit(&Commit::new().send(JOBS, numbers.entry(&5).unwrap())).await.unwrap()[0],
+        numbers.send(&6, SendOptions::default().keep_finished(HOUR)).await.unwrap(),
+    ];
+    assert_eq!(outlast_the_policy(&client, &ids).await, [false, false, false, false, false, true]);
 }
 
 ///
@@ -130,27 +96,25 @@ async fn a_typed_send_falls_back_when_it_meets_an_older_broker() {
 async fn only_an_escaped_error_of_set_result_makes_a_dead_letter_at_once() {
     let broker = broker(&[]);
     let client = fitzwire::connect(broker.url()).await.unwrap();
-    let older = fitzwire::connect(without(JOB_CONTROL, broker.url()).await).await.unwrap();
     configure(&client, QueueConfigureOptions::default()).await;
-    for (worker, size, cause) in [(&client, (16 << 20) + 1, "queue_value_bytes_max"), (&older, 1, "job_control")] {
-        let export = fitzwire::handler(async move |message: QueueMessage| {
-            message.progress("é".repeat(200)).await.map_err(|_| anyhow::anyhow!("the report has failed"))?;
-            let stored = message.set_result(vec![0; size]);
-            match &message.body[..] {
-                b"direct" => Ok(stored?),
-                b"cause" => anyhow::Context::context(stored, "export"),
-                _ => anyhow::bail!("the upload has failed"),
-            }
-        });
-        let consumer = worker.queue().consume(JOBS, export, ConsumeOptions::default()).await.unwrap();
-        for (body, attempts, error) in [("direct", 1, cause), ("cause", 1, cause), ("handled", 2, "upload")] {
-            let id = client.queue().send(JOBS, body, SendOptions::default().max_attempts(2)).await.unwrap();
-            let job = finished(&client, id).await;
-            assert_eq!((job.state, job.attempts), (QueueJobState::Dead, attempts), "{body}");
-            assert!(job.last_error.contains(error), "{job:?}");
+    let export = fitzwire::handler(async move |message: QueueMessage| {
+        message.progress("é".repeat(200)).await.map_err(|_| anyhow::anyhow!("the report has failed"))?;
+        let stored = message.set_result(vec![0; (16 << 20) + 1]);
+        match &message.body[..] {
+            b"direct" => Ok(stored?),
+            b"cause" => anyhow::Context::context(stored, "export"),
+            _ => anyhow::bail!("the upload has failed"),
         }
-        consumer.drain().await.unwrap();
+    });
+    let consumer = client.queue().consume(JOBS, export, ConsumeOptions::default()).await.unwrap();
+    let cause = "queue_value_bytes_max";
+    for (body, attempts, error) in [("direct", 1, cause), ("cause", 1, cause), ("handled", 2, "upload")] {
+        let id = client.queue().send(JOBS, body, SendOptions::default().max_attempts(2)).await.unwrap();
+        let job = finished(&client, id).await;
+        assert_eq!((job.state, job.attempts), (QueueJobState::Dead, attempts), "{body}");
+        assert!(job.last_error.contains(error), "{job:?}");
     }
+    consumer.drain().await.unwrap();
 }
 
 ///

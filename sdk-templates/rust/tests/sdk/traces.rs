@@ -14,7 +14,6 @@ use tokio::sync::Barrier;
 
 use crate::support::child;
 use crate::support::jobs::{JOBS, broker, eventually, finished, with_client};
-use crate::support::older::{JOB_HISTORY, without};
 
 type Failure = Box<dyn Error + Send + Sync>;
 
@@ -45,10 +44,10 @@ async fn failure_of(client: &Client, body: &str) -> QueueJobFailure {
 }
 
 /// Returns what a broker stores when a handler fails with an error.
-async fn stored(error: fn() -> Failure, options: ConsumeOptions, args: &[&str], hidden: u64) -> QueueJobFailure {
+async fn stored(error: fn() -> Failure, options: ConsumeOptions, args: &[&str]) -> QueueJobFailure {
     let broker = broker(args);
     let client = fitzwire::connect(broker.url()).await.unwrap();
-    let worker = fitzwire::connect(without(hidden, broker.url()).await).await.unwrap();
+    let worker = fitzwire::connect(broker.url()).await.unwrap();
     let _consumer = worker.queue().consume(JOBS, move |_| ready(Err(error())), options).await.unwrap();
     failure_of(&client, "").await
 }
@@ -56,7 +55,7 @@ async fn stored(error: fn() -> Failure, options: ConsumeOptions, args: &[&str], 
 #[tokio::test]
 async fn an_error_has_its_sources_and_its_debug_text() {
     let error = || fault(&["export", "no\r\nroute\nto host", "refused"]).into();
-    let failure = stored(error, ConsumeOptions::default(), &[], 0).await;
+    let failure = stored(error, ConsumeOptions::default(), &[]).await;
     assert_eq!(failure.reason, "export: no\r\nroute\nto host: refused");
     assert_eq!(failure.causes, "no route to host\nrefused");
     assert_eq!(failure.trace, format!("{:?}", error()));
@@ -65,7 +64,7 @@ async fn an_error_has_its_sources_and_its_debug_text() {
 #[tokio::test]
 async fn long_texts_are_cut_between_characters() {
     let error = || fault(&["export", &"€".repeat(5000), "last"]).into();
-    let QueueJobFailure { causes, trace, .. } = stored(error, ConsumeOptions::default(), &[], 0).await;
+    let QueueJobFailure { causes, trace, .. } = stored(error, ConsumeOptions::default(), &[]).await;
     assert_eq!(causes, "€".repeat(85) + "\nlast");
     let ((head, tail), whole) = (trace.split_once("\n...\n").unwrap(), format!("{:?}", error()));
     assert!(whole.starts_with(head) && whole.ends_with(tail) && (8180..=8192).contains(&trace.len()), "{trace}");
@@ -77,7 +76,7 @@ async fn too_many_causes_leave_the_first_ones_and_the_root_cause() {
         let long = ["a", "b", "c", "d", "e", "f"].map(|letter| letter.repeat(300));
         fault(&[&["export"], &long.each_ref().map(String::as_str)[..]].concat()).into()
     };
-    let failure = stored(error, ConsumeOptions::default(), &[], 0).await;
+    let failure = stored(error, ConsumeOptions::default(), &[]).await;
     assert_eq!(failure.causes, ["a", "b", "c", "f"].map(|letter| letter.repeat(255)).join("\n"));
 }
 
@@ -86,12 +85,10 @@ async fn too_many_causes_leave_the_first_ones_and_the_root_cause() {
 async fn a_caught_step_failure_has_its_causes_where_a_settlement_would() {
     let error = || fault(&["export", "refused", &"x".repeat(9000)]);
     let small_frames = &["--limit=frame_recv_max=5000"][..];
-    for (traces, args, hidden) in
-        [(true, &[][..], 0), (false, &[], 0), (true, &[], JOB_HISTORY), (true, small_frames, 0)]
-    {
+    for (traces, args) in [(true, &[][..]), (false, &[]), (true, small_frames)] {
         let broker = broker(args);
         let client = fitzwire::connect(broker.url()).await.unwrap();
-        let worker = fitzwire::connect(without(hidden, broker.url()).await).await.unwrap();
+        let worker = fitzwire::connect(broker.url()).await.unwrap();
         let catches = move |job: QueueMessage| async move {
             let flow = job.flow(async |flow| {
                 let once = StepOptions::default().attempts(1);
@@ -104,7 +101,7 @@ async fn a_caught_step_failure_has_its_causes_where_a_settlement_would() {
         let _consumer = worker.queue().consume(JOBS, catches, ConsumeOptions::default().traces(traces)).await.unwrap();
         let QueueJobFailure { reason, causes, trace, .. } = failure_of(&client, "").await;
         assert!(reason.starts_with(r#"step "a" failed"#), "{reason}");
-        if traces && args.is_empty() && hidden == 0 {
+        if traces && args.is_empty() {
             assert_eq!(causes, format!("refused\n{}", "x".repeat(255)));
             assert!(trace.starts_with(r#"Fault { message: "export""#), "{trace}");
         } else {
@@ -131,17 +128,15 @@ async fn a_cycle_and_a_panic_in_debug_still_settle() {
             Some(&Cycle)
         }
     }
-    let failure = stored(|| Cycle.into(), ConsumeOptions::default(), &[], 0).await;
+    let failure = stored(|| Cycle.into(), ConsumeOptions::default(), &[]).await;
     assert_eq!([failure.reason, failure.causes, failure.trace], ["again", "", ""]);
 }
 
 #[tokio::test]
-async fn the_option_an_older_broker_and_small_frames_leave_only_the_reason() {
+async fn the_option_and_small_frames_leave_only_the_reason() {
     let error = || fault(&["export", &"x".repeat(9000)]).into();
-    for (traces, args, hidden) in
-        [(false, &[][..], 0), (true, &[], JOB_HISTORY), (true, &["--limit=frame_recv_max=5000"], 0)]
-    {
-        let failure = stored(error, ConsumeOptions::default().traces(traces), args, hidden).await;
+    for (traces, args) in [(false, &[][..]), (true, &["--limit=frame_recv_max=5000"])] {
+        let failure = stored(error, ConsumeOptions::default().traces(traces), args).await;
         assert!(failure.reason.starts_with("export: xxx"));
         assert_eq!([failure.causes, failure.trace], ["", ""]);
     }

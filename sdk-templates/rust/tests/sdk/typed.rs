@@ -13,7 +13,6 @@ use fitzwire::{
 use serde::{Deserialize, Serialize};
 
 use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, pass_in_child, peek, with_client};
-use crate::support::older::{JOB_CONTROL, without};
 
 type Failure = Box<dyn std::error::Error + Send + Sync>;
 
@@ -115,20 +114,6 @@ async fn a_bad_job_or_result_is_a_dead_letter_and_is_logged() {
     }
     consumer.drain().await.unwrap();
     assert_eq!(calls.load(Ordering::Relaxed), 3);
-}
-
-/// PL-05. A dead letter would invite a retry, which repeats the job's effects.
-#[tokio::test]
-async fn a_job_is_completed_if_the_broker_keeps_no_results() {
-    let broker = broker(&[]);
-    let sender = fitzwire::connect(broker.url()).await.unwrap();
-    let worker = fitzwire::connect(without(JOB_CONTROL, broker.url()).await).await.unwrap();
-    let orders = typed::Queue::<Order, Receipt>::new(&sender, JOBS);
-    let id = orders.send(&order(1), SendOptions::default()).await.unwrap();
-    let older = typed::Queue::<Order, Receipt>::new(&worker, JOBS);
-    let _consumer = older.consume(async |_, _| Ok(receipt(1.0)), ConsumeOptions::default()).await.unwrap();
-    let job = orders.wait(id, HOUR / 120, QueueWaitOptions::default()).await.unwrap();
-    assert_eq!((job.state, job.result), (QueueJobState::Completed, None));
 }
 
 /// Writes an order as its quantity in one byte.

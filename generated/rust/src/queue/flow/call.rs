@@ -9,7 +9,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use super::failure::StepFailed;
-use super::names::Names;
+use super::names::{Names, check_name};
 use super::order::Write;
 use super::running::Progress;
 use super::scope::{Ended, NewFailure, Scope};
@@ -20,8 +20,6 @@ use crate::generated::defaults::{
     FLOW_RACE_TIME, QUEUE_WAIT_JOIN_MAX,
 };
 use crate::generated::queue::QueueStepFailure;
-use crate::queue::step_call::warn_of_overdue_step;
-use crate::queue::steps::check_name;
 use crate::queue::traces::Traces;
 use crate::transfer::attachment::Attachment;
 
@@ -119,7 +117,7 @@ impl Scope {
     pub(super) async fn hold_back(&self, step: &str, before: usize) -> Result<(), Ended> {
         let joined = self.engine().clock().at_most(QUEUE_WAIT_JOIN_MAX, self.join(step, before));
         if joined.await.transpose()?.is_none() {
-            warn_of_overdue_step(&self.job, "queue_wait_join_max");
+            self.warn_of_overdue_step("queue_wait_join_max");
         }
         Ok(())
     }
@@ -279,7 +277,7 @@ impl<'a> Call<'a> {
         self.working = None;
         self.dropped = Dropped::Nothing;
         let limit = Duration::from_millis(failure.ran_for) + FLOW_ABANDONED_GRACE;
-        while self.scope.job.fetches.ran_during(self.scope.engine().clock().sleep(limit)).await {}
+        while self.scope.fetches.ran_during(self.scope.engine().clock().sleep(limit)).await {}
         self.scope.reject(Some(&self.step), FLOW_NOT_ABANDONED_MESSAGE)
     }
 

@@ -13,7 +13,6 @@ use super::order::Turn;
 use super::scope::{Ended, Scope, State};
 use crate::base::logging::FAILURE_HELD;
 use crate::generated::defaults::{FLOW_FAILURE_HELD_MESSAGE, QUEUE_FAILURE_JOIN_MAX, QUEUE_WAIT_JOIN_MAX};
-use crate::queue::step_call::warn_of_overdue_step;
 
 #[derive(Default)]
 pub(super) struct Held {
@@ -102,7 +101,7 @@ impl Scope {
                 self.warn_of_delay(&step);
             }
             if held_for >= QUEUE_WAIT_JOIN_MAX {
-                warn_of_overdue_step(&self.job, "queue_wait_join_max");
+                self.warn_of_overdue_step("queue_wait_join_max");
                 self.update(|state| {
                     state.held.expired = number + 1;
                     state.running.mark_busy_overdue();
@@ -118,7 +117,7 @@ impl Scope {
     }
 
     /// Logs that a step delays a failure. The warning is rate-limited, so it does not use up the single one that a
-    /// consumer logs for [`warn_of_overdue_step`].
+    /// consumer logs for [`warn_of_overdue_step`](Self::warn_of_overdue_step).
     fn warn_of_delay(&self, step: &str) {
         let (id, attempt) = (self.job.reservation.id, self.job.reservation.attempt);
         let problem = format!("job {id}: step {step:?} {FLOW_FAILURE_HELD_MESSAGE}");

@@ -8,12 +8,15 @@
 
 mod call;
 pub(crate) mod failure;
+mod fetches;
 mod held;
 mod names;
 mod order;
+mod requests;
 mod running;
 pub(crate) mod scope;
 mod send;
 pub(crate) mod step;
+mod suspension;
 mod wait;
 mod warnings;

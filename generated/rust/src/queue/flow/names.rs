@@ -4,6 +4,8 @@
 
 use std::collections::{HashMap, HashSet};
 
+use crate::base::error::{Error, invalid};
+use crate::generated::bounds::QUEUE_STEP_NAME_BYTES_MAX;
 use crate::generated::defaults::{
     FLOW_NAME_TAKEN_MESSAGE, FLOW_OTHER_KIND_MESSAGE, FLOW_RESULTS_TOO_EARLY_MESSAGE, FLOW_RUNNING_TWICE_MESSAGE,
     FLOW_SENT_TWICE_MESSAGE, FLOW_WAITED_TWICE_MESSAGE,
@@ -99,4 +101,12 @@ impl Names {
         let awaited = self.sent.get(name).filter(|sent| sent.awaited);
         awaited.map(|sent| sent.step.clone()).ok_or(FLOW_RESULTS_TOO_EARLY_MESSAGE)
     }
+}
+
+pub(super) fn check_name(name: &str) -> Result<(), Error> {
+    if (1..=QUEUE_STEP_NAME_BYTES_MAX).contains(&(name.len() as u64)) {
+        return Ok(());
+    }
+    let limit = format!("1 to {QUEUE_STEP_NAME_BYTES_MAX} bytes (queue_step_name_bytes_max)");
+    Err(invalid(format!("the name of a step must have {limit}, not {}", name.len())))
 }

@@ -22,8 +22,6 @@ use crate::base::operation::Request;
 use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::errors::Code;
 use crate::generated::queue::{QueueFailStepReply, QueueFailStepRequest, QueueSetStepRequest};
-use crate::generated::session::capability;
-use crate::queue::step_call::StepCall;
 use crate::queue::traces::Traces;
 use crate::transfer::attachment::Attachment;
 
@@ -236,9 +234,8 @@ impl Scope {
         value: Vec<u8>,
         answer: &mut oneshot::Sender<Written>,
     ) -> Option<Result<Vec<u8>, Ended>> {
-        let call = StepCall::of(&self.holder, step);
-        let offer = unless_dropped(answer, call.offer(value)).await?;
-        let store = async { call.store_value(offer?).await };
+        let offer = unless_dropped(answer, self.offer_value(value)).await?;
+        let store = async { self.set_step(step, offer?).await };
         Some(match self.engine().operation(QueueSetStepRequest::NAME, self.route(), store).await {
             Ok(reply) if reply.timed_out => Err(self.reject(Some(step), FLOW_OTHER_KIND_MESSAGE)),
             Ok(reply) => Ok(reply.value),
@@ -276,18 +273,17 @@ impl Scope {
         Ok(())
     }
 
-    /// Sends `FAIL_STEP`, with the traces if the broker knows them and its frames have room for them.
+    /// Sends `FAIL_STEP`, with the traces if the broker's frames have room for them.
     async fn store_failure(&self, request: QueueFailStepRequest, traces: Traces) -> Result<QueueFailStepReply, Error> {
-        let call = StepCall::of(&self.holder, &request.name);
         let traced = QueueFailStepRequest { causes: traces.causes, trace: traces.trace, ..request.clone() };
-        let fits = || traced.encode().is_ok_and(|bytes| self.engine().can_send(bytes.len(), capability::JOB_HISTORY));
+        let fits = || traced.encode().is_ok_and(|bytes| self.engine().can_send(bytes.len(), traced.needs()));
         if fits() {
-            match Box::pin(call.store(traced.clone(), capability::JOB_HISTORY)).await {
+            match Box::pin(self.send_until_answered(traced.clone())).await {
                 Err(_) if !fits() => {} // the client has meanwhile reconnected to another broker
                 result => return result,
             }
         }
-        Box::pin(call.store(request.clone(), 0)).await
+        Box::pin(self.send_until_answered(request)).await
     }
 }
 

@@ -11,6 +11,7 @@ use std::time::Duration;
 use tokio::sync::Notify;
 
 use super::failure::StepFailed;
+use super::fetches::Fetches;
 use super::held::Held;
 use super::names::Names;
 use super::order::{Activity, Order};
@@ -20,15 +21,13 @@ use crate::base::error::{Error, failure, invalid};
 use crate::base::mutex::lock;
 use crate::core::engine::Engine;
 use crate::core::options::Failure;
-use crate::generated::defaults::{FLOW_UNFINISHED_WAIT_MESSAGE, QUEUE_FAILURE_JOIN_MAX};
+use crate::generated::defaults::{FLOW_OPENED_TWICE_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE, QUEUE_FAILURE_JOIN_MAX};
 use crate::generated::errors::Code;
 use crate::generated::queue::{QueueStep, QueueStepsReply, QueueStepsRequest};
-use crate::generated::session::capability;
 use crate::queue::client::QueueClient;
 use crate::queue::escapes::Escape;
 use crate::queue::job::Job;
 use crate::queue::message::{Holder, QueueMessage};
-use crate::queue::step_call::{StepCall, warn_of_overdue_step};
 use crate::queue::traces::Traces;
 use crate::transfer::attachment::Attachment;
 use crate::transfer::values::fetch_value;
@@ -53,6 +52,7 @@ pub(crate) struct Scope {
     /// The steps that the job had when the scope was opened, each with its position in the listing.
     pub(super) listed: HashMap<String, (usize, QueueStep)>,
     pub(super) ended: Once<Error>,
+    pub(super) fetches: Fetches,
     /// Asks the calls that are being polled to answer in [`State::running`].
     pub(super) roll_call: Notify,
     /// Is notified when a failure is added to [`State::held`].
@@ -109,14 +109,17 @@ impl Scope {
         let Holder::Consumer(job) = &message.holder else {
             return Err(invalid("flow: it needs a handler of consume, and this message is from receive"));
         };
-        job.interruptions.open_scope()?;
-        job.reservation.latest_session().require(capability::FLOW_SCOPE)?;
+        if !job.interruptions.open_scope() {
+            job.interruptions.reject(invalid(format_args!("flow: {FLOW_OPENED_TWICE_MESSAGE}")));
+        }
+        job.interruptions.check_unfixed()?;
         let mut scope = Self {
             holder: message.holder.clone(),
             job: Arc::clone(job),
             client: message.client.clone(),
             listed: HashMap::new(),
             ended: Once::new(),
+            fetches: Fetches::default(),
             roll_call: Notify::new(),
             failure_held: Notify::new(),
             state: Mutex::default(),
@@ -156,10 +159,10 @@ impl Scope {
         let fetched = tokio::select! {
             biased;
             _ = self.ended.wait() => return Err(Ended(())),
-            fetched = self.job.fetches.count(fetch_value(self.engine(), self.route(), file)) => fetched,
+            fetched = self.fetches.count(fetch_value(self.engine(), self.route(), file)) => fetched,
         };
         fetched.map_err(|error| {
-            StepCall::of(&self.holder, step).note_failed_fetch(&error);
+            self.job.interruptions.note_failed_fetch(step, &error);
             self.end(error)
         })
     }
@@ -204,7 +207,7 @@ impl Scope {
         }
         let finished = self.until(|state| !state.running.any_active() || state.stalled);
         if self.engine().clock().at_most(QUEUE_FAILURE_JOIN_MAX, finished).await.is_none() {
-            warn_of_overdue_step(&self.job, "queue_failure_join_max");
+            self.warn_of_overdue_step("queue_failure_join_max");
         }
     }
 
@@ -244,12 +247,12 @@ impl Scope {
     /// Fails if the scope has ended. An outcome of the delivery or a cancelled handler ends it here.
     pub(super) fn check(&self) -> Result<(), Ended> {
         self.check_not_ended()?;
-        self.holder.check_open().map_err(|cause| self.end(cause))?;
+        self.job.check_open().map_err(|cause| self.end(cause))?;
         if self.job.is_cancelled() { Err(self.end(handler_cancelled())) } else { Ok(()) }
     }
 
     fn check_not_ended(&self) -> Result<(), Ended> {
-        // A deprecated call or a second scope is rejected through the delivery.
+        // A second scope, or a failed fetch of the message's `results`, fixes the outcome through the delivery.
         self.job.interruptions.check_unfixed().map_err(|cause| self.end(cause))?;
         if self.ended.happened() { Err(Ended(())) } else { Ok(()) }
     }

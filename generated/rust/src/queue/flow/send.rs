@@ -12,7 +12,6 @@ use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, FLOW_SENT_IN_PART_MESS
 use crate::generated::errors::Code;
 use crate::generated::methods::{QueueParent, QueueStepJob, QueueStepJobsOptions};
 use crate::generated::queue::{QueueStep, QueueStepFailure, QueueStepState};
-use crate::queue::step_call::StepCall;
 use crate::queue::traces::Traces;
 
 impl Scope {
@@ -82,7 +81,7 @@ impl Scope {
         let mut pages = self.client.step_jobs(self.route(), self.job.reservation.id, &step, options);
         let mut jobs = Vec::new();
         while let Some(job) = pages.next().await {
-            let job = job.inspect_err(|error| StepCall::of(&self.holder, &step).note_failed_fetch(error));
+            let job = job.inspect_err(|error| self.job.interruptions.note_failed_fetch(&step, error));
             jobs.push(job.map_err(|error| self.fail(Some(&step), error))?);
         }
         self.check().map(|()| jobs)

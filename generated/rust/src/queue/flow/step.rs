@@ -104,7 +104,7 @@ impl Scope {
     fn check_encoded(&self, step: &str, encoded: Result<Vec<u8>, Failure>) -> Result<Vec<u8>, Ended> {
         let reject = |problem| self.reject(Some(step), format_args!("has a value that cannot be stored: {problem}"));
         let value = encoded.map_err(|problem| reject(with_causes(&*problem)))?;
-        check_value(self.engine(), &value).map_err(reject)?;
+        check_value(&value).map_err(reject)?;
         Ok(value)
     }
 

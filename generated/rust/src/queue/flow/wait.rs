@@ -7,11 +7,10 @@ use std::time::Duration;
 use super::names::Names;
 use super::scope::{Ended, Scope};
 use super::step::Stored;
+use super::suspension::suspended_at;
 use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::names::operation::QUEUE_AWAIT_STEP;
 use crate::generated::queue::{QueueAwaitState, QueueAwaitStepRequest, QueueStepState};
-use crate::queue::step_call::StepCall;
-use crate::queue::suspension::suspended_at;
 use crate::transfer::values::LargeValue;
 
 /// The position and the number of a wait, which follows every result and every call.
@@ -58,7 +57,7 @@ impl Scope {
         timeout: Option<Duration>,
         any: Option<Vec<String>>,
     ) -> Result<Option<Stored>, Ended> {
-        let request = self.holder.await_request(&step, timeout).map_err(|error| self.fail(Some(&step), error))?;
+        let request = self.await_request(&step, timeout).map_err(|error| self.fail(Some(&step), error))?;
         self.hold_back(&step, LAST).await?;
         self.turn(LAST).await;
         let value = match self.listed.get(&step).map(|(_, listed)| listed) {
@@ -83,8 +82,7 @@ impl Scope {
         if self.view(|state| state.failures.iter().any(|failure| failure.error.step() == step)) {
             return Err(self.reject(Some(step), FLOW_OTHER_KIND_MESSAGE));
         }
-        let call = StepCall::of(&self.holder, step);
-        let run = Box::pin(self.holder.await_step(&call, request));
+        let run = Box::pin(self.send_await(step, request));
         let reply = self.engine().operation(QUEUE_AWAIT_STEP, self.route(), run).await;
         let reply = reply.map_err(|error| self.fail(Some(step), error))?;
         let reply = reply.ok_or_else(|| self.end(suspended_at(self.route(), step)))?;

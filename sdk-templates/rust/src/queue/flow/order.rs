@@ -20,7 +20,6 @@ use crate::base::operation::Request;
 use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::errors::Code;
 use crate::generated::queue::{QueueFailStepReply, QueueFailStepRequest, QueueSetStepRequest};
-use crate::generated::session::capability;
 use crate::queue::traces::Traces;
 use crate::transfer::attachment::Attachment;
 
@@ -272,10 +271,10 @@ impl Scope {
         Ok(())
     }
 
-    /// Sends `FAIL_STEP`, with the traces if the broker knows them and its frames have room for them.
+    /// Sends `FAIL_STEP`, with the traces if the broker's frames have room for them.
     async fn store_failure(&self, request: QueueFailStepRequest, traces: Traces) -> Result<QueueFailStepReply, Error> {
         let traced = QueueFailStepRequest { causes: traces.causes, trace: traces.trace, ..request.clone() };
-        let fits = || traced.encode().is_ok_and(|bytes| self.engine().can_send(bytes.len(), capability::JOB_HISTORY));
+        let fits = || traced.encode().is_ok_and(|bytes| self.engine().can_send(bytes.len(), traced.needs()));
         if fits() {
             match Box::pin(self.send_until_answered(traced.clone())).await {
                 Err(_) if !fits() => {} // the client has meanwhile reconnected to another broker

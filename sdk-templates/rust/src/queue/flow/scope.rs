@@ -22,7 +22,6 @@ use crate::core::options::Failure;
 use crate::generated::defaults::{FLOW_OPENED_TWICE_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE, QUEUE_FAILURE_JOIN_MAX};
 use crate::generated::errors::Code;
 use crate::generated::queue::{QueueStep, QueueStepsReply, QueueStepsRequest};
-use crate::generated::session::capability;
 use crate::queue::client::QueueClient;
 use crate::queue::escapes::Escape;
 use crate::queue::job::Job;
@@ -112,7 +111,6 @@ impl Scope {
             job.interruptions.reject(invalid(format_args!("flow: {FLOW_OPENED_TWICE_MESSAGE}")));
         }
         job.interruptions.check_unfixed()?;
-        job.reservation.latest_session().require(capability::FLOW_SCOPE)?;
         let mut scope = Self {
             holder: message.holder.clone(),
             job: Arc::clone(job),

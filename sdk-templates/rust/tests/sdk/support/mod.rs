@@ -9,7 +9,6 @@ pub mod jobs;
 pub mod jwt;
 mod link;
 pub mod network;
-pub mod older;
 pub mod proxy;
 pub mod read;
 pub mod vectors;

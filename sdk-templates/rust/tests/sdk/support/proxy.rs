@@ -106,6 +106,13 @@ impl Proxy {
         self.state.lock().unwrap().seen.get(&kind).copied().unwrap_or_default()
     }
 
+    /// Waits until the client has sent a number of requests of a type.
+    pub async fn await_seen(&self, kind: u16, count: usize) {
+        while self.seen(kind) < count {
+            tokio::task::yield_now().await;
+        }
+    }
+
     fn take(&self, kind: u16, fault: Fault) -> bool {
         let faults = &mut self.state.lock().unwrap().faults;
         faults.iter().position(|one| *one == (kind, fault)).map(|index| faults.remove(index)).is_some()
