@@ -4,13 +4,15 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use fitzwire::{AcquireOptions, Client, Code, ConnState, Error, Lease, LeaseState, ListOptions, ObserveOptions, Retry};
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join_all};
 
 use crate::support::chance::Chance;
 use crate::support::network::{Network, simulate};
 
 const HOUR: Duration = Duration::from_secs(3600);
 const CALLERS: u64 = 1000;
+/// So many routes that none gets more waiters than the broker allows.
+const CONTESTED: u64 = 50;
 
 fn owned(i: u64) -> String {
     format!("lease://a/owned/{i}")
@@ -26,7 +28,7 @@ async fn call(client: &Client, chance: &Chance, free: String) -> Result<(), Erro
     }
     let terms = AcquireOptions::ttl(HOUR);
     let lease = if chance.one(2) {
-        let contested = format!("lease://a/contested/{}", chance.below(5));
+        let contested = format!("lease://a/contested/{}", chance.below(CONTESTED));
         client.lease().acquire(contested, terms.owner_id(free).wait(HOUR)).await?
     } else {
         let lease = client.lease().try_acquire(free, terms).await?;
@@ -44,10 +46,8 @@ fn no_caller_gets_the_answer_of_another_whoever_gives_up() {
         let Network { clock, chance, .. } = network;
         network.delay(|chance| chance.ms(20));
         let owner = network.reliable_client().await;
-        let mut held = Vec::new();
-        for i in 0..CALLERS {
-            held.push(owner.lease().acquire(owned(i), AcquireOptions::ttl(HOUR).owner_id(owned(i))).await);
-        }
+        let take = |i| owner.lease().acquire(owned(i), AcquireOptions::ttl(HOUR).owner_id(owned(i)));
+        let _held = try_join_all((0..CALLERS).map(take)).await.expect("they are free");
         let client = network.client().await;
         let (left, given_up) = (Cell::new(requests), Cell::new(0));
         let caller = async |i: u64| {

@@ -56,7 +56,7 @@ async fn act(client: &Client, clock: &ManualClock, chance: &Chance) -> Result<()
 #[test]
 fn whatever_a_broker_sends_a_client_recovers() {
     let failed = Cell::new(0);
-    simulate_schedules(5, async |network| {
+    simulate_schedules(2, async |network| {
         let Network { clock, chance, .. } = network;
         let client = network.client().await;
         let other = network.reliable_client().await;

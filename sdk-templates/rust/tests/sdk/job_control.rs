@@ -6,14 +6,14 @@ use std::time::{Duration, SystemTime};
 use fitzwire::testing::ManualClock;
 use fitzwire::{
     Client, Code, Commit, ConnectOptions, ConsumeOptions, Level, OutboxFull, OutboxOptions, QueueCancelOptions,
-    QueueEntry, QueueGetOptions, QueueJobRecord, QueueJobState, QueueMessage, QueueStepsOptions,
-    QueueSubmitManyOptions, QueueSubmitOptions, QueueWaitOptions, ReceiveOptions, SendManyOptions, SendOptions,
+    QueueEntry, QueueGetOptions, QueueJobRecord, QueueJobState, QueueMessage, QueueSubmitManyOptions,
+    QueueSubmitOptions, QueueWaitOptions, ReceiveOptions, SendManyOptions, SendOptions,
 };
 use futures_util::FutureExt;
 use tokio::sync::{Barrier, mpsc};
 
-use crate::support::jobs::{HOUR, JOBS, broker, eventually};
-use crate::support::proxy::{Fault, Proxy, STEPS};
+use crate::support::jobs::{HOUR, JOBS, broker};
+use crate::support::network::simulate;
 
 async fn record(client: &Client, id: u64) -> QueueJobRecord {
     client.queue().get(JOBS, id, QueueGetOptions::default()).await.unwrap()
@@ -195,27 +195,20 @@ async fn a_wait_outlasts_the_request_timeout_and_delays_no_drain() {
     assert_eq!(abandoned.await.unwrap_err().code(), Code::ConnClosed);
 }
 
-/// The broker runs on real time, so it answers only because the resent request has no time left.
-#[tokio::test]
-async fn a_wait_is_resent_for_the_rest_of_its_time_after_a_lost_session() {
-    let (broker, clock) = (broker(&["--limit=heartbeat_ms=0"]), ManualClock::default());
-    let proxy = Proxy::start(broker.url()).await;
-    let patient = ConnectOptions::new().clock(&clock).request_timeout(2 * HOUR).connect_timeout(HOUR);
-    let client = patient.connect(&proxy.url).await.unwrap();
-    let id = client.queue().send(JOBS, "", SendOptions::default()).await.unwrap();
-    let mut wait = Box::pin(client.queue().wait(JOBS, id, HOUR, QueueWaitOptions::default()));
-    assert!(wait.as_mut().now_or_never().is_none());
-    record(&client, id).await; // the broker has the earlier WAIT too
-    clock.advance(HOUR);
-    proxy.fail(STEPS, Fault::Cut);
-    assert!(client.queue().steps(JOBS, id, QueueStepsOptions::default()).next().now_or_never().is_none());
-    let skip_backoffs = eventually(async || {
-        clock.advance(clock.next().filter(|&next| next < Duration::from_secs(5))?);
-        None::<()>
+///
+#[test]
+fn a_wait_is_resent_for_the_rest_of_its_time_after_a_lost_session() {
+    const MINUTE: Duration = Duration::from_secs(60);
+    simulate(async |network| {
+        let (clock, client) = (&network.clock, network.client().await);
+        let id = client.queue().send(JOBS, "", SendOptions::default()).await.unwrap();
+        clock.sleep(MINUTE).await;
+        let cut = async {
+            clock.sleep(MINUTE).await;
+            network.cut();
+        };
+        let (job, ()) = tokio::join!(client.queue().wait(JOBS, id, 2 * MINUTE, QueueWaitOptions::default()), cut);
+        assert_eq!((job.unwrap().state, client.status().sessions), (QueueJobState::Ready, 2));
+        assert!((3 * MINUTE..3 * MINUTE + Duration::from_secs(2)).contains(&clock.now()), "{:?}", clock.now());
     });
-    tokio::select! {
-        job = wait => assert_eq!(job.unwrap().state, QueueJobState::Ready),
-        () = skip_backoffs => unreachable!(),
-    }
-    assert_eq!(client.status().sessions, 2);
 }

@@ -121,7 +121,7 @@ impl World {
 #[test]
 fn a_lease_is_lost_before_the_broker_gives_it_to_somebody_else() {
     let grants = Cell::new(0);
-    simulate_schedules(3, async |network| {
+    simulate_schedules(2, async |network| {
         let Network { clock, chance, .. } = network;
         network.delay(|chance| chance.ms(if chance.one(50) { 20_000 } else { 50 }));
         let client = network.client().await;

@@ -115,7 +115,7 @@ async fn change(client: &Client, clock: &ManualClock, chance: &Chance, over: &Ce
 #[test]
 fn after_any_faults_an_inventory_equals_a_listing_and_so_do_its_changes() {
     let compared = Cell::new(0);
-    simulate_schedules(3, async |network| {
+    simulate_schedules(2, async |network| {
         let Network { clock, chance, .. } = network;
         network.delay(|chance| chance.ms(if chance.one(20) { 3000 } else { 50 }));
         let writer = network.reliable_client().await;

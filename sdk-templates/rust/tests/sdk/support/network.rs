@@ -3,22 +3,25 @@
 //! Time passes only when the clients, the proxy and the broker have nothing to do. The proxy uses Unix sockets, because
 //! their bytes can be read as soon as they are written.
 
-use std::cell::{RefCell, RefMut};
+use std::cell::RefCell;
 use std::os::unix::net::UnixListener;
 use std::path::PathBuf;
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use fitzwire::testing::ManualClock;
 use fitzwire::{Client, ConnectOptions};
+use tokio::runtime::Builder;
+use tokio::sync::Notify;
 
 use super::chance::{Chance, for_each_seed, schedule_count};
 use super::link::{End, Link};
 use super::virtual_broker::VirtualBroker;
 
-/// The scheduler's turns after which every task of a client waits for a socket or a timer.
-const TURNS: usize = 16;
+/// The scheduler's turns in which a test and its clients react to their sockets and to each other.
+const TURNS: usize = 8;
 /// The virtual time after which a test fails.
 const TIME_LIMIT: Duration = Duration::from_hours(2);
 
@@ -35,9 +38,17 @@ pub fn simulate_schedules(normal: u64, test: impl AsyncFn(&Network)) {
 fn run_seeds(count: u64, test: impl AsyncFn(&Network)) {
     for_each_seed(count, |chance| {
         let network = Network::start(chance);
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build().unwrap();
-        runtime.block_on(network.run(test(&network)));
+        let idle = Arc::new(Notify::new());
+        let parks = Arc::clone(&idle);
+        let runtime = Builder::new_current_thread().enable_io().on_thread_park(move || parks.notify_waiters()).build();
+        runtime.unwrap().block_on(network.run(test(&network), &idle));
     });
+}
+
+async fn take_turns() {
+    for _ in 0..TURNS {
+        tokio::task::yield_now().await;
+    }
 }
 
 type Garble = Box<dyn FnMut(&mut Vec<u8>)>;
@@ -158,30 +169,31 @@ impl Network {
         state.broker = Some(VirtualBroker::start(&self.folder.0, self.clock.now()));
     }
 
-    async fn run(&self, test: impl Future<Output = ()>) {
+    /// Runs a test. `idle` is notified whenever the runtime has no task to poll.
+    async fn run(&self, test: impl Future<Output = ()>, idle: &Notify) {
         let mut test = pin!(test);
         loop {
-            let turns = async {
-                for _ in 0..TURNS {
-                    tokio::task::yield_now().await;
-                }
+            let quiet = async {
+                take_turns().await;
+                idle.notified().await;
+                take_turns().await;
             };
             tokio::select! {
                 biased;
                 () = &mut test => return,
-                () = turns => self.step(self.state.borrow_mut()),
+                () = quiet => self.step(&mut self.state.borrow_mut()),
             }
         }
     }
 
     /// Moves messages, or else lets time pass until the next event.
-    fn step(&self, mut state: RefMut<'_, State>) {
-        if self.forward(&mut state) {
+    fn step(&self, state: &mut State) {
+        if self.forward(state) {
             return;
         }
         if std::mem::take(&mut state.is_unsettled) {
             state.broker().settle();
-            if self.forward(&mut state) {
+            if self.forward(state) {
                 return;
             }
         }
