@@ -174,6 +174,7 @@ impl Log {
     }
 
     /// Logs only the first warning of a kind.
+    #[cfg_attr(not(feature = "typed"), allow(dead_code, reason = "only a flow has such warnings"))]
     pub fn once(&self, warning: Warning<'_>) {
         let is_first = lock(&self.logged).insert(warning.kind.0);
         if is_first {

@@ -499,6 +499,7 @@ impl Job {
         if stage == Stage::Open && !wait.has_ended_delivery() { Ok(()) } else { Err(already_settled()) }
     }
 
+    #[cfg(feature = "typed")]
     pub(super) fn is_open(&self) -> bool {
         self.stage() == Stage::Open
     }

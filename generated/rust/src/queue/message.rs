@@ -62,7 +62,7 @@ pub struct QueueMessage {
     pub group: String,
     /// The job's unique key. It is empty if the job has none.
     pub unique: String,
-    /// The job's priority.
+    /// The job's priority, which is 0 by default.
     pub priority: i32,
     /// The attachment that it was sent with. [`Client::download`](crate::Client::download) reads it.
     pub attachment: Option<Attachment>,
@@ -542,7 +542,7 @@ pub(crate) struct Reservation {
     /// An outcome has failed with its session, so a later session releases the message.
     released: AtomicBool,
     pub(super) result: JobResult,
-    /// Why a result last could not be stored.
+    /// Why the last result that was rejected could not be stored.
     result_error: Mutex<Option<Error>>,
 }
 
