@@ -36,7 +36,7 @@ use crate::generated::queue::QueueTakeRequest;
 /// reservation may end, when the connection is lost earlier than that, at the consumer's timeout, when the consumer is
 /// closed, and when its job is cancelled or purged. That is logged, and never completes the message.
 ///
-/// It is also dropped, without a log line, when a [`wait`](QueueMessage::wait) suspends its job.
+/// It is also dropped, without a log line, when a flow's wait suspends its job.
 ///
 /// A handler cannot be dropped while it blocks its thread. If it blocks the whole runtime for so long that reservations
 /// are lost, the handlers that do not complete use an attempt, and the consumer raises its reservation to twice that
