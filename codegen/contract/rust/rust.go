@@ -66,7 +66,7 @@ func (f *file) header(c *contract.Contract) []byte {
 	h.P("// %s", c.Notice())
 	if usesSerde {
 		h.P("//\n// This module needs these dependencies:\n//")
-		h.lineIf(f.usesSDK, "//     cargo add fitzwire --features typed")
+		h.lineIf(f.usesSDK, "//     cargo add fitzwire")
 		h.P("//     cargo add serde --features derive")
 		h.lineIf(c.HasJSON(), "//     cargo add serde_json --features preserve_order")
 		h.lineIf(f.usesChrono, "//     cargo add chrono --features serde")
