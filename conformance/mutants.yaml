@@ -3808,9 +3808,9 @@
   edits:
   - file: broker/queue/send.go
     find: |-
-      reply.LongestLifetime = uint64(f.Limits.QueueKeyLifetimeSecsMax)
+      LongestLifetime: uint64(f.Limits.QueueKeyLifetimeSecsMax)}
     put: |-
-      reply.LongestLifetime = uint64(f.Limits.QueueKeyLifetimeSecsMax); if fault("queue.key-limits-untrue") { reply.LongestLifetime++ }
+      LongestLifetime: uint64(f.Limits.QueueKeyLifetimeSecsMax)}; if fault("queue.key-limits-untrue") { reply.LongestLifetime++ }
 
 - id: queue.batch-counts-as-one
   side: broker
@@ -4144,9 +4144,9 @@
   edits:
   - file: broker/queue/internal/backlog/order.go
     find: |-
-      old != nil && (d.DelayMs == 0 || a.StoresShift) {
+      old := a.Replaced; old != nil {
     put: |-
-      old != nil && (d.DelayMs == 0 || a.StoresShift) && !fault("queue.replacement-goes-last") {
+      old := a.Replaced; old != nil && !fault("queue.replacement-goes-last") {
 
 - id: queue.group-ordered-by-id
   side: broker
@@ -4301,9 +4301,9 @@
   edits:
   - file: broker/queue/endings.go
     find: |-
-      if !amends || c.Rejected
+      if !amends {
     put: |-
-      if !amends || fault("queue.late-completion-unrecorded") || c.Rejected
+      if !amends || fault("queue.late-completion-unrecorded") {
 
 - id: queue.dead-letter-not-found-by-key
   side: broker
@@ -6366,9 +6366,9 @@
   edits:
   - file: broker/queue/internal/flow/write.go
     find: |-
-      && x.jobs.StoresMarks() {
+      if row.HasValue || row.Failed {
     put: |-
-      && x.jobs.StoresMarks() && !fault("history.step-without-end") {
+      if (row.HasValue || row.Failed) && !fault("history.step-without-end") {
 
 - id: history.rerun-loses-unique-key
   side: broker

@@ -118,7 +118,7 @@ clauses:
   A-62: {proof: [{scenario: auth/A-62-REFRESH}, {test: broker/auth TestCovers}]}
   A-63: {proof: [{scenario: auth/TOKEN-REFRESH}, {test: broker/internal/e2e TestFailedRefreshIsReported}]}
   A-64: {proof: [{test: broker/auth TestConfiguredClaimIdentifiesAJWTBeforeJTI}, {test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}, {test: broker/internal/e2e TestWorkerWithOneMinuteTokensHoldsALeaseUntilItIsRevoked}, {test: broker/internal/e2e TestSessionCannotChangeToARevokedToken}]}
-  A-65: {proof: [{test: broker/revocation TestRevocationSurvivesAPowerCutAndARestore}, {test: broker/revocation TestMalformedRowFailsTheStartAndStaysRevokedInASalvage}, {test: broker/revocation TestQuotaDoesNotStopARevocation}, {test: broker/revocation TestOlderClusterAndUnknownFamilyAreRejected}, {test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}]}
+  A-65: {proof: [{test: broker/revocation TestRevocationSurvivesAPowerCutAndARestore}, {test: broker/revocation TestMalformedRowFailsTheStartAndStaysRevokedInASalvage}, {test: broker/revocation TestQuotaDoesNotStopARevocation}, {test: broker/revocation TestUnknownFamilyIsRejected}, {test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}]}
   A-66: {proof: [{test: broker/revocation TestRevocationEndsButIsNeverShortened}, {test: broker/revocation TestLimitHasAWayOut}]}
   A-67: {proof: [{test: broker/cmd/fitzd TestRestoreCarriesRevocationsOverOrSaysThatTheyAreLost}]}
   A-70: {proof: [{test: broker/internal/host TestNamedTokensAreReadStrictlyAndNeverQuoted}, {test: broker/internal/e2e TestConsoleSessionStaysWithinItsAdminToken}]}
@@ -151,7 +151,7 @@ clauses:
   CL-17: {proof: [{test: broker/cluster TestFollowersRemoveFilesWithoutAnOwner}, {test: broker/cluster TestFollowerKeepsAFileThatCanStillBeNamed}, {test: broker/cluster TestNoCrashBringsBackTheOwnerOfARemovedFile}]}
   CL-18: {proof: [{test: broker/cluster TestCorruptBlocksAreRepairedFromOtherNodes}]}
   CL-19: {proof: [{test: broker/cluster TestWeakerListenerOfTheLeaderAdmitsNobody}, {test: broker/cluster TestTokensAreSwitchedOnWithoutLockingClientsOut}, {test: broker/cluster TestMismatchClosesTheLivePageButNotTheAdminAPI}, {test: broker/cluster/link TestPolicyIsMetOnlyByAnEqualOrStricterOne}]}
-  CL-20: {proof: [{test: broker/cluster/agreement TestEveryNodeNamesTheSameDifferences}, {test: broker/cluster/agreement TestDigestsCompareMeanings}, {test: broker/cluster/agreement TestDigestsConfirmNoSecret}, {test: broker/cluster/agreement TestOlderNodesAgree}, {test: broker/cluster/agreement TestUpgradeIsNoDifferenceInProtectConnectors}]}
+  CL-20: {proof: [{test: broker/cluster/agreement TestEveryNodeNamesTheSameDifferences}, {test: broker/cluster/agreement TestDigestsCompareMeanings}, {test: broker/cluster/agreement TestDigestsConfirmNoSecret}, {test: broker/cluster/agreement TestUpgradeIsNoDifferenceInProtectConnectors}]}
   CL-21: {proof: [{test: broker/cluster/agreement TestTimesOfTheFirstNode}, {test: broker/cluster TestNodeWithAWrongClockIsReportedAndGetsNoHandover}, {test: broker/cluster TestWinnerWithAWrongClockHandsOverBeforeItServes}, {test: broker/cluster TestLeaderWhoseClockStepsHandsOverAndDeletesNothing}]}
   CL-22: {proof: [{test: broker/cluster/agreement TestSlowLinksAreNoWrongClock}, {test: broker/cluster TestOfTwoNodesTheEarlierClockExpiresData}, {test: broker/cluster TestOfTwoNodesTheLaterClockStartsLifetimes}]}
   CL-23: {proof: [{test: broker/cluster TestRetentionPausesWithoutAMajorityForTheRules}]}
@@ -159,8 +159,9 @@ clauses:
   CL-25: {proof: [{test: broker/cluster TestSlowFsyncsElectALeader}, {test: broker/cluster TestStallOfUnderASecondCausesNoFailover}, {test: broker/cluster TestElectionTimeoutIsASetting}, {test: broker/cluster TestWritesResumeWithinThreeSecondsOfALeadersDeath}]}
   CL-26: {proof: [{test: broker/cluster TestCatchUpIsSentOnce}, {test: broker/cluster TestCatchUpIsSentOnceAfterAMinuteOfCongestion}, {test: broker/cluster TestCatchUpIsSentOnceAcrossAHandover}, {test: broker/cluster/replica TestBacklogIsAppliedInSmallWrites}]}
   CL-27: {proof: [{test: broker/cluster TestClusterFormsAndRelaysWithSlowDNS}, {test: broker/cluster TestClusterReconnectsWithoutDNS}, {test: broker/cluster TestClusterRestartsWithoutDNS}, {test: broker/cluster TestNewAddressesReplaceTheStoredOnes}, {test: broker/cluster TestNodesThatSwapAddressesWaitForDNS}]}
-  CL-28: {proof: [{test: tools/internal/e2e/quictest TestFollowerRelaysStreamsWithTheClientKey}, {test: broker/cluster/link TestQUICIsRelayedOnlyToALeaderThatChecksIt}]}
-  CL-29: {proof: [{test: broker/cluster TestNodeWithAnOlderFormatIsToldWhy}, {test: broker/cluster TestUnlistedNodeWaitsAndEveryNodeSaysWhy}, {test: broker/cluster TestOnlyTheLeaderRejectsAnUnlistedOlderNodeAndOnlyOnce}, {test: broker/cluster TestStrangersCannotHideARefusedMember}]}
+  CL-28: {proof: [{test: tools/internal/e2e/quictest TestFollowerRelaysStreamsWithTheClientKey}, {test: broker/cluster/link TestQUICIsRelayedOnlyToAnEqualListener}]}
+  CL-29: {proof: [{test: broker/cluster TestNodeWithAnOlderFormatIsToldWhy}, {test: broker/cluster TestUnlistedNodeWaitsAndEveryNodeSaysWhy}, {test: broker/cluster TestStrangersCannotHideARefusedMember}]}
+  CL-31: {proof: [{test: broker/cluster TestNodeBesideOlderProgramsExitsAndHarmsNothing}, {test: broker/cluster TestOlderClusterIsUpgradedWithAllNodesTogether}, {test: broker/cluster TestOlderClusterIsUpgradedTogetherAfterTheLossOfADisk}, {test: broker/cluster TestNodeThatWasLeftOutOfAnUpgradeStopsIt}]}
   # commit.md
   X-01: {proof: [{scenario: commit/COMMIT-PARTS}, {test: broker/commit TestAllOrNothing}, {test: broker/commit TestPowerCutLeavesEachCommitWholeOrAbsent}, {test: broker/commit TestFullDiskLetsACommitRemove}]}
   X-02: {proof: [{scenario: commit/COMMIT-PARTS}, {scenario: commit/COMMIT-DENIED}, {test: broker/commit TestAllOrNothing}]}
@@ -257,7 +258,7 @@ clauses:
   Q-132: {proof: [{scenario: queue/FLOW-SIGNALS}, {scenario: queue/FLOW-TIMEOUT}, {test: broker/queue TestJobWithASuccessorIsCancelledInsteadOfWaitingForAStep}, {test: broker/queue TestAwaitOfAStepFreesTheGroupOfACancelledJob}]}
   Q-133: {proof: [{scenario: queue/FLOW-SIGNALS}, {scenario: queue/FLOW-TIMEOUT}, {scenario: queue/FLOW-GROUP}, {test: broker/queue TestJobThatWaitsForAStepExpiresAndCanBeRetried}, {test: broker/queue TestWokenJobsGoAheadOfTheBacklog}]}
   Q-134: {proof: [{scenario: queue/FLOW-SIGNALS}, {scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-LIMITS}, {test: broker/queue TestStepsAndResultsArePagedInOrder}]}
-  Q-160: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestFailureIsTheResultOfItsStep}, {test: broker/queue TestScopeRowsNeedTheirDataFormat}]}
+  Q-160: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestFailureIsTheResultOfItsStep}]}
   Q-161: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestSignalsGoToSuccessiveWaits}, {test: broker/queue TestSignalsLeaveHalfOfTheSteps}]}
   Q-162: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestFirstDoneStepStaysTheWinner}]}
   Q-163: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestSuspensionResetsAttemptsOnRequest}]}
@@ -275,7 +276,7 @@ clauses:
   Q-142: {proof: [{scenario: queue/FLOW-GROUP}]}
   Q-143: {proof: [{scenario: queue/FLOW-LIMITS}, {test: broker/queue TestJobOfAFullQueueHasLimitedRoomForSteps}, {test: broker/queue TestHandlerRepeatsItsStepsInFullStorage}]}
   Q-144: {proof: [{scenario: queue/FLOW-DENIED}]}
-  Q-145: {proof: [{scenario: queue/FLOW-CHILDREN}, {test: broker/queue TestStepsNeedTheirDataFormat}]}
+  Q-145: {proof: [{scenario: queue/FLOW-CHILDREN}]}
   Q-146: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestBacklogOfFlowsDrainsAtEveryLimit}, {test: broker/queue TestFlowsFinishAFewAtATimeBeyondTheExcess}, {test: broker/queue TestFlowThatSendsChildrenWithoutEndIsStopped}]}
   Q-147: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestJobWaitsForRoomWithoutAnAttemptAndTheQueueSaysWhy}, {test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
   # flows.md, SDKs
@@ -325,7 +326,7 @@ clauses:
   K-53: {proof: [{scenario: kv/KV-INCREMENT}, {test: broker/kv TestIncrement}, {test: broker/kv TestHeldKeyReportsItsEnd}, {test: broker/kv TestIncrementKeepsExpiryAndAttachment}, {test: broker/commit TestIncrementInACommit}]}
   K-54: {proof: [{scenario: kv/KV-INCREMENT}, {test: broker/kv TestTTLInATransaction}]}
   K-55: {proof: [{scenario: kv/KV-SDK-CHANGES-PAGES}, {test: broker/kv TestLargeTransactionComesInPages}, {test: broker/kv TestPagesShowOneMoment}, {test: broker/kv TestWatcherThatCannotCatchUpScans}, {test: broker/kv TestPagesAreForgottenWithAge}]}
-  K-60: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestClaimsAreServedInTurn}, {test: broker/kv TestResentHold}, {test: broker/kv TestLongWaitsKeepTheirPlace}, {test: broker/kv TestHeldKeyReportsItsEnd}, {test: broker/kv TestEveryRemovalServesTheNextClaim}, {test: broker/cluster TestHeldKeyWaitsForEveryNodeAndOutlastsAFailover}]}
+  K-60: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestClaimsAreServedInTurn}, {test: broker/kv TestResentHold}, {test: broker/kv TestLongWaitsKeepTheirPlace}, {test: broker/kv TestHeldKeyReportsItsEnd}, {test: broker/kv TestEveryRemovalServesTheNextClaim}, {test: broker/cluster TestHeldKeyOutlastsAFailover}]}
   K-61: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestExtend}, {test: broker/kv TestAnyWriteEndsAHold}]}
   K-62: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestRelease}, {test: broker/kv TestHoldsOnAFullDisk}]}
   K-63: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestEachLifetimeCountsAfresh}, {test: broker/kv TestHoldersNeverOverlapUnderPowerCuts}, {test: broker/cluster TestSimulation}, {test: broker/commit TestCheckFencesWithAHeldKey}, {test: broker/cluster TestReplacedLeaderExtendsNoHeldKey}, {test: broker/internal/e2e TestHeldKeyCountsFromTheTakeover}]}
@@ -543,14 +544,14 @@ clauses:
   Q-73: {proof: [{test: broker/queue TestProgressEndsWithTheReservation}, {scenario: queue/CONTROL-RECORDS}]}
   Q-57: {proof: [{test: broker/queue TestExclusiveJobOutlastsItsSession}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-HELD}, {scenario: queue/CONTROL-SDK-HELD}, {scenario: queue/CONTROL-SDK-HELD-RECEIVED}, {scenario: stream/STREAM-SDK-CONSUME-RESET}]}
   Q-58: {proof: [{test: broker/queue TestOrderlyCloseFreesReceivedJobs}, {scenario: queue/QUEUE-SDK-CLOSING}]}
-  Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/queue TestOnlyExclusiveJobsWaitAfterAFailover}, {test: broker/cluster TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}, {test: tools/internal/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
+  Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/queue TestOnlyExclusiveJobsWaitAfterAFailover}, {test: broker/cluster TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved}, {test: broker/cluster TestJobControlOutlastsAFailover}, {test: tools/internal/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
   # queue-endings.md
   Q-70: {proof: [{test: broker/queue TestDefaultKeepYieldsToTheJobAndThePolicy}, {test: broker/queue TestRecordStaysForItsTime}, {test: broker/queue TestRecordsBeyondTheirLimitAreEvicted}, {test: broker/queue TestSlowJobKeepsItsRecord}, {scenario: queue/CONTROL-RECORDS}]}
   Q-71: {proof: [{test: broker/queue TestFullStorageDropsOnlyTheResult}, {scenario: queue/CONTROL-RECORDS}]}
   Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {test: broker/queue TestMemoryStorageDisownsIdsFromBeforeItsStart}, {scenario: queue/CONTROL-WAIT}, {scenario: queue/CONTROL-SDK-OUTAGE}]}
   Q-78: {proof: [{test: broker/queue TestLateWaitLearnsHowTheJobEnded}, {test: broker/queue TestLateWaitReportsOnlyDurableEndings}, {scenario: queue/CONTROL-WAIT}]}
   Q-80: {proof: [{test: broker/queue TestRecordOfACancelledJobSaysThatItWasCompleted}, {scenario: queue/CONTROL-RECALL}]}
-  Q-120: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsNeedAValidStreamAndFormat12}, {test: broker/queue TestPendingEndingsKeepTheirStream}]}
+  Q-120: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsNeedAValidStream}, {test: broker/queue TestPendingEndingsKeepTheirStream}]}
   Q-121: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEveryEndOfAJobIsInTheStream}, {test: broker/queue TestEndingIsJSONWithAnyResult}]}
   Q-122: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestEndingsWaitForAnAppendSession}, {test: broker/queue TestPurgeOfManyJobsLeavesNoGap}]}
   Q-123: {proof: [{scenario: queue/ENDINGS-GAP}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestJobsEndWhateverBecomesOfTheirStream}, {test: broker/queue TestEndingsWaitForAFullDiskThroughARestart}]}
@@ -571,7 +572,7 @@ clauses:
   Q-212: {proof: [{test: broker/queue TestCheckAndSalvageOfHistories}]}
   Q-213: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestLargeValuesAreFilesOfTheirRows}, {test: broker/queue TestInvalidFileOfAValueIsRejected}, {test: broker/queue TestLargeValuesDoNotCountForTheQueuesBytes}]}
   Q-214: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestCompletionWithAnUnknownFileIsARetry}, {test: broker/queue TestDroppedResultIsNeverAnEmptyOne}, {test: broker/queue TestLateCompletionKeepsALargeResult}, {test: broker/queue TestWaitHasALargeResultWithoutARecord}]}
-  Q-215: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestValuesMayExceedTheQuota}, {test: broker/queue TestBacklogOfLargeValuesDrainsWithoutRepeatingAStep}, {test: broker/queue TestLargeValuesNeedFormat14}]}
+  Q-215: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestValuesMayExceedTheQuota}, {test: broker/queue TestBacklogOfLargeValuesDrainsWithoutRepeatingAStep}]}
   Q-216: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestOlderClientNeverSeesAnEmptyValue}, {test: broker/queue TestOperatorSeesTheStartOfALargeValue}]}
   Q-217: {proof: [{test: broker/queue TestSalvageOfLargeValues}]}
   Q-218: {proof: [{scenario: queue/VALUES-SDK}]}
@@ -641,7 +642,7 @@ clauses:
   Q-41: {proof: [{test: broker/queue TestExpiry}, {test: broker/queue TestExpiredBacklogIsNeverDelivered}, {scenario: queue/QUEUE-OPTIONS}]}
   Q-42: {proof: [{test: broker/queue TestKeys}, {test: broker/queue TestDuplicateIsAnsweredAfterTheOriginal}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-KEYS}]}
   Q-54: {proof: [{test: broker/queue TestKeysExpireEachAfterItsLifetime}, {test: broker/queue TestLaterSequenceNeverShortensALifetime}, {test: broker/queue TestLongKeysLeaveRoomForOthers}, {scenario: queue/QUEUE-KEY-LIFETIME}, {scenario: queue/JOBS-SDK-KEY-LIFETIME}]}
-  Q-55: {proof: [{test: broker/queue TestLifetimesWaitForOlderNodes}, {test: broker/cluster/agreement TestOlderNodesAreKnownOrPossible}, {test: broker/cluster TestKeyLifetimesWaitForAllVotersAndOutlastAFailover}, {scenario: queue/QUEUE-KEY-LIFETIME}]}
+  Q-55: {proof: [{test: broker/queue TestKeyLimitsAreTheBrokers}, {test: broker/cluster TestKeyLifetimesOutlastAFailover}, {scenario: queue/QUEUE-KEY-LIFETIME}]}
   # queue-states.md
   Q-180: {proof: [{scenario: queue/STATES-REPLACED}, {test: broker/queue TestEveryActionInEveryState}, {test: broker/queue TestJobStatesModel}, {test: broker/schedule TestOccurrenceTakesThePlaceOfItsOwnDeadLetter}, {test: broker/queue TestReplacementTakesThePlaceOfTheFailedJob}, {test: broker/queue TestRunningJobPassesItsPlaceOnlyIfItFails}]}
   Q-181: {proof: [{scenario: queue/STATES-REPLACED}, {test: broker/queue TestReplacedJobStaysReplaced}]}
@@ -655,7 +656,7 @@ clauses:
   # queue.md
   Q-17: {proof: [{test: broker/queue TestOutcomeIsSeenAfterItsFsync}, {test: broker/queue TestModel}, {test: broker/queue TestSuccessFollowsTheFlush}, {test: broker/queue TestLossWindow}, {scenario: queue/QUEUE-RESTART}]}
   Q-20: {proof: [{test: broker/queue TestUnavailableStore}, {test: broker/queue TestMissingBodyFailsTheRequest}]}
-  Q-74: {proof: [{test: broker/queue TestOldFormatStoresNothingNew}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}]}
+  Q-74: {proof: [{test: broker/queue TestOlderFormatRejectsACapabilityByName}, {test: broker/queue TestSettingWaitsForTheFormatOfItsCapability}, {test: broker/cluster TestProgramThatLeadsThePreviousFormatServesThroughTheSwitch}]}
   Q-16: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestReservationsOfASessionAreBounded}, {test: broker/queue TestRefusedEnqueueCreatesNoQueue}, {scenario: queue/QUEUE-BOUNDS}]}
   Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
   Q-24: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {test: broker/queue TestChargesOfJobsMatchTheHeap}, {test: broker/queue TestOneQueueLeavesRoomForTheOthers}, {test: broker/queue TestDataBeyondTheIndexLimitOpensAndDrains}, {scenario: queue/QUEUE-INDEX}]}
@@ -756,7 +757,7 @@ clauses:
   H-18: {proof: [{test: broker/schedule TestDescribePages}, {scenario: schedule/SCHEDULE-JOBS}]}
   H-19: {proof: [{test: broker/schedule TestDueTimeOnlyForSessionsThatAsk}, {scenario: schedule/SCHEDULE-ZONE}, {scenario: schedule/SCHEDULE-SDK-SUBSCRIBE}]}
   H-21: {proof: [{test: broker/schedule TestUniqueOccurrencesDoNotPileUp}, {test: broker/schedule TestOptionsReachTheJobsAndOutlastARestart}, {test: broker/schedule TestMistakesOfJobOptions}, {scenario: schedule/SCHEDULE-OPTIONS}, {scenario: queue/CONTROL-DENIED}]}
-  H-22: {proof: [{scenario: schedule/SCHEDULE-INTERVAL}, {test: internal/cron TestIntervalsAreDueAtMultiples}, {test: broker/schedule TestIntervalsLoseAndRepeatNoJob}, {test: broker/schedule TestIntervalsNeedFormat12}]}
+  H-22: {proof: [{scenario: schedule/SCHEDULE-INTERVAL}, {test: internal/cron TestIntervalsAreDueAtMultiples}, {test: broker/schedule TestIntervalsLoseAndRepeatNoJob}]}
   H-23: {proof: [{scenario: schedule/SCHEDULE-INTERVAL}, {test: broker/schedule TestLiveIntervalRepeatsNothing}, {test: broker/schedule TestLateRoundDeliversTheLatestOccurrence}, {test: broker/schedule TestLimitOfIntervals}, {test: broker/schedule TestMissesOfIntervalsAreLoggedOnceAMinute}]}
   H-20: {proof: [{scenario: schedule/SCHEDULE-SDK-PLAIN}, {scenario: schedule/SCHEDULE-SDK-SUBSCRIBE}]}
   # storage.md
@@ -783,17 +784,17 @@ clauses:
   ST-21: {proof: [{test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit}, {test: broker/internal/e2e TestLargestFamilyIsRejectedFirst}]}
   ST-30: {proof: [{test: broker/store TestRestoreChangesTheIdentity}]}
   ST-31: {proof: [{test: broker/store TestRestoreRaisesMessageIDs}, {test: broker/internal/e2e TestRestoreGivesNoLeaseTwoHolders}]}
-  ST-40: {proof: [{test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNothingRunsInAFrozenFamily}, {test: broker/families TestFreezeWaitsUntilNoClientTrustsALease}, {test: broker/families TestAcknowledgedWritesOutlastFreezesUnderLoad}, {test: broker/families TestClusterWithAnOlderNodeRejectsEveryChange}]}
+  ST-40: {proof: [{test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNothingRunsInAFrozenFamily}, {test: broker/families TestFreezeWaitsUntilNoClientTrustsALease}, {test: broker/families TestAcknowledgedWritesOutlastFreezesUnderLoad}]}
   ST-41: {proof: [{test: broker/families TestFamilyWithoutRowsIsImportedAndThawed}, {test: broker/families TestImportWithoutRowsSurvivesAPowerCut}, {test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNewLeaderHasTheQueuesOfAnImportedFamily}]}
   ST-42: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}]}
   ST-43: {proof: [{test: broker/families TestImportIsWholeOrAbsentAfterAPowerCut}, {test: broker/families TestUnfinishedImportIsInNoBackup}, {test: tools/internal/e2e/clustertest TestFamilyMovesBetweenClustersUnderLoad}]}
   ST-44: {proof: [{test: broker/families TestBadImportChangesNothing}, {test: broker/families TestImportThatDoesNotFitChangesNothing}]}
   ST-45: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}, {test: broker/families TestOneFamilyIsRestoredFromAFullBackup}]}
   ST-46: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}, {test: broker/families TestSalvageFreezesAFamilyWithAnUnfinishedImport}]}
-  ST-50: {proof: [{test: broker/domain TestNothingShowsAChangeBeforeItIsDurable}, {test: broker/domain TestPowerCutKeepsAcknowledgedCommandsWhole}, {test: broker/domain TestFailedWriteIsNeverAcknowledged}, {test: broker/domain TestNothingIsStoredUntilEveryNodeIsUpgraded}]}
+  ST-50: {proof: [{test: broker/domain TestNothingShowsAChangeBeforeItIsDurable}, {test: broker/domain TestPowerCutKeepsAcknowledgedCommandsWhole}, {test: broker/domain TestFailedWriteIsNeverAcknowledged}]}
   ST-51: {proof: [{test: broker/families TestRowsOfAMissingDomainOutlastABackupAndAMove}]}
   # stream-consumers.md
-  S-90: {proof: [{scenario: stream/STREAM-CONSUMERS}, {scenario: stream/STREAM-CONSUMER-START}, {test: broker/consumer TestCreatingAgainChangesNothing}, {test: broker/consumer TestInvalidDefinitionsAreRejected}, {test: broker/consumer TestStartInTheFutureIsRejected}, {test: broker/consumer TestRepliesWaitForTheFsync}, {test: broker/consumer TestLimitsOfAFamily}, {test: broker/internal/e2e TestPermissionsOfStreamConsumers}, {test: broker/cluster TestStreamConsumersWaitForEveryNodeAndOutlastAFailover}]}
+  S-90: {proof: [{scenario: stream/STREAM-CONSUMERS}, {scenario: stream/STREAM-CONSUMER-START}, {test: broker/consumer TestCreatingAgainChangesNothing}, {test: broker/consumer TestInvalidDefinitionsAreRejected}, {test: broker/consumer TestStartInTheFutureIsRejected}, {test: broker/consumer TestRepliesWaitForTheFsync}, {test: broker/consumer TestLimitsOfAFamily}, {test: broker/internal/e2e TestPermissionsOfStreamConsumers}, {test: broker/cluster TestStreamConsumerOutlastsAFailover}]}
   S-91: {proof: [{scenario: stream/STREAM-CONSUMERS}, {scenario: stream/STREAM-CONSUMER-START}, {test: broker/consumer TestStartAndSeek}, {test: broker/consumer TestUpdateAndDeleteLeaveTheJobs}, {test: broker/consumer TestChangeDuringAReadDiscardsThePage}, {test: broker/internal/e2e TestPermissionsOfStreamConsumers}]}
   S-92: {proof: [{scenario: stream/STREAM-CONSUMERS}, {test: broker/consumer TestEachRecordMakesOneJobAcrossPowerCuts}, {test: broker/consumer TestOnlySyncedRecordsMakeJobs}, {test: broker/consumer TestOrderOfEachStream}]}
   S-93: {proof: [{scenario: stream/STREAM-CONSUMERS}, {scenario: stream/STREAM-CONSUMER-START}, {test: broker/consumer TestHeadersOfAJob}, {test: broker/consumer TestLargestRecordsBecomeJobs}, {test: broker/consumer TestJobSharesTheFilesOfItsRecord}]}
@@ -849,7 +850,7 @@ clauses:
   S-81: {proof: [{scenario: stream/STREAM-HEADERS}, {test: broker/stream TestHeadersAreCheckedAndCounted}]}
   S-82: {proof: [{scenario: stream/STREAM-SET-RETENTION}, {scenario: stream/STREAM-DENIED}, {test: broker/stream TestOperatorsRulesLimitOwnRetention}, {test: broker/stream TestOwnRetentionOutlastsRecordsCrashesAndBackups}]}
   S-83: {proof: [{test: broker/stream TestLargestRecordsKeepTheirTypes}, {test: broker/stream TestTypeThatFitsNoReplyIsMarked}, {test: broker/stream TestLentBodiesAreLimitedAndMakeRoom}]}
-  S-84: {proof: [{test: broker/stream TestOldFormatStoresNoHeadersOrSettings}, {test: broker/cluster TestOwnRetentionWaitsForEveryNodeAndOutlastsAFailover}]}
+  S-84: {proof: [{test: broker/cluster TestOwnRetentionOutlastsAFailover}]}
   S-40: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestLastAndMetadata}]}
   S-41: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestLastAndMetadata}, {test: broker/internal/e2e TestStreamPermissions}]}
   S-42: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestLastAndMetadata}]}

@@ -12,8 +12,8 @@ import (
 var queueGateways = map[string][]string{
 	"broker/queue/internal/view":   {"admin.go", "domain.go", "family.go", "info.go"},
 	"broker/queue/internal/repair": {"load.go"},
-	"generated/go/adminapi":        {"admin.go", "deprecated.go", "operations.go"},
-	"generated/go/admindispatch":   {"admin.go", "deprecated.go"},
+	"generated/go/adminapi":        {"admin.go", "operations.go"},
+	"generated/go/admindispatch":   {"admin.go"},
 	"generated/go/metrics":         {"domain.go"},
 }
 
