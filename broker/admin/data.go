@@ -27,15 +27,6 @@ type Data struct {
 	Consumers   Lister[adminapi.StreamConsumer]
 	Schedules   Lister[adminapi.Schedule]
 	DropRecords func(ctx context.Context, family uint32, sel pattern.Selector, offset uint64, at time.Time, dry bool) (adminapi.Changed, error)
-
-	// The rest serves the queue's paths if Options.Queue is nil.
-	Queues                      Lister[adminapi.Queue]
-	DeadLetters                 DeadLetterLister
-	Jobs                        JobControl
-	Steering                    Steering
-	Flows                       Flows
-	RetryDead, DropDead, Cancel DeadChange
-	Purge                       func(ctx context.Context, family uint32, queue pattern.Route) (adminapi.Changed, error)
 }
 
 func (o Options) dataPages() map[string]http.Handler {

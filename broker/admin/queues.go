@@ -13,10 +13,7 @@ import (
 
 // queuePages connects the queue's paths to their handler. spec/admin.yaml declares their parameters.
 func (o Options) queuePages() map[string]http.Handler {
-	h := o.Queue
-	if h == nil {
-		h = queueFunctions{o}
-	}
+	var h admindispatch.QueueHandler = struct{ admindispatch.QueueHandler }{o.Queue} // Paths has no handler
 	return map[string]http.Handler{
 		settings.AdminPathQueues: pager[adminapi.Queue]{
 			key: "queues", most: math.MaxUint64, list: lists(h.Queues), cursor: func(x adminapi.Queue) string { return x.Route },

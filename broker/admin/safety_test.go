@@ -10,7 +10,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
-	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
@@ -40,13 +40,21 @@ func TestOpenReadsLeaveContentAndChangesGuarded(t *testing.T) {
 	}
 }
 
+// purgeCounter serves only the purge of a queue.
+type purgeCounter struct {
+	admindispatch.QueueHandler
+	purges *int
+}
+
+func (c purgeCounter) QueuePurge(context.Context, *admindispatch.QueuePurge) (adminapi.Changed, error) {
+	*c.purges++
+	return adminapi.Changed{}, nil
+}
+
 func TestOtherOriginsCannotChangeAnything(t *testing.T) {
 	purges := 0
 	o := admin.Options{Port: 4192, Token: func() string { return "right" }, Log: slog.New(slog.DiscardHandler)}
-	o.Purge = func(context.Context, uint32, pattern.Route) (adminapi.Changed, error) {
-		purges++
-		return adminapi.Changed{}, nil
-	}
+	o.Queue = purgeCounter{purges: &purges}
 	post := func(path string, origins ...string) *httptest.ResponseRecorder {
 		request := httptest.NewRequest(http.MethodPost, "http://localhost:4192"+path+"?family=1&route=queue://r/a/q", nil)
 		request.Header = http.Header{"Authorization": {"Bearer right"}, "Origin": origins}

@@ -63,12 +63,3 @@ func TestSystemTimerCallsOnceItsInstantHasPassed(t *testing.T) {
 		}
 	}
 }
-
-func TestAlignLeavesAPassedDeadlineToItsCaller(t *testing.T) {
-	c := NewManual(time.Unix(0, 0))
-	timer := c.AfterFunc(time.Hour, func() { t.Error("the timer has called") })
-	if Align(timer, 1) || !Align(timer, 0) {
-		t.Error("only the instant 0 has passed")
-	}
-	c.Advance(time.Hour)
-}

@@ -152,17 +152,6 @@ func (t *manualTimer) Reset(d time.Duration) bool {
 	return was
 }
 
-// Align corrects a timer that was just set for the instant at. A timer counts from when it is set, so
-// it is late if another goroutine advanced a Manual clock after the caller read the time. True means
-// that at has passed, and the caller must act itself. The system clock makes no such jumps, so its
-// timers stay as they are.
-//
-// Deprecated: Use [At] and [ResetAt].
-func Align(timer Timer, at Instant) (passed bool) {
-	t, manual := timer.(*manualTimer)
-	return manual && t.align(at)
-}
-
 // align moves a pending timer to the instant at, or stops it and returns true if at has passed.
 func (t *manualTimer) align(at Instant) (passed bool) {
 	t.clock.mu.Lock()

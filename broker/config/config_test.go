@@ -332,6 +332,7 @@ func TestMistakes(t *testing.T) {
 		{"pause above the budget", []string{"--limit", "session_read_pause_frames=512"}, nil, "session_read_pause_frames 512 must be below session_answer_frames_max 512"},
 		{"idle time as long as clients bear silence", []string{"--limit", "heartbeat_ms=12000", "--limit", "session_idle_ms=30000"}, nil, "session_idle_ms 30000 must be above 30000"},
 		{"frames without room for a request", []string{"--limit", "frame_recv_max=0"}, nil, "frame_recv_max must be at least 4644"},
+		{"limit below its minimum", []string{"--limit", "connect_wait_ms=500"}, nil, "connect_wait_ms must be at least 1000"},
 		{"no connections", []string{"--limit", "connections_max=0"}, nil, "connections_max must be at least 1"},
 		{"bool of the environment", nil, map[string]string{"FITZ_INSECURE_ANONYMOUS": "maybe"}, `FITZ_INSECURE_ANONYMOUS: insecure_anonymous "maybe" is not true or false`},
 	} {
@@ -455,5 +456,12 @@ func TestSetRPCTimeoutCapsDeadlines(t *testing.T) {
 		if got := load(t, []string{"--limit", limits}, nil).Limits.RPCDeadlineMs; got != want {
 			t.Errorf("%s: rpc_deadline_ms is %d, want %d", limits, got, want)
 		}
+	}
+}
+
+func TestTimeoutsFollowAShortHeartbeatDownToTheirMinimum(t *testing.T) {
+	l := load(t, []string{"--limit", "heartbeat_ms=300"}, nil).Limits
+	if l.SessionIdleMs != 1000 || l.SessionReadTimeoutMs != 1000 || l.SessionWriteTimeoutMs != 1000 {
+		t.Errorf("limits %+v", l)
 	}
 }

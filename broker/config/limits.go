@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -42,7 +43,7 @@ func (b *builder) limits() {
 	apply := func(name, value, from string) {
 		n, err := limitValue(name, value)
 		if err == nil {
-			err = b.setLimit(name, n, from)
+			err = b.config.Limits.Set(name, n)
 		}
 		if err != nil {
 			b.problem(from, "%v", err)
@@ -131,6 +132,11 @@ func (b *builder) pairs(items []string, from string, apply func(name, value, fro
 	}
 }
 
+// leastOf returns the minimum of a limit.
+func leastOf(name string) int64 {
+	return bounds.All[slices.IndexFunc(bounds.All, func(limit bounds.Bound) bool { return limit.Name == name })].Least
+}
+
 // checkLimits refuses combinations that would cut peers which keep to the protocol.
 func (b *builder) checkLimits(set map[string]string) {
 	l := &b.config.Limits
@@ -140,7 +146,7 @@ func (b *builder) checkLimits(set map[string]string) {
 		}
 		usual, _ := l.Get(name)
 		scaled := usual * l.HeartbeatMs / bounds.HeartbeatMs // W-66: they follow the announced heartbeat
-		if err := b.setLimit(name, scaled, set["heartbeat_ms"]); err != nil {
+		if err := l.Set(name, max(scaled, leastOf(name))); err != nil {
 			b.problem(set["heartbeat_ms"], "limit heartbeat_ms %d: %v", l.HeartbeatMs, err)
 			return
 		}

@@ -86,7 +86,7 @@ func limitValue(name, text string) (n int64, err error) {
 		}
 	}
 	switch {
-	case !slices.Contains(names, name) && !slices.Contains(removedLimits, name):
+	case !slices.Contains(names, name):
 		return 0, fmt.Errorf("limit %q is unknown%s", name, input.Suggestion(name, names))
 	case strings.HasSuffix(name, "_ms"), strings.HasSuffix(name, "_ms_max"):
 		n, err = input.DurationIn(text, time.Millisecond)

@@ -52,28 +52,3 @@ func TextCorrupt(what string) string {
 func (d *Shared) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code, text string) {
 	d.ReplyDispatchError(s, call, code, text)
 }
-
-// Deprecated: Use ReplyError.
-func (d *Shared) Decline(s peer.Session, call peer.Call, code wire.Code, text string) {
-	d.ReplyError(s, call, code, text)
-}
-
-// Deprecated: Use CountAndReplyError.
-func (d *Shared) Reject(s peer.Session, call peer.Call, code wire.Code, text string) {
-	d.CountAndReplyError(s, call, code, text)
-}
-
-// Deprecated: Use ReplyLimitError.
-func (d *Shared) DeclineBound(s peer.Session, call peer.Call, err error) {
-	d.ReplyLimitError(s, call, err)
-}
-
-// Deprecated: Use ReplyDispatchLimitError.
-func (d *Shared) RefuseBound(s peer.Session, call peer.Call, err error) {
-	d.ReplyDispatchLimitError(s, call, err)
-}
-
-// Deprecated: Use ReplyCorrupt.
-func (d *Shared) DeclineCorrupt(s peer.Session, call peer.Call, what string) {
-	d.ReplyCorrupt(s, call, what)
-}

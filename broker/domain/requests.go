@@ -70,11 +70,6 @@ func (r *Requests) ReplyError(s peer.Session, call peer.Call, code wire.Code, te
 	return r.replyError(s, call, code, text, false)
 }
 
-// Deprecated: Use ReplyError.
-func (r *Requests) Refuse(s peer.Session, call peer.Call, code wire.Code, text string) bool {
-	return r.ReplyError(s, call, code, text)
-}
-
 // replyError answers in the error form of the operation (errors.md section 5).
 func (r *Requests) replyError(s peer.Session, call peer.Call, code wire.Code, text string, fromDispatch bool) bool {
 	r.Failed(call.Type, code)

@@ -3,43 +3,8 @@ package config_test
 import (
 	"maps"
 	"slices"
-	"strings"
 	"testing"
-
-	"github.com/fitzwire/fitz/generated/go/bounds"
 )
-
-func TestRemovedLimitsAreIgnoredWithAWarning(t *testing.T) {
-	file := written(t, "limits: {obs_dirty_max: 4096}\n")
-	env := map[string]string{"FITZ_LIMITS": "obs_coalesce_ms=25"}
-	c := load(t, []string{"--config", file, "--limit", "sdk_settle_ms=1000"}, env)
-	want := []string{
-		file + ":1: limit obs_dirty_max is deprecated and has no effect",
-		"FITZ_LIMITS: limit obs_coalesce_ms is deprecated and has no effect",
-		"--limit: limit sdk_settle_ms is deprecated and has no effect",
-	}
-	if c.Limits != bounds.Default() || !slices.Equal(c.Warnings, want) {
-		t.Errorf("warnings %q, limits %+v", c.Warnings, c.Limits)
-	}
-}
-
-func TestValuesBelowANarrowedRangeAreClamped(t *testing.T) {
-	for _, c := range []struct {
-		given, name string
-		want        int64
-	}{
-		{"connect_wait_ms=500", "connect_wait_ms", 1000},
-		{"frame_recv_max=4096", "frame_recv_max", 4644},
-		{"token_bytes_max=1", "token_bytes_max", 128},
-		{"heartbeat_ms=300", "session_idle_ms", 1000},
-	} {
-		loaded := load(t, []string{"--limit", c.given}, nil)
-		got, _ := loaded.Limits.Get(c.name)
-		if got != c.want || !strings.Contains(strings.Join(loaded.Warnings, "\n"), "--limit: limit "+c.name) {
-			t.Errorf("%s: %s is %d, warnings %q", c.given, c.name, got, loaded.Warnings)
-		}
-	}
-}
 
 func TestCommasInsideOfAnItem(t *testing.T) {
 	for text, want := range map[string][]string{
