@@ -58,7 +58,7 @@ func (v Revocations) remove(r *http.Request) (any, error) {
 	}
 	found, err := v.Remove(target)
 	if err == nil && !found {
-		err = errors.New("the family has no such revocation")
+		err = errors.New("the tenant has no such revocation")
 		return nil, &rejection{http.StatusNotFound, "revocation.unknown", err}
 	}
 	return adminapi.Changed{Count: 1}, revocationError(err)
@@ -81,8 +81,6 @@ func revocationError(err error) error {
 		return invalid("family", err)
 	case errors.Is(err, revocation.ErrFull):
 		return &rejection{http.StatusConflict, "revocation.limit", err}
-	case errors.Is(err, revocation.ErrOldFormat):
-		return &rejection{http.StatusConflict, "cluster.upgrading", err}
 	}
 	return err
 }

@@ -52,7 +52,7 @@ func (h Holder) confine(r *http.Request, path settings.AdminPath) (_ *http.Reque
 		return r, ""
 	}
 	family := fmt.Sprint(h.Family)
-	denial = "the admin token is only for family " + family
+	denial = "the admin token is only for tenant " + family
 	if !slices.Contains(path.Parameters, "family") {
 		return nil, denial + ", and this path concerns the whole broker"
 	}

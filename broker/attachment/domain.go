@@ -56,8 +56,6 @@ const (
 // Domain implements domain.Domain and dispatch.AttachmentHandler.
 type Domain struct {
 	domain.Env
-	// Format returns the data format of the cluster. It is nil outside a cluster, and set before the first request.
-	Format func() uint64
 
 	metrics  *metrics.Attachment
 	requests *domain.Requests
@@ -235,9 +233,6 @@ func authorize(s peer.Session, req *wire.AttachmentCreateRequestView, beyondBoun
 func (d *Domain) checkRoom(family uint32, isValue bool) (f failure) {
 	room := d.Store.For(family).FileRoom
 	if isValue {
-		if d.Format != nil && wire.CapJobHistory.Beyond(d.Format()) != 0 {
-			return failure{wire.CodeAttachmentFull, "large values are unavailable until every node of the cluster is upgraded"}
-		}
 		room = d.Store.For(family).ValueRoom
 	}
 	f.code, f.text = room(0)
@@ -253,7 +248,7 @@ func (d *Domain) start(s peer.Session, name filestore.Name, req *wire.Attachment
 		names -= most / 2
 	}
 	if names >= most {
-		return failure{wire.CodeAttachmentFull, fmt.Sprintf("the family has reached attachments_per_family_max (%d files and pipes)", most)}
+		return failure{wire.CodeAttachmentFull, fmt.Sprintf("the tenant has reached attachments_per_family_max (%d files and pipes)", most)}
 	}
 	if req.Pipe {
 		return d.startPipe(s, name)

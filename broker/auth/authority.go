@@ -162,11 +162,11 @@ func (a *Authority) checkFamilies() error {
 		return fmt.Errorf("families: %d is more than families_max %d", c.Families, a.limits.FamiliesMax)
 	}
 	if len(c.FamilyMap) == 0 {
-		return errors.New("family_map: no identity has a family, so every token would be rejected")
+		return errors.New("family_map: no identity has a tenant, so every token would be rejected")
 	}
 	for identity, family := range c.FamilyMap {
 		if family < 1 || family > c.Families {
-			return fmt.Errorf("family_map: family %d of %q is not from 1 to families %d", family, identity, c.Families)
+			return fmt.Errorf("family_map: tenant %d of %q is not from 1 to families %d", family, identity, c.Families)
 		}
 	}
 	return nil

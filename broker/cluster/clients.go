@@ -168,13 +168,13 @@ func (n *Node) acceptRelay(c *link.Conn, follower string, client *link.Client) {
 	defer cancel()
 	lifetime, err := n.awaitLifetime(ctx)
 	if err == nil {
-		err = n.checkListener(follower, client)
+		err = n.checkListener(client)
 	}
 	if errors.As(err, new(*link.Rejection)) {
 		n.metrics.LinkRefusalsTotal.Inc()
 		n.warnRejected(follower, client.Listener, err)
 	}
-	c.Checked = err == nil && client.Policy != nil
+	c.Checked = err == nil
 	if c.Reply(err) != nil {
 		return
 	}

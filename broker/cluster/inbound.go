@@ -35,19 +35,16 @@ func (m *mesh) serveNode(nc net.Conn) {
 	c, hello, err := link.Accept(nc, m.tlsConfig())
 	if err == nil && hello.Kind == link.Control {
 		var in *inbound
-		v := m.refusals.deliver(hello.Process)
-		if v.reason == "" {
+		if reason := m.refusals.verdictOn(hello.Process); reason == "" {
 			in, err = m.admit(hello)
 		} else {
-			err = reject("%s", v.reason)
+			err = reject("%s", reason)
 		}
 		stop()
 		m.handshakes.end(nc)
 		if err = c.Reply(err); in != nil {
 			m.refusals.remove(hello.From, hostOf(nc.RemoteAddr()), false)
 			err = cmp.Or(err, m.serveControl(c, hello, in))
-		} else if v.once && v.reason != "" {
-			return // logUnlisted has logged it
 		}
 	} else {
 		stop()

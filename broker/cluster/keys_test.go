@@ -18,7 +18,7 @@ func (w *world) sendKeyed(key string) (duplicate bool, err error) {
 }
 
 //
-func TestKeyLifetimesWaitForAllVotersAndOutlastAFailover(t *testing.T) {
+func TestKeyLifetimesOutlastAFailover(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.limits = func(c *config.Config) { c.Limits.QueueKeyMs = 100 }
 		w.found("a", "b", "c")
@@ -37,11 +37,9 @@ func TestKeyLifetimesWaitForAllVotersAndOutlastAFailover(t *testing.T) {
 			}
 		}
 		restartWithoutC()
-		_, err := w.sendKeyed("first")
-		w.expectCode(err, fitz.CodeOf(fitz.ErrQueueFull))
+		expect("first", false)
 		w.start(c)
 		w.awaitWhole()
-		expect("first", false)
 
 		pass(time.Second)
 		w.kill(w.awaitLeader())

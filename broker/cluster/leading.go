@@ -73,7 +73,7 @@ func (n *Node) serveTerm(term *replica.Term) (successor string) {
 	opensAt := clock.Now().Add(term.OpensIn())
 	given := &broker.Term{Engine: term, MaySend: term.MaySend, Files: n.files, Replicator: n.sync.Replicator(term)}
 	given.RetentionPaused = n.agreement.Outvoted
-	given.OlderNodes, given.Format = n.agreement.OlderNodes, term.Format
+	given.Format = term.Format
 	given.IndexBudget = n.agreement.IndexBudget
 	lifetime, err := n.front.Begin(given, broker.WithFailover(opensAt), broker.WithStandby(n.standby), broker.WithClock(n.agreement.Clock()))
 	if err != nil {

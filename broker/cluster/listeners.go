@@ -6,15 +6,14 @@ import "github.com/fitzwire/fitz/broker/cluster/link"
 // they are reconfigured one by one, and a listed listener's name is only its position.
 
 // checkListener returns a *link.Rejection unless this node's listener can stand in for the follower's.
-func (n *Node) checkListener(follower string, client *link.Client) error {
+func (n *Node) checkListener(client *link.Client) error {
 	const remedy = "all nodes need the same listeners"
 	own, found := n.front.Listener(client.Listener)
 	if !found {
 		return reject("node %q has no listener %.64q; %s", n.config.Node, client.Listener, remedy)
 	}
 	if client.Policy == nil {
-		n.warnUnchecked(follower)
-		return nil
+		return reject("the relay does not describe its listener %.64q", client.Listener)
 	}
 	if err := link.PolicyOf(own).Meets(*client.Policy); err != nil {
 		return reject("listener %q of the leader %q %v; %s", own.Name, n.config.Node, err, remedy)
@@ -26,12 +25,5 @@ func (n *Node) checkListener(follower string, client *link.Client) error {
 func (n *Node) warnRejected(other, listener string, why error) {
 	if n.relayLog.mayLog(other + " " + why.Error()) {
 		n.log.Warn("relayed client rejected", "node", other, "listener", listener, "error", why)
-	}
-}
-
-// warnUnchecked logs a relay from or to a node of release 0.2.0, which knows no policies.
-func (n *Node) warnUnchecked(other string) {
-	if n.relayLog.mayLog(other) {
-		n.log.Warn("listeners cannot be compared with an older node: upgrade it before you change authentication", "node", other)
 	}
 }

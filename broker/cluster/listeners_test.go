@@ -164,9 +164,6 @@ func TestTokensAreSwitchedOnWithoutLockingClientsOut(t *testing.T) {
 			if err := w.tryConnect(url(n)); fitz.CodeOf(err) != "auth.rejected" {
 				w.Errorf("node %s, without a token: %v", n.name, err)
 			}
-			if n.log.count("older node") > 0 {
-				w.Errorf("node %s takes another for an older one", n.name)
-			}
 		}
 	})
 }

@@ -183,9 +183,6 @@ func (m *mesh) openRelay(ctx, lead context.Context, leader uint64, client *link.
 	if err != nil {
 		return nil, err
 	}
-	if !c.Checked {
-		m.warnUnchecked(out.name)
-	}
 	c.CloseWith(lead)
 	c.CloseWith(out.ctx)
 	return link.NewRelay(c, client), nil
@@ -204,7 +201,7 @@ func (m *mesh) dial(ctx context.Context, name, address string, kind link.Kind, c
 	self := m.replica.Report()
 	return link.Open(ctx, nc, m.tlsConfig(), link.Hello{
 		Kind: kind, From: self.Name, To: name, ID: self.ID, Cluster: self.Cluster, Process: m.process,
-		Address: m.address(), Version: m.version, Client: client, ReadsWanted: kind == link.Control && !m.options.OlderHello,
+		Address: m.address(), Version: m.version, Client: client,
 	})
 }
 
@@ -231,11 +228,7 @@ func (m *mesh) noteRejection(p *peer, err error) {
 			count++
 		}
 	}
-	if err == nil || count <= len(m.config.Nodes)/2 || m.tookPart.Load() {
-		return
-	}
-	select {
-	case m.rejected <- fmt.Errorf("node %q cannot join; node %q: %w", m.config.Node, p.name, err):
-	default:
+	if err != nil && count > len(m.config.Nodes)/2 && !m.tookPart.Load() {
+		m.exit(fmt.Errorf("node %q cannot join; node %q: %w", m.config.Node, p.name, err))
 	}
 }

@@ -46,8 +46,8 @@ type Options struct {
 	Clock   clock.Clock
 	Network Network
 	Format  int
-	// OlderHello makes the node greet as release 0.3.0 does, in tests.
-	OlderHello bool
+	// LeadsPrevious is store.Format.LeadsPrevious of that format.
+	LeadsPrevious bool
 	// Domains are reported in addition to the build's own, in tests.
 	Domains agreement.Domains
 }
@@ -175,9 +175,11 @@ func (n *Node) open(ctx context.Context) (err error) {
 	n.metrics.SnapshotsTotal.WithLabelValues("received")
 	n.diskMetrics = n.newDiskMetrics()
 	n.slots = make(chan struct{}, n.front.Relays())
-	oldest := 0
+	oldest := o.Format
 	if o.Format == 0 {
 		o.Format, oldest = store.Formats().Latest(), store.Formats().OldestLed()
+	} else if o.LeadsPrevious {
+		oldest--
 	}
 	n.files = filestore.New(&o.Config.Limits, n.front.Clock())
 	if err := n.files.Open(o.Engine.Directory()); err != nil {
@@ -221,8 +223,16 @@ func (n *Node) address() string {
 func (n *Node) Addresses() map[string]string { return n.front.Addresses() }
 
 // Rejected gets an error if the other nodes reject this one, because of its cluster, its name or its
-// certificate. The caller should close the node.
+// certificate, or if their programs are too old for it. The caller should close the node.
 func (n *Node) Rejected() <-chan error { return n.rejected }
+
+// exit passes an error to Rejected, unless one is waiting there.
+func (n *Node) exit(why error) {
+	select {
+	case n.rejected <- why:
+	default:
+	}
+}
 
 // Close ends the node without a grace. Its clients are reset.
 func (n *Node) Close() {

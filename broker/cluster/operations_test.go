@@ -232,27 +232,6 @@ func TestRecoveredClusterServesWithTwoOfThreeNodes(t *testing.T) {
 	})
 }
 
-func TestNewFormatIsSwitchedOnWhenAllNodesKnowIt(t *testing.T) {
-	inCluster(t, func(w *world) {
-		old := uint64(store.Formats().Latest())
-		for i, n := range w.running() {
-			if format := w.awaitLeader().Describe().Format; format != old {
-				w.Fatalf("with %d upgraded nodes the format is %d", i, format)
-			}
-			w.restart(n, func() { n.format = int(old) + 1 })
-			w.put("key", n.name)
-		}
-		w.awaitEqualData()
-		n := w.nodes["a"]
-		if format := n.Describe().Format; format != old+1 {
-			w.Fatalf("the format is %d", format)
-		}
-		w.stop(n)
-		n.format = int(old)
-		w.expectError(w.tryStart(n), "run the same fitzd")
-	})
-}
-
 func (w *world) expectError(err error, want string) {
 	w.Helper()
 	if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {

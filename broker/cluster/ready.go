@@ -24,6 +24,8 @@ func (n *Node) readiness() string {
 	switch state := n.state(s); {
 	case state == adminapi.ClusterStateDraining:
 		return state
+	case tooOld(s.DataFormat, s.Report):
+		return whyOldFormat(s.DataFormat)
 	case fitness.DiskFull:
 		return diskFull
 	case fitness.DiskSlow:

@@ -47,8 +47,7 @@ type refusals struct {
 // it is closed, and the other node learns why when it dials again.
 type verdict struct {
 	process uint64
-	reason  string // empty once a single rejection is delivered
-	once    bool
+	reason  string
 }
 
 func (r *refusals) add(next refusal) {
@@ -89,33 +88,25 @@ func (r *refusals) all() []refusal {
 	return slices.Clone(r.latest)
 }
 
-// schedule stores a verdict. It reports false for a single one that the process has had.
-func (r *refusals) schedule(v verdict) bool {
+// schedule stores a verdict in place of the process's earlier one.
+func (r *refusals) schedule(v verdict) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	same := func(old verdict) bool { return old.process == v.process }
-	if v.once && slices.ContainsFunc(r.pending, same) {
-		return false
-	}
-	r.pending = slices.DeleteFunc(r.pending, same)
+	r.pending = slices.DeleteFunc(r.pending, func(old verdict) bool { return old.process == v.process })
 	if len(r.pending) == bounds.ClusterPeersMax {
 		r.pending = slices.Delete(r.pending, 0, 1)
 	}
 	r.pending = append(r.pending, v)
-	return true
 }
 
-// deliver returns the verdict on a process, or the zero value.
-func (r *refusals) deliver(process uint64) (v verdict) {
+// verdictOn returns why a process's hellos are rejected, or "".
+func (r *refusals) verdictOn(process uint64) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if at := slices.IndexFunc(r.pending, func(v verdict) bool { return v.process == process }); at >= 0 {
-		v = r.pending[at]
-		if v.once {
-			r.pending[at].reason = ""
-		}
+		return r.pending[at].reason
 	}
-	return v
+	return ""
 }
 
 var errPeersMax = errors.New("cluster_peers_max is reached")
@@ -157,15 +148,6 @@ func (m *mesh) refuse(remote net.Addr, hello link.Hello, why error) {
 	}
 }
 
-// checkFormat rejects a node whose program cannot read the cluster's data.
-func (m *mesh) checkFormat(r replica.Report, version string) error {
-	if format := m.replica.DataFormat(); r.Format < format {
-		return reject("node %q runs fitzd %.40s, which knows data formats up to %d, and the cluster has format %d; upgrade it",
-			r.Name, version, r.Format, format)
-	}
-	return nil
-}
-
 func unlistedReason(name string) string {
 	return fmt.Sprintf("the voters do not agree on a cluster.nodes with node %q; give them all the same list, and start those that are down", name)
 }
@@ -189,31 +171,13 @@ func (n *Node) unlisted(s replica.Status) (names []string) {
 
 // logUnlisted logs the nodes that have begun to wait since those that were known, and returns all that wait.
 func (n *Node) logUnlisted(known []string) []string {
-	s := n.replica.Status()
-	names := n.unlisted(s)
+	names := n.unlisted(n.replica.Status())
 	for _, name := range names {
 		if !slices.Contains(known, name) && n.mesh.waitLog.mayLog(name) {
 			n.log.Warn("a node is not admitted", "node", name, "reason", unlistedReason(name))
 		}
-		if s.Leader == s.ID {
-			n.mesh.tellOlder(name)
-		}
 	}
 	return names
-}
-
-// tellOlder rejects one connection of a waiting node whose release cannot read Report.Wanted, because a rejection is
-// all that it logs. Only the leader does so, since the node would exit if a majority did.
-func (m *mesh) tellOlder(name string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	p := m.peers[name]
-	if p == nil || p.in == nil || p.hello.ReadsWanted {
-		return
-	}
-	if m.refusals.schedule(verdict{process: p.in.process, reason: unlistedReason(name), once: true}) {
-		p.in.end()
-	}
 }
 
 // describeRefusals lists the nodes that are kept out, for the admin API.

@@ -37,7 +37,7 @@ func TestVerdictsAreLimited(t *testing.T) {
 	for process := range uint64(2 * bounds.ClusterPeersMax) {
 		r.schedule(verdict{process: process, reason: "no"})
 	}
-	if len(r.pending) != bounds.ClusterPeersMax || r.deliver(2*bounds.ClusterPeersMax-1).reason == "" {
+	if len(r.pending) != bounds.ClusterPeersMax || r.verdictOn(2*bounds.ClusterPeersMax-1) == "" {
 		t.Errorf("%+v", r.pending)
 	}
 }

@@ -79,28 +79,12 @@ func TestUnlistedNodeWaitsAndEveryNodeSaysWhy(t *testing.T) {
 	})
 }
 
-// greet opens a control connection as release 0.3.0 does, from a host that runs no node.
+// greet opens a control connection from a host that runs no node.
 func (w *world) greet(to *node, hello link.Hello) (*link.Conn, error) {
 	nc, err := (&host{network: w.net, name: "x"}).Dial(background, nodeAddress(to.name))
 	w.must(err)
 	hello.Kind, hello.ID = link.Control, 77
 	return link.Open(background, nc, nil, hello)
-}
-
-// CL-29
-func TestOnlyTheLeaderRejectsAnUnlistedOlderNodeAndOnlyOnce(t *testing.T) {
-	inCluster(t, func(w *world) {
-		d := w.machine("d", []string{"a", "b", "c", "d", "e"})
-		d.older = true
-		w.start(d)
-		pass(10 * time.Second)
-		if lines := d.log.count(`error="the voters do not agree`); lines != 1 || len(d.Rejected()) > 0 {
-			w.Errorf("the node has logged %d rejections, and has %d reasons to exit", lines, len(d.Rejected()))
-		}
-		if !w.awaitLeader().shows("d", "do not agree") {
-			w.Error("the leader does not show the node")
-		}
-	})
 }
 
 // CL-29

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
@@ -68,21 +67,9 @@ func (l *load) auditEvents() {
 	}
 }
 
-func TestStreamConsumersWaitForEveryNodeAndOutlastAFailover(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		w.format = store.FirstFormatWithStreamControl - 1
-		w.found("a", "b", "c")
-		create := func() error {
-			c := w.connect("operator", w.awaitLeader())
-			defer c.Close()
-			return c.Stream().CreateConsumer(background, eventQueue, eventStreams, nil)
-		}
-		for _, n := range w.running() {
-			w.expectCode(create(), fitz.CodeStreamBusy)
-			w.restart(n, func() { n.format = 0 })
-		}
-		w.awaitEqualData()
-		w.must(create())
+func TestStreamConsumerOutlastsAFailover(t *testing.T) {
+	inCluster(t, func(w *world) {
+		w.must(w.connect("operator", w.awaitLeader()).Stream().CreateConsumer(background, eventQueue, eventStreams, nil))
 		report := func(body string) {
 			_, err := w.connect(body, w.awaitLeader()).Stream().Append(background, "stream://test/events/0", nil, fitz.StreamEntry{Body: []byte(body)})
 			w.must(err)

@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 The deprecated calls send each request of a flow, with no listing to answer them.
-
 package cluster_test
 
 import (
@@ -97,8 +95,8 @@ func (f *flowLoad) observe(fact string, value any) {
 
 func (f *flowLoad) handle(ctx context.Context, c *fitz.Client, m *fitz.QueueMessage) (err error) {
 	name := string(m.Body)
-	flow, _, isPart := strings.Cut(name, ".")
-	f.stored.Store(flow, true)
+	root, _, isPart := strings.Cut(name, ".")
+	f.stored.Store(root, true)
 	f.observe("the id of "+name, m.ID)
 	switch {
 	case isPart && m.ID%16 == 0 && f.ctx.Err() == nil:
@@ -107,7 +105,8 @@ func (f *flowLoad) handle(ctx context.Context, c *fitz.Client, m *fitz.QueueMess
 	case strings.HasPrefix(name, "graph"):
 		err = f.checkResults(ctx, m, "after")
 	default:
-		err = f.order(ctx, c, m)
+		_, charged := f.facts.Load("the charge of " + name) // before the flow lists its steps
+		err = m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error { return f.order(ctx, c, m, flow, charged) })
 	}
 	if err != nil {
 		return err
@@ -116,31 +115,33 @@ func (f *flowLoad) handle(ctx context.Context, c *fitz.Client, m *fitz.QueueMess
 	return m.SetResult(m.Body)
 }
 
-func (f *flowLoad) order(ctx context.Context, c *fitz.Client, m *fitz.QueueMessage) error {
+func (f *flowLoad) order(ctx context.Context, c *fitz.Client, m *fitz.QueueMessage, flow *fitz.Flow, charged bool) error {
 	name := string(m.Body)
-	_, charged := f.facts.Load("the charge of " + name)
-	charge, err := m.Step(ctx, "charge", func(context.Context) ([]byte, error) {
+	charge, err := fitz.Step(ctx, flow, "charge", func(context.Context) ([]byte, error) {
 		if charged {
 			f.Errorf("the finished step of %s runs again", name)
 		}
 		return f.effect(), nil
-	})
+	}, nil)
 	if err != nil {
 		return err
 	}
 	f.observe("the charge of "+name, string(charge))
-	if _, err := c.Queue().SendMany(ctx, flowQueue, partsOf(name), &fitz.SendManyOptions{Parent: m.AsParent("pack")}); err != nil {
+	if err := flow.Send(ctx, "pack", func(ctx context.Context, parent *fitz.QueueParent) error {
+		_, err := c.Queue().SendMany(ctx, flowQueue, partsOf(name), &fitz.SendManyOptions{Parent: parent})
+		return err
+	}); err != nil {
 		return err
 	}
-	if _, _, err := m.Wait(ctx, "pack", 0); err != nil {
+	if _, err := flow.Wait(ctx, "pack", 0); err != nil {
 		return err
 	}
-	if err := errors.Join(f.checkResults(ctx, m, "pack"), m.Sleep(ctx, "cool-off", 500*time.Millisecond)); err != nil {
+	if err := errors.Join(f.checkResults(ctx, m, "pack"), flow.Sleep(ctx, "cool-off", 500*time.Millisecond)); err != nil {
 		return err
 	}
-	approval, _, err := m.Wait(ctx, "approval", 0)
+	approval, err := fitz.Wait[[]byte](ctx, flow, "approval", 0)
 	if err == nil {
-		f.observe("the approval of "+name, string(approval))
+		f.observe("the approval of "+name, string(approval.Value))
 	}
 	return err
 }

@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 Only the deprecated calls work on a received message.
-
 package cluster_test
 
 import (
@@ -11,7 +9,6 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/config"
-	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -83,61 +80,57 @@ func TestSimulationOfFlowsWithAQuotaAndAMove(t *testing.T) {
 	}
 }
 
-//
-func TestFlowsWaitForEveryNodeAndOutlastAFailover(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		w.format = store.FirstFormatWithFlows - 1
-		w.found("a", "b", "c")
-		for _, n := range w.running() {
-			for name, err := range w.useFlows() {
-				if fitz.CodeOf(err) != fitz.CodeOf(fitz.ErrQueueFull) || !strings.Contains(err.Error(), queue.TextNoFlows) {
-					w.Errorf("%s before node %s is upgraded: %v", name, n.name, err)
-				}
-			}
-			leader := w.awaitLeader()
-			info, err := w.connect("reader", leader).Queue().Info(background, partQueue, nil)
-			if w.must(err); info.Ready > 0 || w.flowRows(leader) > 0 {
-				w.Errorf("rejected requests have stored %d jobs and %d rows", info.Ready, w.flowRows(leader))
-			}
-			w.restart(n, func() { n.format = 0 })
-			if w.awaitWhole(); w.leader() != n {
-				w.handOver(n)
-			}
-		}
-		w.awaitEqualData()
-		for _, err := range w.useFlows() {
-			w.must(err)
-		}
+//
+func TestStepsOutlastAFailover(t *testing.T) {
+	inCluster(t, func(w *world) {
+		c, ran := w.connect("user", w.awaitLeader()), make(chan error, 1)
+		id, err := c.Queue().Send(background, flowQueue, nil, nil)
+		w.must(err)
+		_, err = c.Queue().SetStep(background, flowQueue, id, "signal", nil, nil)
+		w.must(err)
+		_, err = c.Commit(background, new(fitz.Commit).Send(partQueue, fitz.QueueEntry{}).
+			SendWith(partQueue, fitz.QueueEntry{}, &fitz.CommitSendOptions{After: []int{0}}))
+		w.must(err)
+		_, err = c.Queue().Consume(background, flowQueue, func(ctx context.Context, m *fitz.QueueMessage) error {
+			err := m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error { return useEveryStep(ctx, c.Queue(), flow) })
+			ran <- err
+			return err
+		}, nil)
+		w.must(err)
+		w.expectCode(<-ran, "job.suspended")
 		w.kill(w.awaitLeader())
-		info, err := w.connect("reader", w.awaitLeader()).Queue().Info(background, partQueue, nil)
+		queues := w.connect("reader", w.awaitLeader()).Queue()
+		info, err := queues.Info(background, partQueue, nil)
 		if w.must(err); info.Ready != 3 || info.Blocked != 1 {
 			w.Errorf("after a failover the queue is %+v", info)
+		}
+		job, err := queues.Get(background, flowQueue, id, nil)
+		if w.must(err); job.AwaitedStep != "many" {
+			w.Errorf("after a failover the job is %+v", job)
 		}
 	})
 }
 
-// useFlows makes each call that stores a step, and returns the errors.
-func (w *world) useFlows() map[string]error {
-	c := w.connect("user", w.awaitLeader())
-	defer c.Close()
-	_, err := c.Queue().Send(background, flowQueue, nil, nil)
-	w.must(err)
-	received, err := c.Queue().Receive(background, flowQueue, nil)
-	w.must(err)
-	m, errs, ran := received[0], map[string]error{}, false
-	_, errs["a signal"] = c.Queue().SetStep(background, flowQueue, m.ID, "signal", nil, nil)
-	_, errs["a checkpoint"] = m.Step(background, "checkpoint", func(context.Context) ([]byte, error) {
-		ran = true
-		return nil, nil
-	})
-	if ran && errs["a checkpoint"] != nil {
-		w.Error("a step has run although it cannot be stored")
+// useEveryStep makes each call that stores a step, and is suspended in the last.
+func useEveryStep(ctx context.Context, q *fitz.QueueClient, flow *fitz.Flow) error {
+	if err := flow.Step(ctx, "checkpoint", func(context.Context) error { return nil }, nil); err != nil {
+		return err
 	}
-	_, errs["a child"] = c.Queue().Send(background, partQueue, nil, &fitz.SendOptions{Parent: m.AsParent("one")})
-	_, errs["children"] = c.Queue().SendMany(background, partQueue, []fitz.QueueEntry{{}}, &fitz.SendManyOptions{Parent: m.AsParent("many")})
-	_, errs["a graph"] = c.Commit(background, new(fitz.Commit).Send(partQueue, fitz.QueueEntry{}).
-		SendWith(partQueue, fitz.QueueEntry{}, &fitz.CommitSendOptions{After: []int{0}}))
-	_, _, errs["a wait"] = m.Wait(background, "signal", time.Hour)
-	w.must(m.Complete(background))
-	return errs
+	if err := flow.Send(ctx, "one", func(ctx context.Context, parent *fitz.QueueParent) error {
+		_, err := q.Send(ctx, partQueue, nil, &fitz.SendOptions{Parent: parent})
+		return err
+	}); err != nil {
+		return err
+	}
+	if err := flow.Send(ctx, "many", func(ctx context.Context, parent *fitz.QueueParent) error {
+		_, err := q.SendMany(ctx, partQueue, []fitz.QueueEntry{{}}, &fitz.SendManyOptions{Parent: parent})
+		return err
+	}); err != nil {
+		return err
+	}
+	if _, err := flow.Wait(ctx, "signal", time.Hour); err != nil {
+		return err
+	}
+	_, err := flow.Wait(ctx, "many", 0)
+	return err
 }

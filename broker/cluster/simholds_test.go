@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
@@ -123,21 +122,13 @@ func (e *electorate) audit() {
 	}
 }
 
-func TestHeldKeyWaitsForEveryNodeAndOutlastsAFailover(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		w.format = store.FirstFormatWithHeldKeys - 1
-		w.found("a", "b", "c")
+func TestHeldKeyOutlastsAFailover(t *testing.T) {
+	inCluster(t, func(w *world) {
 		once := &fitz.HoldOptions{Wait: new(time.Duration(0))}
 		hold := func(name string) (*fitz.HeldKey, error) {
 			w.awaitWhole()
 			return w.connect(name, w.running()...).KV().Hold(background, election, "leader", nil, 20*time.Second, once)
 		}
-		for _, n := range w.running() {
-			_, err := hold("early")
-			w.expectCode(err, "kv.busy")
-			w.restart(n, func() { n.format = 0 })
-		}
-		w.awaitEqualData()
 		held, err := hold("first")
 		w.must(err)
 		for _, end := range []func(*node){w.stop, w.kill, w.stop} {

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
@@ -83,21 +82,9 @@ func (l *load) auditOrders() {
 	}
 }
 
-func TestJobControlWaitsForEveryNodeAndOutlastsAFailover(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		w.format = store.FirstFormatWithJobControl - 1
-		w.found("a", "b", "c")
-		pause := func() error {
-			c := w.connect("operator", w.awaitLeader())
-			defer c.Close()
-			return c.Queue().Configure(background, orderQueue, &fitz.QueueConfigureOptions{Paused: new(true)})
-		}
-		for _, n := range w.running() {
-			w.expectCode(pause(), fitz.CodeOf(fitz.ErrQueueFull))
-			w.restart(n, func() { n.format = 0 })
-		}
-		w.awaitEqualData()
-		w.must(pause())
+func TestJobControlOutlastsAFailover(t *testing.T) {
+	inCluster(t, func(w *world) {
+		w.must(w.connect("operator", w.awaitLeader()).Queue().Configure(background, orderQueue, &fitz.QueueConfigureOptions{Paused: new(true)}))
 		_, err := w.connect("producer", w.awaitLeader()).Queue().Send(background, agingQueue, nil, &fitz.SendOptions{Group: "a"})
 		w.must(err)
 		w.kill(w.awaitLeader())

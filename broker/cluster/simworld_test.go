@@ -56,7 +56,6 @@ type node struct {
 	names  []string // its list
 	listed string   // the name whose addresses it has, usually its own
 	format int
-	older  bool // it greets as release 0.3.0 does
 	disk   *disk
 	host   *host
 	clock  *skewedClock
@@ -65,7 +64,8 @@ type node struct {
 
 	worker *jobworkers.Worker // that uses only this node; nil without startWorkers
 
-	domains agreement.Domains // of users, from its next start
+	domains       agreement.Domains // of users, from its next start
+	leadsPrevious bool              // of its format
 }
 
 // simulate runs a test in a world without nodes.
@@ -168,8 +168,8 @@ func (w *world) tryStart(n *node) error {
 		log = slog.New(slog.NewTextHandler(io.MultiWriter(os.Stdout, n.log), nil)).With("at", n.listed)
 	}
 	n.Node, err = cluster.Start(background, cluster.Options{
-		Config: c, Engine: n.disk, Clock: n.clock, Network: n.host, Log: log, Format: n.format, OlderHello: n.older, Domains: n.domains,
-		Broker: options,
+		Config: c, Engine: n.disk, Clock: n.clock, Network: n.host, Log: log, Format: n.format, LeadsPrevious: n.leadsPrevious,
+		Domains: n.domains, Broker: options,
 		Fail: func(err error) {
 			w.Errorf("node %s failed: %v", n.name, err)
 			runtime.Goexit()

@@ -216,9 +216,9 @@ func (b *builder) familyMap(families uint32) map[string]uint32 {
 		n, err := input.Number(p.value)
 		switch {
 		case err != nil:
-			b.problem(p.from, "%s: the family of %q: %v", s.Name, p.name, err)
+			b.problem(p.from, "%s: the tenant of %q: %v", s.Name, p.name, err)
 		case n < 1 || n > int64(families):
-			b.problem(p.from, "%s: the family %d of %q is not from 1 to %s %d", s.Name, n, p.name, settings.SettingFamilies.Name, families)
+			b.problem(p.from, "%s: the tenant %d of %q is not from 1 to %s %d", s.Name, n, p.name, settings.SettingFamilies.Name, families)
 		default:
 			numbers[p.name] = uint32(n)
 		}

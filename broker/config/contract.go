@@ -5,7 +5,7 @@ import "github.com/fitzwire/fitz/generated/go/settings"
 // flagContract is no setting: a deployed broker gets its contracts from "fitz contract apply".
 const flagContract = "contract"
 
-const contractHelp = `Apply a contract to the family of anonymous clients at the start, as "fitz contract apply" does. ` +
+const contractHelp = `Apply a contract to the tenant of anonymous clients at the start, as "fitz contract apply" does. ` +
 	"May be repeated. Not for a cluster."
 
 // contracts reads the files of --contract.

@@ -27,8 +27,8 @@ func TestFamilyNames(t *testing.T) {
 func TestInvalidFamilyNames(t *testing.T) {
 	tooLong := "1=" + strings.Repeat("x", bounds.FamilyNameBytesMax+1)
 	for value, want := range map[string]string{
-		"3=Acme":   `"3" is not a family number from 1 to 2`,
-		"Acme=1":   `"Acme" is not a family number`,
+		"3=Acme":   `"3" is not a tenant number from 1 to 2`,
+		"Acme=1":   `"Acme" is not a tenant number`,
 		"1=a,1=b":  "is listed twice",
 		"1=":       "family_name_bytes_max",
 		tooLong:    "family_name_bytes_max",

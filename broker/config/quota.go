@@ -31,9 +31,9 @@ func (b *builder) quotas() {
 		case p.name == quotaDefault:
 			usual = bytes
 		case err != nil || family < 1 || family > int64(families):
-			b.problem(p.from, "%s: %q is not %s or a family number from 1 to %d", s.Name, p.name, quotaDefault, families)
+			b.problem(p.from, "%s: %q is not %s or a tenant number from 1 to %d", s.Name, p.name, quotaDefault, families)
 		case twice:
-			b.problem(p.from, "%s: the family %d is listed twice", s.Name, family)
+			b.problem(p.from, "%s: the tenant %d is listed twice", s.Name, family)
 		default:
 			quotas[uint32(family)] = bytes
 		}

@@ -27,13 +27,13 @@ func TestStorageQuotas(t *testing.T) {
 
 func TestInvalidStorageQuotas(t *testing.T) {
 	for value, want := range map[string]string{
-		"3=1GB":          `"3" is not default or a family number from 1 to 2`,
-		"acme=1GB":       `"acme" is not default or a family number`,
+		"3=1GB":          `"3" is not default or a tenant number from 1 to 2`,
+		"acme=1GB":       `"acme" is not default or a tenant number`,
 		"1=much":         `the quota of "1": "much" is not a size`,
 		"1=0":            "at least 1 byte, or off for no quota",
 		"1=1GB,1=2GB":    "is listed twice",
 		"default=-1GB":   `the quota of "default"`,
-		"4294967297=1GB": "is not default or a family number",
+		"4294967297=1GB": "is not default or a tenant number",
 	} {
 		if lines := problems(t, []string{"--families", "2", "--storage-quota", value}, nil); len(lines) != 1 || !strings.Contains(lines[0], want) {
 			t.Errorf("%s: %q, want %q", value, lines, want)

@@ -45,9 +45,7 @@ func (s *passedStreams) markUnsaved(path string) {
 // mayPass reports whether a consumer may pass one more stream than it has and plans. A consumer of
 // one stream has no other to reach.
 func (f *family) mayPass(c *consumer, planned int) bool {
-	format := f.domain.streams.Format
-	return c.feed.HasManyStreams() && int64(len(c.passed.byPath)+planned) < f.Limits.StreamConsumerPassedStreamsMax &&
-		(format == nil || format() >= store.FirstFormatWithPassedStreams)
+	return c.feed.HasManyStreams() && int64(len(c.passed.byPath)+planned) < f.Limits.StreamConsumerPassedStreamsMax
 }
 
 // pass notes that the position passes a record without making its job.

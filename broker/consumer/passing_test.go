@@ -139,7 +139,7 @@ func TestShareOfAStream(t *testing.T) {
 	}
 }
 
-// S-98: without room for another passed stream, or in an older format, a stream fills the window.
+// S-98: without room for another passed stream, a stream fills the window.
 func TestPassedStreamsAreLimited(t *testing.T) {
 	w := inMemory(t, func(l *bounds.Limits) { l.StreamConsumerPassedStreamsMax = 1 })
 	w.append(area+"x", numbers(1, 10))
@@ -148,12 +148,6 @@ func TestPassedStreamsAreLimited(t *testing.T) {
 	w.is(windowFull, "position=15 unread=31 unfinished=9 removed=0")
 	w.passes("1 6 " + area + "x")
 	equal(t, len(strings.Fields(w.drain())), 40)
-
-	w = inMemory(t, nil)
-	w.Stream().Format = func() uint64 { return store.FirstFormatWithPassedStreams - 1 }
-	w.feed(every, smallShares)
-	w.append(area+"x", numbers(1, 30))
-	w.is(windowFull, "position=9 unread=21 unfinished=9 removed=0")
 }
 
 // S-98: passed streams that fill the window leave turns to the position.

@@ -99,8 +99,6 @@ func (d *Domain) declare(s peer.Session, call peer.Call, req wire.StreamCreateCo
 		case !s.AuthorizeRoute(wire.AccessSend, def.queue):
 			f.ReplyError(s, call, how.mayNotCreate,
 				wire.TextPermissionDenied+": the consumer does not exist, and creating it needs send access to the queue")
-		case !d.streams.CanControl():
-			f.ReplyError(s, call, wire.CodeStreamBusy, stream.TextOldFormat)
 		case d.isFuture(req.Since):
 			f.ReplyError(s, call, wire.CodeStreamInvalidSetting, textFuture)
 		default:

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -171,14 +170,4 @@ func TestLimitsOfAFamily(t *testing.T) {
 	equal(t, len(w.peek(jobs+"1")), 0)
 	equal(t, w.delete(jobs+"1"), true)
 	equal(t, w.create(numbered(3)), 0)
-}
-
-func TestCreatingWaitsForTheFormat(t *testing.T) {
-	w := inMemory(t, nil)
-	format := uint64(store.FirstFormatWithStreamControl - 1)
-	w.Stream().Format = func() uint64 { return format }
-	equal(t, w.create(creation{Queue: jobs, Selector: every}), wire.CodeStreamBusy)
-	equal(t, w.delete(jobs), false)
-	format++
-	w.feed(every, 0)
 }

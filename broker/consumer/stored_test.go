@@ -116,11 +116,11 @@ func TestSalvage(t *testing.T) {
 		damage     store.Op
 		lost, jobs string
 	}{
-		{store.Op{Verb: store.Delete, Key: definition}, "family 1, " + name, "a"},
-		{store.Op{Verb: store.Set, Key: definition, Value: []byte{1}}, "family 1, " + name + " is malformed", "a"},
+		{store.Op{Verb: store.Delete, Key: definition}, "tenant 1, " + name, "a"},
+		{store.Op{Verb: store.Set, Key: definition, Value: []byte{1}}, "tenant 1, " + name + " is malformed", "a"},
 		{
 			store.Op{Verb: store.Delete, Key: position},
-			"family 1, the position of " + name + ", which starts again at the first record", "a a b",
+			"tenant 1, the position of " + name + ", which starts again at the first record", "a a b",
 		},
 		{store.Op{Verb: store.Set, Key: position, Value: store.AppendNumbers(nil, 99, 0)}, "", "a b"},
 	} {

@@ -34,9 +34,6 @@ func (f *family) widen(s peer.Session, call peer.Call, c *consumer, declared *de
 	case !s.AuthorizeRoute(wire.AccessSend, c.queue):
 		f.replyErrorAfterChanges(s, call, wire.CodeStreamConsumerConflict,
 			wire.TextPermissionDenied+": the consumer has fewer types, and adding types needs send access to the queue")
-	case !f.domain.queues.Stores(wire.CapJobSteering): // an older leader would reject the replicas with fewer types
-		f.ReplyError(s, call, wire.CodeStreamBusy,
-			"a replica cannot add types to a consumer until every node of the cluster is upgraded")
 	case err != nil:
 		f.ReplyError(s, call, wire.CodeStreamInvalidSetting, err.Error())
 	case noRoom != "":

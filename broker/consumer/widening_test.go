@@ -44,8 +44,6 @@ func TestRejectedTypesChangeNothing(t *testing.T) {
 	w := inMemory(t, func(l *bounds.Limits) { l.StreamConsumerFamilyBytesMax = 1500 })
 	equal(t, w.create(declaring("a")), 0)
 	equal(t, w.create(declaring("a b c d e")), wire.CodeStreamInvalidSetting)
-	w.Queue().Format = func() uint64 { return 11 }
-	equal(t, w.create(declaring("a b")), wire.CodeStreamBusy)
 	w.hasTypes("a")
 }
 

@@ -33,7 +33,7 @@ func (a *alarm[T]) Due() clock.Instant { return a.at }
 func (k *Kit) After(d time.Duration, f func()) (*Callback, error) {
 	k.requireStep("After")
 	if int64(k.timers.Len()) >= k.base.Limits.DomainTimersMax {
-		return nil, errors.New("the family has reached domain_timers_max")
+		return nil, errors.New("the tenant has reached domain_timers_max")
 	}
 	c := &Callback{kit: k, run: f}
 	c.at = k.base.Clock.Now().Add(d)
@@ -53,7 +53,7 @@ func (k *Kit) OnClose(s peer.Session, f func()) (*Callback, error) {
 	case int64(owner.hooks.Len()) >= k.base.Limits.DomainCloseHooksPerSessionMax:
 		return nil, errors.New("the session has reached domain_close_hooks_per_session_max")
 	case int64(k.hooks) >= k.base.Limits.DomainCloseHooksMax:
-		return nil, errors.New("the family has reached domain_close_hooks_max")
+		return nil, errors.New("the tenant has reached domain_close_hooks_max")
 	}
 	c := &Callback{kit: k, run: f, caller: owner}
 	c.place = owner.hooks.PushBack(c)

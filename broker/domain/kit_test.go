@@ -54,7 +54,7 @@ func TestWaitersAreLimited(t *testing.T) {
 	first := r.connect().wait(time.Hour, "b").wait(time.Hour, "c")
 	first.expect("busy: the session has reached domain_waiters_per_session_max")
 	r.connect().wait(time.Hour, "d").expect()
-	r.connect().wait(time.Hour, "e").expect("busy: the family has reached domain_waiters_max")
+	r.connect().wait(time.Hour, "e").expect("busy: the tenant has reached domain_waiters_max")
 	stranger := r.connect()
 	stranger.family = 2
 	stranger.wait(time.Hour, "f").expect()
@@ -89,7 +89,7 @@ func TestTimersFireOnceUnlessStoppedAndAreLimited(t *testing.T) {
 	start := func(s *rigState) Result {
 		return s.outcome(s.After(time.Minute, func() { s.Notify(at("x"), push("rings")) }))
 	}
-	c.do(start).do(start).expect("ok", "ok", "busy: the family has reached domain_timers_max")
+	c.do(start).do(start).expect("ok", "ok", "busy: the tenant has reached domain_timers_max")
 	c.do(func(s *rigState) Result {
 		stopped.Stop()
 		return start(s)
@@ -117,7 +117,7 @@ func TestCloseHooksGrantNothingToTheClosedSession(t *testing.T) {
 	})
 	holder.do(hook(holder)).do(hook(holder)).expect("ok", "ok", "busy: the session has reached domain_close_hooks_per")
 	next.do(hook(next)).expect("ok")
-	third.do(hook(third)).expect("busy: the family has reached domain_close_hooks_max")
+	third.do(hook(third)).expect("busy: the tenant has reached domain_close_hooks_max")
 	r.Disconnect(holder)
 	r.CloseSession(holder)
 	holder.expect()

@@ -45,7 +45,7 @@ func (k *Kit) Wait(d time.Duration, timeout wire.Code) (*Waiter, Result) {
 	case int64(owner.waiters.Len()) >= b.Limits.DomainWaitersPerSessionMax:
 		return w, Fail(b.traits.NotAccepted, "the session has reached domain_waiters_per_session_max")
 	case int64(k.waiters.Len()) >= b.Limits.DomainWaitersMax:
-		return w, Fail(b.traits.NotAccepted, "the family has reached domain_waiters_max")
+		return w, Fail(b.traits.NotAccepted, "the tenant has reached domain_waiters_max")
 	}
 	w.call = s.Park(s.Hold(w.call))
 	if w.call.Type.WaitsForWriter() {

@@ -60,9 +60,6 @@ func (v Validators) Salvage(r *store.Repair) {
 // Kits loads, checks and unloads every Memory of a broker. Each adds itself when it is made, so none
 // can be left out. The rows of a domain that the broker lacks stay as they are.
 type Kits struct {
-	// Format returns the data format of a cluster. nil stands for the latest.
-	Format func() uint64
-
 	store      *store.Store
 	log        *slog.Logger
 	domains    map[uint8]kitDomain

@@ -16,7 +16,7 @@ import (
 )
 
 // TextFamilyFull is the message of a registration for which the family has no room.
-const TextFamilyFull = "registration limit of the family"
+const TextFamilyFull = "registration limit of the tenant"
 
 // Registration is one selector of a session.
 type Registration = subscription.Registration[peer.Session]

@@ -143,9 +143,6 @@ func (k *Kit) setValue(path string, value []byte) {
 // storeRefusal returns why the family cannot write now, or the empty string. It reads nothing from
 // the disk.
 func (k *Kit) storeRefusal(need store.Need) string {
-	if format := k.base.Kits.Format; format != nil && format() < store.FirstFormatWithDomainRows {
-		return "this domain can store nothing until every node of the cluster is upgraded"
-	}
 	if reason := k.noRoom.Load(); reason != nil && need == store.Adding {
 		return *reason
 	}

@@ -113,7 +113,7 @@ func TestFailedCommandStoresAndAnnouncesNothing(t *testing.T) {
 func TestFullStoreRejectsOnlyGrowth(t *testing.T) {
 	for want, fill := range map[string]func(*rig){
 		"less than storage_reserve_bytes": func(r *rig) { r.engine.full.Store(true) },
-		"the family has reached its storage_quota": func(r *rig) {
+		"the tenant has reached its storage_quota": func(r *rig) {
 			r.quotas = store.Quotas{1: 1000}
 			r.restart()
 		},
@@ -137,17 +137,6 @@ func TestFullStoreRejectsOnlyGrowth(t *testing.T) {
 		r.advance(time.Second)
 		c.put("y", "b").settled().expect("ok")
 	}
-}
-
-func TestNothingIsStoredUntilEveryNodeIsUpgraded(t *testing.T) {
-	r, format := newRig(t), uint64(store.FirstFormatWithDomainRows-1)
-	r.env.Kits.Format = func() uint64 { return format }
-	c := r.connect()
-	c.put("x", "a").get("x").token()
-	c.settled().expect("busy: this domain can store nothing", "<>", "busy: this domain can store nothing")
-	format++
-	c.put("x", "a").token()
-	c.settled().expect("ok", "ok")
 }
 
 func TestUnloadedFamilyKeepsOnlyItsStoredValues(t *testing.T) {

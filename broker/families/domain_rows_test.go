@@ -60,7 +60,7 @@ func TestClusterImportsNothingThatAnOlderNodeCannotRead(t *testing.T) {
 	if err := w.Store.For(1).Export(t.Context(), &export); err != nil {
 		t.Fatal(err)
 	}
-	m := families.New(families.Options{Store: w.Store, Format: func() uint64 { return store.FirstFormatWithDomainRows - 1 }})
+	m := families.New(families.Options{Store: w.Store, Format: func() uint64 { return uint64(store.Formats().Latest() - 1) }})
 	if _, err := m.Import(t.Context(), 1, families.Import{Input: &export}); !errors.Is(err, families.ErrOldFormat) {
 		t.Errorf("got %v", err)
 	}

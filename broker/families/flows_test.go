@@ -1,8 +1,7 @@
-//lint:file-ignore SA1019 Only the deprecated calls work on a received message.
-
 package families_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -12,32 +11,75 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
+const parcels = "queue://acme/app/parcels"
+
+// orderRun is one run of an order's flow.
+type orderRun struct {
+	id     uint64
+	values string // of the charge and the parcels
+	err    error
+}
+
+// runOrder consumes until an order has run once. The order stores a charge, and waits for two parcels.
+func runOrder(t *testing.T, q *fitz.QueueClient, charge string) orderRun {
+	runs := make(chan orderRun, 1)
+	consumer, err := q.Consume(t.Context(), jobs, func(ctx context.Context, m *fitz.QueueMessage) error {
+		run := orderRun{id: m.ID}
+		run.err = m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) (err error) {
+			run.values, err = order(ctx, q, flow, charge)
+			return err
+		})
+		runs <- run
+		return run.err
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := <-runs
+	if err := consumer.Drain(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return run
+}
+
+func order(ctx context.Context, q *fitz.QueueClient, flow *fitz.Flow, charge string) (values string, err error) {
+	if values, err = fitz.Step(ctx, flow, "charge", func(context.Context) (string, error) { return charge, nil }, nil); err != nil {
+		return "", err
+	}
+	if err := flow.Send(ctx, "pack", func(ctx context.Context, parent *fitz.QueueParent) error {
+		_, err := q.SendMany(ctx, parcels, make([]fitz.QueueEntry, 2), &fitz.SendManyOptions{Parent: parent})
+		return err
+	}); err != nil {
+		return "", err
+	}
+	if _, err := flow.Wait(ctx, "pack", 0); err != nil {
+		return "", err
+	}
+	packed, err := fitz.Results[[]byte](ctx, flow, "pack")
+	for _, parcel := range packed {
+		values += " " + string(parcel.QueueStepJob.Result)
+	}
+	return values, err
+}
+
 // ST-43, Q-138: a half-finished flow continues in another broker, in two families that have the same ids.
 func TestFlowMovesWithItsFamily(t *testing.T) {
 	t.Parallel()
 	source, target, ctx := newSite(t), newSite(t), t.Context()
 	must := source.must
-	receive := func(q *fitz.QueueClient) *fitz.QueueMessage {
-		received, err := q.Receive(ctx, jobs, &fitz.ReceiveOptions{Wait: time.Minute})
+	pack := func(q *fitz.QueueClient, result string) {
+		received, err := q.Receive(ctx, parcels, &fitz.ReceiveOptions{Wait: time.Minute})
 		must(err)
-		return received[0]
-	}
-	complete := func(m *fitz.QueueMessage, result string) {
-		must(m.SetResult([]byte(result)))
-		must(m.Complete(ctx))
+		must(received[0].SetResult([]byte(result)))
+		must(received[0].Complete(ctx))
 	}
 	q := source.connect(1).Queue()
 	id, err := q.Send(ctx, jobs, nil, nil)
 	must(err)
-	parent := receive(q)
-	_, err = q.SetStep(ctx, jobs, id, "charge", []byte("paid"), nil)
-	must(err)
-	_, err = q.SendMany(ctx, jobs, make([]fitz.QueueEntry, 2), &fitz.SendManyOptions{Parent: parent.AsParent("pack")})
-	must(err)
-	if _, _, err := parent.Wait(ctx, "pack", 0); fitz.CodeOf(err) != "job.suspended" {
-		t.Fatalf("the parent is not suspended: %v", err)
+	if run := runOrder(t, q, "paid"); fitz.CodeOf(run.err) != "job.suspended" {
+		t.Fatalf("the parent is not suspended: %v", run.err)
 	}
-	complete(receive(q), "first")
+	pack(q, "first")
 	source.hangUp()
 	source.ok(freeze, "number=1", nil)
 	export := source.ok(exportPath, "number=1", nil)
@@ -46,19 +88,10 @@ func TestFlowMovesWithItsFamily(t *testing.T) {
 
 	for i, second := range []string{"moved", "copied"} {
 		q := target.connect(uint32(2 + i)).Queue()
-		complete(receive(q), second)
-		parent := receive(q)
-		charge, _, err := parent.Wait(ctx, "charge", 0)
-		must(err)
-		got := string(charge)
-		for job, err := range parent.Results(ctx, "pack") {
-			must(err)
-			got += " " + string(job.Result)
+		pack(q, second)
+		if run, want := runOrder(t, q, "charged again"), (orderRun{id: id, values: "paid first " + second}); run != want {
+			t.Errorf("got %+v, want %+v", run, want)
 		}
-		if want := "paid first " + second; parent.ID != id || got != want {
-			t.Errorf("job %d has %q, want job %d with %q", parent.ID, got, id, want)
-		}
-		complete(parent, "")
 		target.restart()
 	}
 

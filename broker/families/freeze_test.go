@@ -11,7 +11,6 @@ import (
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/clock"
-	"github.com/fitzwire/fitz/broker/families"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/storetest"
@@ -36,7 +35,7 @@ func TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed(t *testing.T) {
 	s.fails(settings.AdminPathQueuePurge, "family=1&route="+jobs, nil, "family.frozen", "thaw")
 	s.fails(settings.AdminPathQueues, "family=1&selector=queue://**", nil, "family.frozen", "thaw")
 	s.ok(settings.AdminPathSessions, "family=1", nil)
-	s.fails(freeze, "number=4", nil, "number.invalid", "no family")
+	s.fails(freeze, "number=4", nil, "number.invalid", "no tenant")
 	if metrics := string(s.ok(settings.AdminPathMetrics, "", nil)); !strings.Contains(metrics, `fitz_family_frozen{family="1"} 1`) {
 		t.Error("the metrics do not show it")
 	}
@@ -159,18 +158,6 @@ func TestAcknowledgedWritesOutlastFreezesUnderLoad(t *testing.T) {
 		return err == nil && info.Position == last.Offset+1 && info.Unfinished == last.Offset+1
 	})
 	s.restart()
-}
-
-// ST-40: an older node could not read the state, and would serve the family.
-func TestClusterWithAnOlderNodeRejectsEveryChange(t *testing.T) {
-	w := storetest.New(t, storetest.Options{Memory: true})
-	m := families.New(families.Options{Store: w.Store, Format: func() uint64 { return store.FirstFormatWithFamilyStates - 1 }})
-	_, imported := m.Import(t.Context(), 1, families.Import{})
-	for _, err := range []error{m.Freeze(1), m.Drop(1), imported} {
-		if !errors.Is(err, families.ErrOldFormat) {
-			t.Error(err)
-		}
-	}
 }
 
 // ST-16: a salvage cannot know whether the import was finished, so it removes nothing.

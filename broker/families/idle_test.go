@@ -70,7 +70,7 @@ func TestRestoreRejectsAnotherFamilyOfWhichTheBackupHasNothing(t *testing.T) {
 	s, _ := idleSource(t)
 	whole := s.ok(settings.AdminPathBackup, "", nil)
 	s.ok(freeze, "number=3", nil)
-	s.fails(importPath, "number=3&from=22", whole, "import.invalid", "no data of family 22")
+	s.fails(importPath, "number=3&from=22", whole, "import.invalid", "no data of tenant 22")
 	s.fails(thaw, "number=3", nil, "family.empty", "repeat the import")
 	s.ok(importPath, "number=3&from=2", whole) // which has only a revocation
 	s.ok(drop, "number=3", nil)

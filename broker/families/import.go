@@ -38,13 +38,13 @@ func (i *Import) open(family uint32) (*backup.Reader, error) {
 	case r.Format > latest:
 		return nil, badInput("the input has format %d, and this broker reads formats up to %d; upgrade it first", r.Format, latest)
 	case formats.Rewrites(r.Format, latest):
-		return nil, badInput("the input has format %d; migrate it with fitzd restore, and export the family from there", r.Format)
+		return nil, badInput("the input has format %d; migrate it with fitzd restore, and export the tenant from there", r.Format)
 	case i.Move && (r.Export == nil || !r.Export.Frozen):
-		return nil, badInput("a move needs the export of a frozen family, because any other may lack writes")
+		return nil, badInput("a move needs the export of a frozen tenant, because any other may lack writes")
 	case r.Export == nil:
 		i.From = cmp.Or(i.From, family)
 	case i.From != 0 && i.From != r.Export.Family:
-		return nil, badInput("the export is that of family %d, not %d", r.Export.Family, i.From)
+		return nil, badInput("the export is that of tenant %d, not %d", r.Export.Family, i.From)
 	default:
 		i.From = r.Export.Family
 	}
@@ -98,7 +98,7 @@ func (m *Manager) fill(ctx context.Context, family uint32, r *backup.Reader, i I
 		return 0, err
 	case r.Export == nil && i.From != family && imported.RowCount == 0 && len(imported.Revocations) == 0:
 		// A backup does not list its families, so a mistyped number would restore an empty one, which a thaw then serves.
-		return 0, badInput("the backup has no data of family %d; check --from", i.From)
+		return 0, badInput("the backup has no data of tenant %d; check --from", i.From)
 	}
 	if err := m.MergeRevocations(imported.Revocations); err != nil {
 		return 0, err

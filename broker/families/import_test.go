@@ -122,9 +122,9 @@ func TestOneFamilyIsRestoredFromAFullBackup(t *testing.T) {
 	}
 	other := s.contents(1)
 	s.ok(freeze, "number=2", nil)
-	s.fails(importPath, "number=2", whole, "family.not_empty", "family 2, ")
+	s.fails(importPath, "number=2", whole, "family.not_empty", "tenant 2, ")
 	s.ok(drop, "number=2", nil)
-	s.fails(importPath, "number=2&move=true", whole, "import.invalid", "export of a frozen family")
+	s.fails(importPath, "number=2&move=true", whole, "import.invalid", "export of a frozen tenant")
 	s.ok(importPath, "number=2", whole) // while the dropped files are not swept yet
 	s.ok(thaw, "number=2", nil)
 	s.ok(importPath, "number=3&from=2", whole) // which is not frozen, and serves at once
@@ -201,7 +201,7 @@ func TestBadImportChangesNothing(t *testing.T) {
 		}
 		return value
 	}), "storage.corrupt", "")
-	s.fails(importPath, "number=2&from=2", export, "import.invalid", "that of family 1")
+	s.fails(importPath, "number=2&from=2", export, "import.invalid", "that of tenant 1")
 	s.fails(importPath, "number=1", export, "family.not_empty", "")
 	s.fails(importPath, "number=2&move=true", s.ok(exportPath, "number=1", nil), "import.invalid", "frozen")
 	if tenant := s.tenant(2); tenant.Frozen || tenant.Importing || tenant.DataID != 0 {

@@ -25,14 +25,14 @@ import (
 
 // The errors that an operator can correct. Any other error is the store's.
 var (
-	ErrUnknown   = errors.New("the broker has no family with this number; see the setting families")
-	ErrOldFormat = errors.New("a family cannot be frozen or imported until every node of the cluster is upgraded")
-	ErrBusy      = errors.New("another freeze, thaw, export, import or drop of the family is running")
-	ErrFrozen    = errors.New("the family is frozen or being imported, and its data is not loaded; see fitz family thaw")
-	ErrNotFrozen = errors.New("the family is not frozen; run fitz family freeze first")
-	ErrNotEmpty  = errors.New("the family is not empty")
+	ErrUnknown   = errors.New("the broker has no tenant with this number; see the setting families")
+	ErrOldFormat = errors.New("data of this format cannot be imported until every node of the cluster is upgraded")
+	ErrBusy      = errors.New("another freeze, thaw, export, import or drop of the tenant is running")
+	ErrFrozen    = errors.New("the tenant is frozen or being imported, and its data is not loaded; see fitz family thaw")
+	ErrNotFrozen = errors.New("the tenant is not frozen; run fitz family freeze first")
+	ErrNotEmpty  = errors.New("the tenant is not empty")
 	// ErrEmpty does not advise a thaw by force, which after a failed import would readmit revoked JWTs and reuse ids.
-	ErrEmpty = errors.New("the family has no data and no completed import, so it stays frozen; repeat the import, which also carries " +
+	ErrEmpty = errors.New("the tenant has no data and no completed import, so it stays frozen; repeat the import, which also carries " +
 		"its ids, fencing tokens and revocations. If it is not being moved here or restored, see fitz family thaw --help")
 	// ErrInput is the error of an import whose input is corrupt, or is not what the request needs.
 	ErrInput = errors.New("nothing was imported")
@@ -101,9 +101,6 @@ func (m *Manager) operate(family uint32, need store.Need, operation func(store.T
 	}
 	if err := m.Store.Available(need); err != nil {
 		return err
-	}
-	if need > store.Reading && m.Format != nil && m.Format() < store.FirstFormatWithFamilyStates {
-		return ErrOldFormat
 	}
 	if !m.claim(family) {
 		return ErrBusy

@@ -102,7 +102,7 @@ func (x *exchange) readJSON() (endpoint.Request, error) {
 		}
 		if x.bodyRead {
 			return endpoint.Request{
-				Body: body, Header: x.request.Header, Limits: x.server.Limits, Reserve: x.reserve, Format: x.server.Format,
+				Body: body, Header: x.request.Header, Limits: x.server.Limits, Reserve: x.reserve,
 			}, nil
 		}
 		size := min(max(2*have, firstBuffer), most)

@@ -41,8 +41,6 @@ type Server struct {
 	Bodies              *share.Pool // http_bodies_total_bytes_max, shared by all listeners
 	Transfers           *share.Pool // the part of Bodies that files may take
 	Metrics             *metrics.Broker
-	// Format returns the data format of the cluster. It is nil without a cluster.
-	Format func() uint64
 	// Unavailable returns why no request can be served now, or "".
 	Unavailable func() string
 	// Open starts the session of a request.

@@ -46,10 +46,6 @@ func (d *Domain) Hold(s peer.Session, call peer.Call, r pattern.Route, req wire.
 		d.ReplyDispatchError(s, call, wire.CodeKVInvalidRoute, problem)
 		return
 	}
-	if d.Format != nil && d.Format() < store.FirstFormatWithHeldKeys {
-		d.ReplyDispatchError(s, call, wire.CodeKVBusy, "held keys are unavailable until every node of the cluster is upgraded")
-		return
-	}
 	c := &claim{
 		waiter: waiter{session: s, call: call, bytes: w.size(), keepsPlace: req.Wait >= bounds.KVWaitMsMax},
 		insert: w,

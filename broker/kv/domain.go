@@ -29,9 +29,8 @@ import (
 type Domain struct {
 	*domain.Durable[*family]
 
-	// In a cluster these are set before Load.
-	Format  func() uint64 // returns the data format that every node can read
-	OpensAt clock.Instant // when earlier leaders have stopped answering
+	// OpensAt is when earlier leaders have stopped answering. A cluster sets it before Load.
+	OpensAt clock.Instant
 
 	metrics  *metrics.KV
 	bytes    *share.Pool // K-24

@@ -32,25 +32,14 @@ func (d *Domain) Write(s peer.Session, call peer.Call, r pattern.Route, req wire
 		return
 	}
 	if req.HasHolder {
-		if code, problem := d.checkHoldersWrite(m); code != 0 {
-			d.ReplyDispatchError(s, call, code, problem)
+		if m.Verb != Put || m.TTLMs > 0 || m.Conditional { // no other write can keep a hold (K-64)
+			d.ReplyDispatchError(s, call, wire.CodeKVInvalidRoute, "only a put without a time to live and a version takes a holder")
 			return
 		}
 		id := req.Holder
 		w.holder = &id
 	}
 	d.write(writeRequest{write: w, session: s, call: call, sync: req.Sync}, req.EffectiveWait())
-}
-
-// checkHoldersWrite returns why a write cannot keep a hold, or 0 (K-64).
-func (d *Domain) checkHoldersWrite(m Mutation) (wire.Code, string) {
-	switch {
-	case m.Verb != Put || m.TTLMs > 0 || m.Conditional:
-		return wire.CodeKVInvalidRoute, "only a put without a time to live and a version takes a holder"
-	case d.Format != nil && d.Format() < store.FirstFormatWithHeldUpdates:
-		return wire.CodeKVBusy, "the value of a held key cannot change until every node of the cluster is upgraded"
-	}
-	return 0, ""
 }
 
 // write executes a request, which may wait that long for its keyspace.

@@ -67,7 +67,7 @@ func TestRegistrationBounds(t *testing.T) {
 			h.session("b").subscribe("r/a/2")
 			want := "b: 407 id 2"
 			if extra < 0 {
-				want = "b: 407 5007 registration limit of the family"
+				want = "b: 407 5007 registration limit of the tenant"
 			}
 			h.expect("a: 407 id 1", want)
 			h.family(1).verify(t)
@@ -79,7 +79,7 @@ func TestRegistrationBounds(t *testing.T) {
 		h.session("b").subscribe("r/a/1")
 		h.session("c").subscribe("r/a/1")
 		h.sessionIn("d", 2).subscribe("r/a/1") // another family
-		h.expect("a: 407 id 1", "b: 407 id 2", "c: 407 5007 registration limit of the family", "d: 407 id 3")
+		h.expect("a: 407 id 1", "b: 407 id 2", "c: 407 5007 registration limit of the tenant", "d: 407 id 3")
 		h.family(1).verify(t)
 	})
 }

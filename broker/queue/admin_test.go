@@ -1,12 +1,12 @@
 package queue_test
 
 import (
-	"context"
 	"runtime"
 	"testing"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -34,13 +34,13 @@ func TestDeadLetters(t *testing.T) {
 	equal(t, s.complete(messages[0]), wire.CodeQueueInflightExpired)
 	equal(t, s.try(jobs, "d", 0), wire.CodeQueueFull)
 
-	only := func(m message) func(uint64) bool { return func(id uint64) bool { return id == m.MessageID } }
-	equal(t, must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), only(messages[1]))), adminapi.Changed{Count: 1, Bytes: 1})
+	equal(t, must(w.adminRetry(jobs, only(messages[1].MessageID))), adminapi.Changed{Count: 1, Bytes: 1})
 	parked.gets("b")
-	equal(t, must(w.Queue().DropDead(t.Context(), 1, routeOf(jobs), only(messages[1]))).Count, 0) // it is reserved
-	equal(t, must(w.Queue().DropDead(t.Context(), 1, routeOf(jobs), only(messages[2]))).Count, 1)
-	equal(t, must(w.Queue().DropDead(t.Context(), 2, routeOf(jobs), all)).Count, 0)
-	equal(t, must(w.Queue().DropDead(t.Context(), 1, routeOf(mail), all)).Count, 0)
+	equal(t, must(w.adminDrop(jobs, only(messages[1].MessageID))).Count, 0) // it is reserved
+	equal(t, must(w.adminDrop(jobs, only(messages[2].MessageID))).Count, 1)
+	elsewhere := &admindispatch.DeadDrop{Family: 2, Route: routeOf(jobs), Ids: all}
+	equal(t, must(w.Queue().Admin().DeadDrop(t.Context(), elsewhere)).Count, 0)
+	equal(t, must(w.adminDrop(mail, all)).Count, 0)
 	w.PowerCut(0)
 	w.Check()
 	equal(t, w.dead(), "a:2")
@@ -118,7 +118,7 @@ func TestPurgeRacesWithReservations(t *testing.T) {
 	s.enqueue(jobs, "completed", "expires", "held", "ready")
 	equal(t, s.try(jobs, "delayed", 100), 0)
 	completed, _ := s.reserve(jobs, 1, 0).gets("completed")[0], s.ask(jobs, 1, 1, 0)
-	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue().PurgeAll(context.Background(), 1, routeOf(jobs)) })
+	resume := w.stalled(func() (adminapi.Changed, error) { return w.adminPurge(jobs) })
 	held := s.reserve(jobs, 1, 0).gets("held")[0]
 	complete := s.finish(completed)
 	s.offer(jobs, "new", 0)
@@ -142,7 +142,7 @@ func TestRetryIsSeenAfterItsFlush(t *testing.T) {
 	watcher := w.watcher(jobs)
 	s.reserve(jobs, 1, 0)
 	w.Advance(11 * time.Second)
-	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue().Retry(context.Background(), 1, routeOf(jobs), all) })
+	resume := w.stalled(func() (adminapi.Changed, error) { return w.adminRetry(jobs, all) })
 	s.reserve(jobs, 1, 0).gets("")
 	watcher.hears("")
 	equal(t, resume(), 1)
@@ -161,9 +161,9 @@ func TestChangesGoThroughSlices(t *testing.T) {
 	}
 	fail()
 	w.counts(jobs, 0, 0, 0, n)
-	equal(t, must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), func(id uint64) bool { return id%2 == 1 })).Count, n/2+1)
+	equal(t, must(w.Queue().RetryChosen(t.Context(), routeOf(jobs), func(id uint64) bool { return id%2 == 1 })).Count, n/2+1)
 	w.counts(jobs, n/2+1, 0, 0, n/2)
-	equal(t, must(w.Queue().PurgeAll(t.Context(), 1, routeOf(jobs))), adminapi.Changed{Count: n, Bytes: 2 * n})
+	equal(t, must(w.adminPurge(jobs)), adminapi.Changed{Count: n, Bytes: 2 * n})
 	w.counts(jobs, 0, 0, 0, 0)
 	w.Check()
 }

@@ -63,8 +63,6 @@ func (a *attempts) write(batch *store.Batch, x *fate) {
 		f.Jobs.PassPlace(batch, j)
 		x.Details = j.DeadDetails(x.Details)
 		j.ReleaseUniqueKey()
-	}
-	if x.to == backlog.Dead && f.domain.Stores(wire.CapJobControl) {
 		d, extras := *x.Details, *x.Details.Extras()
 		extras.DeadMs = clock.Latest(f.Clock, f.Clock.Wall()).UnixMilli()
 		if x.DeadOf == outcome.DeadOfExpiry {

@@ -88,7 +88,7 @@ func TestDecodingResetsTheHour(t *testing.T) {
 	w.Advance(5 * time.Second)
 	s.settle(undecodable(s.take(1, "a#4")[0]))
 	w.holds("a dead 4 field x")
-	must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all))
+	must(w.adminRetry(jobs, all))
 	s.settle(undecodable(s.take(1, "a")[0]))
 	w.holds("a ready 1 field x")
 }
@@ -106,31 +106,28 @@ func TestLimitOfAttemptsReplacesTheHour(t *testing.T) {
 }
 
 func TestDefaultKeepYieldsToTheJobAndThePolicy(t *testing.T) {
-	for _, format := range []uint64{9, 10} {
-		for _, c := range []struct {
-			job            entry
-			policyMs, want uint64
-		}{
-			{keptByDefault(2000), 0, 2000},
-			{keptByDefault(2000), 4000, 4000},
-			{keptByDefault(4000), 2000, 2000},
-			{keptFor(3000, keptByDefault(2000)), 4000, 3000},
-		} {
-			w := inMemory(t, nil)
-			w.Queue().Format = func() uint64 { return format }
-			s := w.session()
-			s.configure(settings{KeepFinished: c.policyMs, HasKeepFinished: true})
-			id := s.send(c.job)
-			part := sendPart(c.job)
-			part.Send.DefaultKeepFinished, part.Send.HasDefaultKeepFinished = c.job.DefaultKeepFinished, true
-			part.Send.KeepFinished, part.Send.HasKeepFinished = c.job.KeepFinished, c.job.HasKeepFinished
-			s.commit(part)
-			s.finishAll(2, " ")
-			w.Advance(time.Duration(c.want-100) * time.Millisecond)
-			w.statesFrom(id, "completed completed")
-			w.Advance(200 * time.Millisecond)
-			w.statesFrom(id, "unknown unknown")
-		}
+	for _, c := range []struct {
+		job            entry
+		policyMs, want uint64
+	}{
+		{keptByDefault(2000), 0, 2000},
+		{keptByDefault(2000), 4000, 4000},
+		{keptByDefault(4000), 2000, 2000},
+		{keptFor(3000, keptByDefault(2000)), 4000, 3000},
+	} {
+		w := inMemory(t, nil)
+		s := w.session()
+		s.configure(settings{KeepFinished: c.policyMs, HasKeepFinished: true})
+		id := s.send(c.job)
+		part := sendPart(c.job)
+		part.Send.DefaultKeepFinished, part.Send.HasDefaultKeepFinished = c.job.DefaultKeepFinished, true
+		part.Send.KeepFinished, part.Send.HasKeepFinished = c.job.KeepFinished, c.job.HasKeepFinished
+		s.commit(part)
+		s.finishAll(2, " ")
+		w.Advance(time.Duration(c.want-100) * time.Millisecond)
+		w.statesFrom(id, "completed completed")
+		w.Advance(200 * time.Millisecond)
+		w.statesFrom(id, "unknown unknown")
 	}
 }
 
@@ -143,16 +140,4 @@ func TestPolicySetAfterARestartPrecedesTheDefaultKeep(t *testing.T) {
 	s.finishAll(1, "")
 	w.Advance(time.Minute)
 	w.statesFrom(id, "completed")
-}
-
-func TestFormat9StoresNoTimeOfUndecodableJobs(t *testing.T) {
-	w := inMemory(t, func(l *bounds.Limits) { l.QueueUndecodableMs = 5000 })
-	w.Queue().Format = func() uint64 { return 9 }
-	s := w.session()
-	s.send(plain("a")...)
-	s.settle(undecodable(s.take(1, "a")[0]))
-	w.Advance(5 * time.Second)
-	w.Queue().Format = nil
-	s.settle(undecodable(s.take(1, "a#2")[0]))
-	w.holds("a ready 2 field x")
 }

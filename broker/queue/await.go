@@ -26,7 +26,7 @@ func (d *Domain) AwaitStep(s peer.Session, call peer.Call, r pattern.Route, req 
 	if d.rejectsEmpty(s, call, "name", name) {
 		return
 	}
-	anyOf, badAny := d.parseAny(name, &req)
+	anyOf, badAny := parseAny(name, &req)
 	d.Execute(s, call, store.Removing, len(req.Route)+len(name), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		j := f.present(s, call, r, req.MessageID)
@@ -48,7 +48,7 @@ func (d *Domain) AwaitStep(s peer.Session, call peer.Call, r pattern.Route, req 
 }
 
 // parseAny returns a sorted copy of the names in the option any, or nil without it.
-func (d *Domain) parseAny(name string, req *wire.QueueAwaitStepRequestView) ([]string, *domain.Rejection) {
+func parseAny(name string, req *wire.QueueAwaitStepRequestView) ([]string, *domain.Rejection) {
 	if !req.HasAny {
 		return nil, nil
 	}
@@ -57,7 +57,7 @@ func (d *Domain) parseAny(name string, req *wire.QueueAwaitStepRequestView) ([]s
 		return nil, badRequest("any needs the names of other steps, each with 1 to %d bytes", bounds.QueueStepNameBytesMax)
 	}
 	slices.Sort(names)
-	return names, d.Require(wire.CapFlowScope)
+	return names, nil
 }
 
 // checkWait returns why a job cannot wait for a step, or with anyOf for one of some others.

@@ -39,7 +39,7 @@ func TestFamiliesShareTheBudgetOfTheIndex(t *testing.T) {
 		t.Fatalf("the families have got %d and %d bytes", greedy, modest)
 	}
 	equal(t, first.try(mail, "another queue", 0), 0)
-	must(w.Queue().PurgeAll(t.Context(), 1, routeOf(jobs)))
+	must(w.adminPurge(jobs))
 	w.Settle()
 	equal(t, second.fillIndex() > budget/2, true)
 }

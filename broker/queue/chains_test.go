@@ -18,7 +18,7 @@ func TestPriorityPrecedesPositionAndOutlastsRetries(t *testing.T) {
 	s.send(ranked("low", -100), ranked("a", 0), ranked("high", 100), ranked("b", 0), ranked("next", 100), ranked("mid", 1))
 	held := s.take(2, "high next")
 	s.settle(after(0, outcome(held[0], again, "")), outcome(held[1], reject, ""))
-	must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all))
+	must(w.adminRetry(jobs, all))
 	w.PowerCut(0)
 	w.session().take(9, "next high#2 mid a b low")
 }
@@ -89,7 +89,7 @@ func TestFailingHeadHoldsItsGroup(t *testing.T) {
 	w.Advance(time.Minute)
 	s.settle(outcome(s.take(9, "a1#2")[0], reject, ""))
 	running := s.take(9, "a2")
-	must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all))
+	must(w.adminRetry(jobs, all))
 	w.statesFrom(id, "blocked running blocked")
 	s.settle(outcome(running[0], release, ""))
 	w.statesFrom(id, "ready blocked blocked")
@@ -223,7 +223,7 @@ func TestUniqueKeepsTheUnfinishedJob(t *testing.T) {
 	s.settle(outcome(s.take(1, "b")[0], reject, ""))
 	s.finishAll(1, "next")
 	s.send(unique("c", "l"))
-	equal(t, must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all)), adminapi.Changed{Skipped: 1})
+	equal(t, must(w.adminRetry(jobs, all)), adminapi.Changed{Skipped: 1})
 }
 
 func TestReplaceCancelsWhatWaits(t *testing.T) {
@@ -303,7 +303,7 @@ func TestRequeueingRevivesTheNewestOfAKey(t *testing.T) {
 		s.send(e)
 		s.settle(outcome(s.take(1, string(e.Body))[0], reject, ""))
 	}
-	equal(t, must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all)), adminapi.Changed{Count: 2, Bytes: 7, Skipped: 1})
+	equal(t, must(w.adminRetry(jobs, all)), adminapi.Changed{Count: 2, Bytes: 7, Skipped: 1})
 	s.take(9, "other v2")
 }
 

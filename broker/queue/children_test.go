@@ -129,7 +129,7 @@ func TestPurgedChildLeavesItsParentDeadForGood(t *testing.T) {
 	children.Route = mail
 	child := s.sendBatch(children).FirstID
 	other := s.sendBatch(batchUnder(order.MessageID, "other", plain("b")...)).FirstID
-	must(w.Queue().PurgeAll(t.Context(), 1, routeOf(mail)))
+	must(w.adminPurge(mail))
 	s.await(order, "pack", time.Minute, "suspended")
 	equal(t, w.get(order.MessageID).LastError, fmt.Sprintf(`step "pack": job %s#%d was cancelled`, mail, child))
 	equal(t, s.retry(order.MessageID).Skipped, 1)

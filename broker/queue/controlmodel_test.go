@@ -196,7 +196,7 @@ func (m *controlModel) cancel() {
 }
 
 func (m *controlModel) requeue() {
-	_, _ = m.Queue().Retry(m.t.Context(), 1, routeOf(jobs), func(id uint64) bool { // the power may fail
+	_, _ = m.Queue().RetryChosen(m.t.Context(), routeOf(jobs), func(id uint64) bool { // the power may fail
 		m.unordered[id] = true
 		return true
 	})
@@ -319,7 +319,7 @@ func (m *controlModel) drain() {
 			m.check(state == wire.QueueJobStateCancelled && (m.excused[id] || slices.ContainsFunc(m.sent[number+1:], replaces)), "a job is lost")
 		}
 	}
-	must(m.Queue().DropDead(m.t.Context(), 1, routeOf(jobs), all))
+	must(m.adminDrop(jobs, all))
 	m.Advance(modelHoldSecs * time.Second)
 	equal(m.t, m.queues(jobs)[0].Groups, 0)
 	m.Check()

@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/queue"
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -251,13 +249,4 @@ func TestChildThatCannotRunYetLeavesItsPlaceToItsSiblings(t *testing.T) {
 	equal(t, s.drain(), "receipt")
 	w.Advance(time.Hour + time.Second)
 	equal(t, s.drain(), "reminder pay2 ship")
-}
-
-func TestOlderFormatLeavesTheDeadFlowAsItIs(t *testing.T) {
-	w, s := declinedFlow(t)
-	w.Queue().Format = func() uint64 { return store.FirstFormatWithFlows }
-	s.send(replacing("pay2", "k"))
-	s.startWith("pay2", onAccount("card2"))
-	w.statesFrom(1, "dead dead blocked blocked blocked blocked")
-	equal(t, queue.MarkedJobs(w.Queue()), 0)
 }

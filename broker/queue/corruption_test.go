@@ -38,7 +38,7 @@ func TestCorruptMessageDoesNotBlockItsQueue(t *testing.T) {
 	w.Restart(0)
 	w.Corrupt(store.QueueBodies.At(1, "", first))
 	var letters []adminapi.DeadLetter
-	equal(t, w.Queue().DeadLetters(t.Context(), 1, selectorOf(jobs), func(l adminapi.DeadLetter) bool {
+	equal(t, w.listDead(jobs, func(l adminapi.DeadLetter) bool {
 		letters = append(letters, l)
 		return true
 	}), nil)
@@ -46,6 +46,6 @@ func TestCorruptMessageDoesNotBlockItsQueue(t *testing.T) {
 	equal(t, letters[0].Corrupt, true)
 	equal(t, letters[1].Corrupt, false)
 	equal(t, letters[1].Reason, "the stored message is corrupt")
-	equal(t, must(w.Queue().DropDead(t.Context(), 1, routeOf(jobs), all)).Count, 2)
+	equal(t, must(w.adminDrop(jobs, all)).Count, 2)
 	w.Check()
 }

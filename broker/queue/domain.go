@@ -34,9 +34,6 @@ type Domain struct {
 	// ResumeLimitsAll applies queue_resume_ms to sessions with the capability workers too.
 	// It is set before the first request.
 	ResumeLimitsAll bool
-	// OlderNodes reports whether a node of the cluster is known to run a release without key lifetimes, and whether one
-	// may. It is nil outside a cluster, and set before the first request.
-	OlderNodes func() (known, possible bool)
 	// Format returns the data format of the cluster, which is an older one until every node is
 	// upgraded. It is nil outside a cluster, and set before the first request.
 	Format func() uint64

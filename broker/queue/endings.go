@@ -54,8 +54,7 @@ func (f *family) completeLate(c history.LateCompletion) (amends bool) {
 		f.Endings.Amend(e, &c)
 		amends = e.Stored
 	}
-	c.OldFormat = !f.domain.Stores(wire.CapJobEndings)
-	if !amends || c.Rejected && c.OldFormat {
+	if !amends {
 		return false
 	}
 	c.Path, c.Result.Inline = strings.Clone(c.Path), bytes.Clone(c.Result.Inline)

@@ -115,7 +115,7 @@ func TestEveryEndOfAJobIsInTheStream(t *testing.T) {
 		"late success":  {once, func(s session) { s.settle(outcome(kill(s), complete, "")) }, "1 dead rejected; 1 completed"},
 		"requeued": {once, func(s session) {
 			kill(s)
-			must(s.w.Queue().Retry(t.Context(), 1, routeOf(jobs), all))
+			must(s.w.adminRetry(jobs, all))
 			s.finishAll(1, "a")
 		}, "1 dead rejected; 1 completed"},
 		"superseded": {keyed, func(s session) {
@@ -159,20 +159,13 @@ func TestEndingIsJSONWithAnyResult(t *testing.T) {
 	}
 }
 
-func TestEndingsNeedAValidStreamAndFormat12(t *testing.T) {
+func TestEndingsNeedAValidStream(t *testing.T) {
 	w := inMemory(t, nil)
 	s := w.controlling()
 	for _, bad := range []string{"endings", mail, "stream://r/a/*", "stream://r/a"} {
 		equal(t, s.tryConfigure(endingsTo(bad)), wire.CodeQueueBadRequest)
 	}
 	equal(t, s.tryConfigure(settings{GroupRatePeriod: 1, HasGroupRatePeriod: true}), wire.CodeQueueBadRequest)
-	w.Queue().Format = func() uint64 { return store.FirstFormatWithJobSteering - 1 }
-	for _, later := range []settings{
-		endingsTo(endingLog), {GroupRate: 1, HasGroupRate: true}, {HoldOnDead: true, HasHoldOnDead: true},
-		{Rate: 1, HasRate: true, RatePeriod: hourMs + 1, HasRatePeriod: true},
-	} {
-		equal(t, s.tryConfigure(later), wire.CodeQueueFull)
-	}
 	equal(t, len(w.queues(every)), 0)
 }
 
@@ -216,7 +209,7 @@ func TestPendingEndingsKeepTheirErrors(t *testing.T) {
 	s.settle(outcome(s.take(1, "a")[0], again, "first"))
 	equal(t, s.makeDead(id, ""), 0)
 	for _, reason := range []string{"", "last"} {
-		must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all))
+		must(w.adminRetry(jobs, all))
 		s.settle(outcome(s.take(1, "a")[0], reject, reason))
 	}
 	w.PowerCut(0)

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"context"
 	"reflect"
 	"unsafe"
 
@@ -8,6 +9,8 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/matching"
 	"github.com/fitzwire/fitz/broker/subscription"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
 // field returns a private field of a part, so that a test can compare it with what follows from the
@@ -59,3 +62,20 @@ func (d *Domain) Evict() {
 
 // MessageBytes is the size of a message without details.
 const MessageBytes = unsafe.Sizeof(backlog.Job{})
+
+// StoreWithoutTimeOfDeath rewrites the row of a dead letter in the first family as format 6 has it.
+func (d *Domain) StoreWithoutTimeOfDeath(r pattern.Route, id uint64) {
+	_, _ = d.act(context.Background(), 1, func(f *family) (c change, _ *domain.Rejection) { // the test reads the result
+		j := f.Jobs.Find(r, id)
+		details, extras := *j.Details, *j.Extras()
+		extras.DeadMs = 0
+		details.SetExtras(extras)
+		j.Save(&c.batch, backlog.Dead, &details)
+		return c, nil
+	})
+}
+
+// RetryChosen retries dead letters of the first family. Unlike the admin API, it lets a model choose each as it is reached.
+func (d *Domain) RetryChosen(ctx context.Context, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
+	return d.change(ctx, 1, r, retrying(chosen, !chosen(0))) // no job has the id 0, so only "all" has it
+}

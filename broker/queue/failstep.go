@@ -1,8 +1,6 @@
 package queue
 
 import (
-	"cmp"
-
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -57,7 +55,7 @@ func (f *family) checkFailure(j *backlog.Job, name, follows string, bytes int) *
 	if follows != "" && (follows == name || f.Flows.Node(j.ID).Step(follows) == nil) {
 		return badRequest("follows: the job has no other step %q", follows)
 	}
-	if rejection := cmp.Or(f.domain.Require(wire.CapFlowScope), noteFatal(j, f.checkNewStep(j, name, 0))); rejection != nil {
+	if rejection := noteFatal(j, f.checkNewStep(j, name, 0)); rejection != nil {
 		return rejection
 	}
 	return f.claimValueRoom(j, name, finishedWork, bytes)

@@ -78,7 +78,7 @@ func (f *family) storeStepFailure(batch *store.Batch, j *backlog.Job, s peer.Ses
 
 // addFailure adds a failure to a batch if there is room. It returns the job's details, which then count it.
 func (f *family) addFailure(batch *store.Batch, j *backlog.Job, d *rows.Details, e *failure) *rows.Details {
-	if j.Erased() || !f.domain.Stores(wire.CapJobHistory) {
+	if j.Erased() {
 		return d
 	}
 	path := j.Queue.Route.Path()

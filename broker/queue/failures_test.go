@@ -171,11 +171,6 @@ func TestOnlyAFailedAttemptIsAFailure(t *testing.T) {
 	w.hasFailed(id)
 
 	w.Advance(time.Second)
-	w.Queue().Format = func() uint64 { return 13 }
-	s.settle(traced(s.next(), again, "before the upgrade"))
-	w.hasFailed(id)
-	w.Queue().Format = nil
-
 	w.Fill(true)
 	w.Advance(time.Second) // so that the broker measures the disk
 	s.settle(traced(s.next(), again, "in full storage"))

@@ -76,7 +76,6 @@ func (f *family) Init() {
 func (f *family) install(x index.Index) {
 	f.Index, f.sweeper = x, history.NewSweeper(&f.Base, x.Records, x.Wheel, f.domain.metrics)
 	f.failures = failures.NewWriter(&f.Base, x.Wheel, f.domain.metrics)
-	f.Jobs.Env.StoresMarks = func() bool { return f.domain.Stores(wire.CapJobStates) }
 	f.Matcher.Use(x.Jobs, x.Wheel)
 	f.Outbox = f.newOutbox()
 	f.ReportIndex()
@@ -146,7 +145,7 @@ func (f *family) Serve(now clock.Instant) {
 		f.doChores()
 	}
 	if f.Jobs.HasDeferred() {
-		f.submitBuffered(f.throttleRows(f.Jobs.SaveDeferred))
+		f.submitBuffered(throttleRows(f.Jobs.SaveDeferred))
 	}
 	f.announce()
 	f.Matcher.Attend()

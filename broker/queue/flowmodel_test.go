@@ -143,14 +143,14 @@ func (m *flowModel) doom(chosen func(*plannedJob) bool) {
 
 // retry and drop ignore errors, because the power may fail.
 func (m *flowModel) retry(p *plannedJob) uint64 {
-	changed, _ := m.Queue().Retry(m.t.Context(), 1, routeOf(p.route), only(p.id))
+	changed, _ := m.adminRetry(p.route, only(p.id))
 	m.note("retry %v: %+v", p, changed)
 	m.Settle()
 	return changed.Count
 }
 
 func (m *flowModel) drop(p *plannedJob) {
-	changed, err := m.Queue().DropDead(m.t.Context(), 1, routeOf(p.route), only(p.id))
+	changed, err := m.adminDrop(p.route, only(p.id))
 	m.note("drop %v: %+v", p, changed)
 	m.Settle()
 	p.doomed = p.doomed || changed.Count > 0 || err != nil

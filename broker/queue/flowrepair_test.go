@@ -32,7 +32,7 @@ func TestKeepDeadSparesAJobWhileAnotherNeedsIt(t *testing.T) {
 	s = s.restart()
 	w.Advance(time.Hour)
 	w.statesFrom(first, "dead")
-	must(w.Queue().PurgeAll(t.Context(), 1, routeOf(mail)))
+	must(w.adminPurge(mail))
 	w.Settle()
 	w.Advance(timerSlack)
 	w.statesFrom(first, "unknown")

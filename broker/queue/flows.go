@@ -27,10 +27,7 @@ func (d *Domain) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code
 
 // checkNewStep rejects a step that a job cannot have. The same request adds planned others before it.
 func (f *family) checkNewStep(j *backlog.Job, name string, planned int) *domain.Rejection {
-	switch n := f.Flows.Node(j.ID); {
-	case !f.domain.Stores(wire.CapFlows):
-		return reject(wire.CodeQueueFull, TextNoFlows)
-	case int64(n.StepCount()+planned) >= f.Limits.QueueStepsMax && n.Step(name) == nil:
+	if n := f.Flows.Node(j.ID); int64(n.StepCount()+planned) >= f.Limits.QueueStepsMax && n.Step(name) == nil {
 		return badRequest("step %q %s", name, f.textTooManySteps(j))
 	}
 	return nil

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -30,7 +29,7 @@ func (s session) suspendNext(body string, timeoutMs uint64, children ...string) 
 
 // pictured returns the counts and the causes of a job's flow.
 func (w world) pictured(id uint64) string {
-	flow := must(queue.FlowOf(w.t.Context(), w.Queue(), 1, routeOf(jobs), id, ""))
+	flow := must(w.Queue().Admin().QueueFlow(w.t.Context(), &admindispatch.QueueFlow{Family: 1, Route: routeOf(jobs), ID: id}))
 	text := fmt.Sprintf("%d jobs, %d suspended, %d dead", len(flow.Jobs), flow.Suspended, flow.Dead)
 	for _, job := range flow.Jobs {
 		if job.Cause {
@@ -53,12 +52,11 @@ func TestDeepestFlowShowsItsCauseFromEveryJobAndResumes(t *testing.T) {
 		equal(t, w.pictured(id+1), `17 jobs, 0 suspended, 17 dead; 17 dead "no box"`)
 	}
 	retry := func(family uint32) uint64 {
-		changed := must(queue.RetryFlow(t.Context(), w.Queue(), family, routeOf(jobs), 5))
+		changed := must(w.Queue().Admin().QueueFlowRetry(t.Context(), &admindispatch.QueueFlowRetry{Family: family, Route: routeOf(jobs), ID: 5}))
 		w.Advance(stallTime)
 		return changed.Count
 	}
-	root := func(id uint64) bool { return id == 1 }
-	equal(t, must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), root)), adminapi.Changed{Skipped: 1, SkippedBroken: 1})
+	equal(t, must(w.adminRetry(jobs, only(1))), adminapi.Changed{Skipped: 1, SkippedBroken: 1})
 	equal(t, retry(2), 0)
 	equal(t, retry(1), 1)
 	equal(t, w.pictured(1), "17 jobs, 16 suspended, 0 dead")
@@ -85,7 +83,7 @@ func TestFlowShowsAFailingChildAmongRunningOnes(t *testing.T) {
 	w, s, d := startFlow(t, nil)
 	last := s.fanOut(d, strings.Fields("a b c d e f g h")...)[7]
 	s.settle(outcome(last, wire.QueueOutcomeRetry, "timeout"))
-	flow := must(queue.FlowOf(t.Context(), w.Queue(), 1, routeOf(jobs), d.MessageID, ""))
+	flow := must(w.Queue().Admin().QueueFlow(t.Context(), &admindispatch.QueueFlow{Family: 1, Route: routeOf(jobs), ID: d.MessageID}))
 	child := flow.Jobs[len(flow.Jobs)-1]
 	equal(t, fmt.Sprintln(flow.Failing, child.ID, child.Failing, child.LastError), fmt.Sprintln(1, last.MessageID, true, "timeout"))
 }

@@ -8,16 +8,7 @@ import (
 )
 
 // A cluster keeps an older data format until every node is upgraded, and must not store rows that such a node could
-// not read. Each capability in the spec names the format that it needs.
-
-const untilUpgraded = " unavailable until every node of the cluster is upgraded"
-
-// These are the messages of Require for three capabilities.
-const (
-	TextOldFormat   = "job control is" + untilUpgraded
-	TextCannotSteer = "job steering is" + untilUpgraded
-	TextNoFlows     = "flows are" + untilUpgraded
-)
+// not read. Each capability in the spec names the format that it needs.
 
 // Stores reports whether the data format allows what some capabilities store.
 func (d *Domain) Stores(needs wire.Capabilities) bool { return d.lacks(needs) == 0 }
@@ -32,7 +23,7 @@ func (d *Domain) Require(needs wire.Capabilities) *domain.Rejection {
 	if strings.HasSuffix(name, "s") {
 		verb = " are"
 	}
-	return reject(wire.CodeQueueFull, name+verb+untilUpgraded)
+	return reject(wire.CodeQueueFull, name+verb+" unavailable until every node of the cluster is upgraded")
 }
 
 func (d *Domain) lacks(needs wire.Capabilities) wire.Capabilities {

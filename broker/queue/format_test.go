@@ -14,21 +14,29 @@ func TestEveryCapabilityNamesAnExistingFormat(t *testing.T) {
 	}
 }
 
+// These capabilities stand in for those of the next format.
 func TestOlderFormatRejectsACapabilityByName(t *testing.T) {
-	for _, c := range []struct {
-		needs wire.Capabilities
-		first uint64
-		text  string
-	}{
-		{wire.CapJobControl, store.FirstFormatWithJobControl, queue.TextOldFormat},
-		{wire.CapJobEndings, store.FirstFormatWithJobEndings, "job endings are unavailable until every node of the cluster is upgraded"},
-		{wire.CapJobControl | wire.CapJobSteering, store.FirstFormatWithJobSteering, queue.TextCannotSteer},
-		{wire.CapFlows, store.FirstFormatWithFlows, queue.TextNoFlows},
+	for needs, name := range map[wire.Capabilities]string{
+		wire.CapJobHistory:                      "job history is",
+		wire.CapJobStates:                       "job states are",
+		wire.CapJobControl | wire.CapJobHistory: "job history is",
 	} {
-		format := c.first - 1
+		format := uint64(13)
 		d := &queue.Domain{Format: func() uint64 { return format }}
-		equal(t, d.Require(c.needs).Text, c.text)
-		format = c.first
-		equal(t, d.Require(c.needs) == nil, true)
+		equal(t, d.Stores(needs), false)
+		equal(t, d.Require(needs).Text, name+" unavailable until every node of the cluster is upgraded")
+		format++
+		equal(t, d.Stores(needs) && d.Require(needs) == nil, true)
 	}
+}
+
+//
+func TestSettingWaitsForTheFormatOfItsCapability(t *testing.T) {
+	w, format := inMemory(t, nil), uint64(13)
+	w.Queue().Format = func() uint64 { return format }
+	s, limited := w.session(), settings{GroupMaxWaiting: 1, HasGroupMaxWaiting: true}
+	equal(t, s.tryConfigure(limited), wire.CodeQueueFull)
+	equal(t, len(w.queues(every)), 0)
+	format++
+	equal(t, s.tryConfigure(limited), 0)
 }

@@ -86,7 +86,7 @@ func TestFullGroupTakesItsJobsBack(t *testing.T) {
 	s.send(grouped("a3")...)
 	equal(t, s.trySend(ofGroup("a", replacing("successor", "x"))), wire.CodeQueueFull)
 	s.settle(after(time.Hour, outcome(running, again, "later")))
-	must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all))
+	must(w.adminRetry(jobs, all))
 	w.waitingAre("[{a 3}]")
 	equal(t, s.trySend(ofGroup("a", replacing("a2", "x"))), 0)
 	w.waitingAre("[{a 3}]")

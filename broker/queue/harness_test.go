@@ -16,6 +16,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -73,11 +74,9 @@ func must[T any](v T, err error) T {
 func routeOf(text string) pattern.Route       { return must(route.Queue.ParseRoute(text)) }
 func selectorOf(text string) pattern.Selector { return must(route.Queue.ParseSelector(text)) }
 
-func all(uint64) bool { return true }
-
 func (w world) queues(selector string) (queues []adminapi.Queue) {
 	w.t.Helper()
-	equal(w.t, w.Queue().Queues(context.Background(), 1, selectorOf(selector), func(q adminapi.Queue) bool {
+	equal(w.t, w.Queue().Admin().Queues(context.Background(), &admindispatch.Queues{Family: 1, Selector: selectorOf(selector)}, func(q adminapi.Queue) bool {
 		queues = append(queues, q)
 		return true
 	}), nil)
@@ -96,7 +95,7 @@ func (w world) counts(route string, want ...uint64) {
 func (w world) dead() string {
 	w.t.Helper()
 	var letters []string
-	equal(w.t, w.Queue().DeadLetters(context.Background(), 1, selectorOf(every), func(m adminapi.DeadLetter) bool {
+	equal(w.t, w.listDead(every, func(m adminapi.DeadLetter) bool {
 		letters = append(letters, fmt.Sprintf("%s:%d", must(base64.StdEncoding.DecodeString(m.Body)), m.Attempts))
 		return true
 	}), nil)

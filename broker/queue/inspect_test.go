@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -41,7 +42,7 @@ func TestParkedReceivesCountAgainstTheSliceOfAListing(t *testing.T) {
 		s.reserve(every, 1, 30)
 	}
 	var consumers []uint64
-	equal(t, w.Queue().Queues(t.Context(), 1, selectorOf(every), func(q adminapi.Queue) bool {
+	equal(t, w.Queue().Admin().Queues(t.Context(), &admindispatch.Queues{Family: 1, Selector: selectorOf(every)}, func(q adminapi.Queue) bool {
 		if consumers == nil { // only later slices can see this consumer
 			w.session().reserve(every, 1, 30).waits()
 		}

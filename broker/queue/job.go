@@ -116,16 +116,6 @@ func SendAccess(replace bool) wire.AccessLevel {
 	return wire.AccessSend
 }
 
-// needs returns the capabilities whose data format the job's row needs.
-func (j *Job) needs() wire.Capabilities {
-	options := j.options.Extras().StoredRecord()
-	needs := options.Needs()
-	if j.runAtMs > 0 || j.options.Extended() {
-		needs |= wire.CapJobControl
-	}
-	return needs
-}
-
 // NewJobWithFiles is NewJob for a job with a large body or an attachment, which the caller holds.
 func NewJobWithFiles(r pattern.Route, e wire.QueueEntry, files store.Files) (Job, error) {
 	job, err := NewJob(r, e)
@@ -146,18 +136,6 @@ func (j *Job) attach(r pattern.Route, files store.Files) (problem string) {
 	j.files = files
 	j.options.NoteFiles(files)
 	return domain.CheckItem(files, len(j.value)-int(j.options.HeaderBytes), bounds.QueueBodyMax-len(r.Text()))
-}
-
-// withKeepResolved returns the job for a data format that cannot store a default of keep_finished. The
-// policy at the time of sending decides instead.
-func (j Job) withKeepResolved(p *rows.Policy) *Job {
-	x := *j.options.Extras()
-	x.KeepIsDefault = false
-	if p.KeepFinished > 0 {
-		x.KeepMs, x.HasKeep = 0, false
-	}
-	j.options.SetExtras(x)
-	return &j
 }
 
 // instance returns the job as it is sent now.

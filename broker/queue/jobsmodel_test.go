@@ -348,7 +348,7 @@ func (m *jobsModel) leave(w *worker) {
 
 func (m *jobsModel) revive() {
 	dead := m.where(func(j *task) bool { return j.state == isDead })
-	equal(m.t, int(must(m.Queue().Retry(m.t.Context(), 1, routeOf(jobs), all)).Count), len(dead))
+	equal(m.t, int(must(m.adminRetry(jobs, all)).Count), len(dead))
 	m.Settle()
 	for _, j := range dead {
 		j.state, j.attempts, j.losses, j.expiry, j.requeued = isReady, 0, 0, time.Time{}, false

@@ -371,18 +371,6 @@ func TestStepsCanBeListedWithoutValues(t *testing.T) {
 	}
 }
 
-//
-func TestLargeValuesNeedFormat14(t *testing.T) {
-	w := inMemory(t, nil)
-	s, older := w.historian(), func() uint64 { return 13 }
-	id, file := s.send(plain("order")...), s.large("draft")
-	w.Queue().Format, storetest.Attachment(w.World).Format = older, older
-	_, code := s.tryValue(make([]byte, 20_000))
-	equal(t, code, wire.CodeAttachmentFull)
-	_, code = s.setFile(id, "draft", file)
-	equal(t, code, wire.CodeQueueFull)
-}
-
 //
 func TestOlderClientNeverSeesAnEmptyValue(t *testing.T) {
 	w, s := keeping(t, nil)

@@ -98,24 +98,11 @@ func TestLongKeysLeaveRoomForOthers(t *testing.T) {
 }
 
 //
-func TestLifetimesWaitForOlderNodes(t *testing.T) {
+func TestKeyLimitsAreTheBrokers(t *testing.T) {
 	w := inMemory(t, func(l *bounds.Limits) { l.QueueKeyMs, l.QueueKeyLifetimeSecsMax = 30_000, 7200 })
-	s := w.session()
-	try := func(known, possible bool, key string, longest uint64, want string) {
-		t.Helper()
-		w.Queue().OlderNodes = func() (bool, bool) { return known, possible }
-		var reply wire.QueueKeyLimitsReply
-		equal(t, s.Call(wire.TypeQueueKeyLimits, &wire.QueueKeyLimitsRequest{Route: jobs}, &reply), 0)
-		equal(t, reply, wire.QueueKeyLimitsReply{Window: 30_000, LongestLifetime: longest})
-		equal(t, s.sendFor(key, 0, time.Hour), want)
-	}
-	try(true, true, "a", 0, "4005")
-	equal(t, s.sendFor("ordinary", 0, 0), "stored")
-	try(false, true, "a", 0, "4005")
-	try(false, false, "a", 7200, "stored")
-	try(false, true, "b", 7200, "stored")
-	try(true, true, "c", 0, "4005")
-	try(true, true, "a", 0, "duplicate")
+	var reply wire.QueueKeyLimitsReply
+	equal(t, w.session().Call(wire.TypeQueueKeyLimits, &wire.QueueKeyLimitsRequest{Route: jobs}, &reply), 0)
+	equal(t, reply, wire.QueueKeyLimitsReply{Window: 30_000, LongestLifetime: 7200})
 }
 
 // The row of a long key has the three numbers that release 0.2.0 reads, and must stay readable.

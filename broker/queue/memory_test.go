@@ -147,7 +147,7 @@ func TestChargesOfKeysAndQueuesMatchTheHeap(t *testing.T) {
 			for i := range measuredJobs {
 				id := s.send(entry{Group: fmt.Sprintf("%033d", i), HasGroup: true})
 				s.settle(outcome(s.take(1, "")[0], reject, ""))
-				must(s.w.Queue().DropDead(t.Context(), 1, routeOf(jobs), only(id))) // which leaves no ending in memory
+				must(s.w.adminDrop(jobs, only(id))) // which leaves no ending in memory
 			}
 		})
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -81,8 +82,8 @@ func (c *churn) step() {
 		s.end()
 		c.sessions[i], c.held[i] = session{}, nil
 	case roll < 17:
-		must(c.Queue().Retry(c.t.Context(), s.FamilyNumber, routeOf(jobs), all))
-		must(c.Queue().PurgeAll(c.t.Context(), s.FamilyNumber, routeOf(mail)))
+		must(c.Queue().Admin().DeadRetry(c.t.Context(), &admindispatch.DeadRetry{Family: s.FamilyNumber, Route: routeOf(jobs), Ids: all}))
+		must(c.Queue().Admin().QueuePurge(c.t.Context(), &admindispatch.QueuePurge{Family: s.FamilyNumber, Route: routeOf(mail)}))
 	default:
 		c.Advance(time.Duration(n(6)) * time.Second)
 	}

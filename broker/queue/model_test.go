@@ -289,11 +289,15 @@ func (m *model) operate() {
 	var count uint64
 	switch kind {
 	case "retry":
-		count = must(m.Queue().Retry(m.t.Context(), 1, routeOf(route), chosen)).Count
+		count = must(m.Queue().RetryChosen(m.t.Context(), routeOf(route), chosen)).Count
 	case "drop":
-		count = must(m.Queue().DropDead(m.t.Context(), 1, routeOf(route), chosen)).Count
+		ids := only()
+		for _, j := range m.jobs {
+			ids.Listed[j.id] = chosen(j.id)
+		}
+		count = must(m.adminDrop(route, ids)).Count
 	default:
-		count = must(m.Queue().PurgeAll(m.t.Context(), 1, routeOf(route))).Count
+		count = must(m.adminPurge(route)).Count
 	}
 	equal(m.t, count, uint64(len(concerned)))
 	m.seen[kind] += len(concerned)

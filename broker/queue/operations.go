@@ -3,7 +3,6 @@ package queue
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -85,10 +84,6 @@ func (w *walk) run(f *family, count uint64, done func(count uint64)) {
 
 // changeFor runs an operation for a session, and replies with the number of changed jobs once all are durable.
 func (d *Domain) changeFor(s peer.Session, call peer.Call, r pattern.Route, o operation) {
-	if o.steers() && !d.Stores(wire.CapJobSteering) {
-		d.ReplyDispatchError(s, call, wire.CodeQueueFull, TextCannotSteer)
-		return
-	}
 	d.Execute(s, call, store.Removing, len(r.Text()), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		request, end := f.Hold(s, call), func() {}
@@ -132,9 +127,6 @@ func (d *Domain) change(
 ) (total adminapi.Changed, err error) {
 	if err := d.Available(store.Removing); err != nil {
 		return total, err
-	}
-	if o.steers() && !d.Stores(wire.CapJobSteering) {
-		return total, errors.New(TextCannotSteer)
 	}
 	w := &walk{operation: o, path: r.Path()}
 	var ended error

@@ -133,17 +133,6 @@ func TestDelayedReplacementWaitsWithItsPosition(t *testing.T) {
 	}
 }
 
-// A leader of release 0.3.0 would take a delayed job with a position for a retry that is due.
-func TestFormat9StoresNoPositionOfADelayedReplacement(t *testing.T) {
-	w := inMemory(t, nil)
-	w.Queue().Format = func() uint64 { return 9 }
-	s := w.session()
-	s.send(unique("old", "k"), plain("x")[0])
-	s.send(delayedBy(1000, replacing("new", "k")))
-	w.Advance(time.Second)
-	s.runsInOrder("x new")
-}
-
 func TestReplacementStaysBehindItsGroup(t *testing.T) {
 	inEveryLifetime(t, "a2 x new", func(_ world, s session) {
 		s.send(inGroup("a", unique("old", "k")), grouped("a2")[0], plain("x")[0])
@@ -250,16 +239,11 @@ func TestEqualDelaysKeepTheirOrderWhenTheClockIsSetBack(t *testing.T) {
 	w.session().runsInOrder("a1 a2")
 }
 
-// Whatever the clock does, and whether or not the format stores shifts, jobs without a delay run in the
-// order of their ids.
+// Whatever the clock does, jobs without a delay run in the order of their ids.
 func TestUndelayedJobsKeepTheirOrderUnderAnyClock(t *testing.T) {
 	for seed := range uint64(size(12, 300)) {
 		w, random := newWorld(t, nil), rand.New(rand.NewPCG(seed, 66))
-		var standby *queue.Mirror
-		begin := func() {
-			standby, w.Queue().Format = w.follow(), func() uint64 { return 9 + seed%2 }
-		}
-		begin()
+		standby := w.follow()
 		var ids []uint64
 		for range 60 {
 			s := w.session()
@@ -282,7 +266,7 @@ func TestUndelayedJobsKeepTheirOrderUnderAnyClock(t *testing.T) {
 				}
 			case random.IntN(3) == 0:
 				w.PowerCut(0)
-				begin()
+				standby = w.follow()
 			}
 		}
 		w.Settle()
@@ -294,19 +278,16 @@ func TestUndelayedJobsKeepTheirOrderUnderAnyClock(t *testing.T) {
 
 // A successor that stood ahead of its predecessor in their group would wait for it forever.
 func TestSuccessorStaysBehindWhenTheClockIsSetBack(t *testing.T) {
-	for _, format := range []uint64{9, 10} {
-		w := newWorld(t, nil)
-		w.Queue().Format = func() uint64 { return format }
-		s := w.session()
-		s.send(inGroup("a", unique("old", "k")))
-		s.take(1, "old")
-		w.stepWall(-time.Hour)
-		id := s.send(runningAt(w.Clock.Wall().Add(time.Second), inGroup("a", replacing("new", "k"))))
-		w.PowerCut(0)
-		w.Advance(2 * time.Second)
-		ids := w.Queue().DrainIDs()
-		equal(t, len(ids) > 0 && ids[len(ids)-1] == id, true)
-	}
+	w := newWorld(t, nil)
+	s := w.session()
+	s.send(inGroup("a", unique("old", "k")))
+	s.take(1, "old")
+	w.stepWall(-time.Hour)
+	id := s.send(runningAt(w.Clock.Wall().Add(time.Second), inGroup("a", replacing("new", "k"))))
+	w.PowerCut(0)
+	w.Advance(2 * time.Second)
+	ids := w.Queue().DrainIDs()
+	equal(t, len(ids) > 0 && ids[len(ids)-1] == id, true)
 }
 
 func TestGroupCompetesWithItsHighestPriority(t *testing.T) {

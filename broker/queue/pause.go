@@ -57,8 +57,6 @@ func (f *family) pause(r pattern.Route, group string, length time.Duration) (cha
 	switch {
 	case group == "" && length == 0:
 		return configuring(r, &wire.QueueConfigureRequest{Paused: true, HasPaused: true})(f)
-	case !f.domain.Stores(wire.CapJobSteering):
-		return change{}, reject(wire.CodeQueueFull, TextCannotSteer)
 	case q == nil:
 		if rejection := f.checkSend(&plan{}, r, nil, dedup.Verdict{}); rejection != nil { // which counts the new queue
 			return change{}, rejection
@@ -127,14 +125,9 @@ func (f *family) pauseForHandler(j *backlog.Job, x *wire.QueueSettlementView, no
 	}
 }
 
-// throttleRows returns the rows that one of the backlog's Save methods adds. An older data format has no
-// table for them, so a handler's pause is then in memory only.
-func (f *family) throttleRows(save func(*store.Batch)) (batch store.Batch) {
-	if f.domain.Stores(wire.CapJobSteering) {
-		save(&batch)
-	} else {
-		save(nil)
-	}
+// throttleRows returns the rows that one of the backlog's Save methods adds.
+func throttleRows(save func(*store.Batch)) (batch store.Batch) {
+	save(&batch)
 	return batch
 }
 

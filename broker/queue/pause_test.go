@@ -106,18 +106,6 @@ func TestHandlersLeaveRoomForAnOperatorsPause(t *testing.T) {
 	equal(t, s.pauseFor("a", 0)+s.pauseFor("", day)+s.unpause("c")+s.pauseFor("d", 0), 0)
 }
 
-func TestOlderFormatStoresNoPause(t *testing.T) {
-	w := inMemory(t, nil)
-	w.Queue().Format = func() uint64 { return 11 }
-	s := w.steerer()
-	s.send(grouped("a1")...)
-	equal(t, s.pauseFor("a", 0), wire.CodeQueueFull)
-	equal(t, s.pauseFor("", 0)+s.unpause(""), 0)
-	s.settle(pausing(s.take(1, "a1")[0], time.Minute))
-	equal(t, w.throttleRows(), 0)
-	w.opensAfter(time.Minute, "a1")
-}
-
 func TestListOfStoppedGroupsSaysThatItIsCut(t *testing.T) {
 	w := inMemory(t, nil)
 	for i := range 20 {

@@ -4,8 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/queue"
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -146,21 +144,6 @@ func TestKeyThatIsReplacedFasterThanItsDelayIsAStall(t *testing.T) {
 	}
 	stall := w.steeringInfo().BlockedStall
 	equal(t, stall, wire.QueueStall{Cause: wire.QueueStallCauseGroup, Waited: millis(stallTime * 5 / 4), HeldBy: newest, Key: "order"})
-}
-
-func TestOlderFormatGetsNoPlaceOrMark(t *testing.T) {
-	w, s, d := paying(t, nil)
-	w.Queue().Format = func() uint64 { return store.FirstFormatWithFlows }
-	s.send(correction("new"))
-	s.settle(outcome(d, again, "declined"))
-	s.finishAll(9, "ship")
-	s.settle(outcome(s.take(9, "new")[0], reject, "declined"))
-	later := s.send(delayedBy(hourMs, plain("later")[0]), unique("paid", "k"))
-	equal(t, s.makeDead(later, ""), 0)
-	equal(t, s.drain(), "paid")
-	equal(t, queue.MarkedJobs(w.Queue()), 0)
-	equal(t, w.retryAll().Count, 2)
-	equal(t, s.drain(), "new later")
 }
 
 func TestReplacedJobStaysReplaced(t *testing.T) {

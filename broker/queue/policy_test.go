@@ -150,11 +150,12 @@ func TestPolicySetsAttemptsAndBackoff(t *testing.T) {
 func TestDeadLettersAgeFromTheirDeath(t *testing.T) {
 	w := newWorld(t, nil)
 	s := w.session()
-	w.Queue().Format = func() uint64 { return 6 } // which stores no time of death
 	id := s.send(plain("old")...)
 	s.settle(outcome(s.take(1, "old")[0], reject, "why"))
-	w.Queue().Format = nil
 	s.send(expiring("expired", 1), expiring("expired while down", 7200))
+	w.Queue().StoreWithoutTimeOfDeath(routeOf(jobs), id)
+	w.Restart(0)
+	s = w.session()
 	w.Advance(time.Hour)
 	s.configure(settings{KeepDead: 3 * hourMs, HasKeepDead: true})
 	w.Restart(time.Hour + time.Minute)
@@ -204,18 +205,6 @@ func TestPurgeRemovesJobsAndRecords(t *testing.T) {
 	equal(t, w.Metric("fitz_queue_records"), 0)
 	equal(t, w.info(), wire.QueueInfoReply{Policy: wire.QueuePolicy{KeepFinished: hourMs}})
 	w.Check()
-}
-
-func TestOldFormatStoresNothingNew(t *testing.T) {
-	w := inMemory(t, nil)
-	w.Queue().Format = func() uint64 { return 6 }
-	s := w.session()
-	equal(t, s.tryConfigure(settings{Paused: true, HasPaused: true}), wire.CodeQueueFull)
-	for _, e := range []entry{ranked("", 1), grouped("a")[0], unique("", "k"), keptFor(0, entry{}), delayedBy(1500, entry{}), {RunAt: 1, HasRunAt: true}} {
-		equal(t, s.Call(wire.TypeQueueEnqueueBatch, batchOf("", 0, entry{}, e), nil), wire.CodeQueueFull)
-	}
-	equal(t, s.commit(sendPart(grouped("a")[0])).Rejected.Code, wire.CodeQueueFull)
-	w.statesFrom(s.send(delayedBy(2000, entry{})), "delayed")
 }
 
 func TestLateTimersDoNotLowerTheRate(t *testing.T) {

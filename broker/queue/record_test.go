@@ -7,6 +7,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -32,7 +33,7 @@ func TestRecordStaysForItsTime(t *testing.T) {
 		SentAt: sentAt, HasSentAt: true, FinishedAt: sentAt + 1000, HasFinishedAt: true, LastError: "why", Result: []byte("42"),
 	}))
 	var listed []string
-	equal(t, w.Queue().Finished(t.Context(), 1, routeOf(jobs), 0, func(j adminapi.QueueJob) bool {
+	equal(t, w.Queue().Admin().QueueFinished(t.Context(), &admindispatch.QueueFinished{Family: 1, Route: routeOf(jobs)}, func(j adminapi.QueueJob) bool {
 		listed = append(listed, j.State)
 		return true
 	}), nil)

@@ -33,8 +33,6 @@ func (d *Domain) steer(
 		f.Serve(now)
 		switch j := f.present(s, call, r, id); {
 		case j == nil:
-		case !d.Stores(wire.CapJobSteering):
-			f.ReplyError(s, call, wire.CodeQueueFull, TextCannotSteer)
 		case steerable(j, now):
 			var rejection *domain.Rejection
 			steering := j.Queue.Steer(func() { rejection = change(f, changes, j) })
@@ -138,11 +136,8 @@ func (d *Domain) DeadLetter(s peer.Session, call peer.Call, r pattern.Route, req
 	})
 }
 
-// bury adds the death of a waiting job. A data format without marks cannot keep its time, so that must not lie ahead.
+// bury adds the death of a waiting job.
 func (c *settlements) bury(f *family, j *backlog.Job, reason string) {
-	if j.Upcoming() && !f.Jobs.StoresMarks() {
-		f.Jobs.Retime(j, 0)
-	}
 	c.fail(f, f.attempts.decide(j, outcome.Event{Kind: outcome.Buried, Reason: reason, NoRoom: c.noRoom}))
 }
 
@@ -159,7 +154,7 @@ func (d *Domain) steering(to backlog.State, group string, test func(*backlog.Job
 	return operation{to: to, selects: selects}.within(group)
 }
 
-// steers reports whether the operation comes from steering, and so needs its data format.
+// steers reports whether the operation comes from steering.
 func (o operation) steers() bool { return o.to == backlog.Delayed || o.to == backlog.Dead }
 
 // steerSlice applies such an operation.

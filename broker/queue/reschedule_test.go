@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -53,7 +53,7 @@ func TestOperatorsDeadLetterKeepsItsErrorAndCanBeRetried(t *testing.T) {
 	s.settle(after(time.Hour, outcome(s.take(1, "failed")[0], again, "timeout")))
 	waiter := w.session().beginWait(id, hourMs)
 	equal(t, s.reschedule(id+1, time.Hour), 0)
-	equal(t, must(queue.MakeBackedOffDead(t.Context(), w.Queue(), 1, routeOf(jobs), "")).Count, 1)
+	equal(t, must(w.Queue().Admin().DeadAdd(t.Context(), &admindispatch.DeadAdd{Family: 1, Route: routeOf(jobs), Ids: all})).Count, 1)
 	equal(t, s.makeDead(id+1, ""), 0)
 	equal(t, s.makeDead(id+2, "obsolete"), 0)
 	w.awaited(waiter, "dead timeout")
@@ -61,7 +61,7 @@ func TestOperatorsDeadLetterKeepsItsErrorAndCanBeRetried(t *testing.T) {
 	w.Check()
 	w.holds("failed dead 1 timeout", "new dead 0 an operator made it a dead letter", "later dead 0 obsolete")
 	w.session().send(grouped("last")...)
-	must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all))
+	must(w.adminRetry(jobs, all))
 	w.session().finishAll(9, "failed last")
 	w.Advance(time.Hour)
 	w.session().take(9, "later new")
@@ -84,15 +84,13 @@ func TestOnlyAWaitingJobCanBeSteered(t *testing.T) {
 		bad.Route, bad.MessageID = jobs, id+2
 		equal(t, s.Call(wire.TypeQueueReschedule, &bad, nil), wire.CodeQueueBadRequest)
 	}
-	w.Queue().Format = func() uint64 { return 11 }
-	equal(t, s.reschedule(id+2, time.Second), wire.CodeQueueFull)
 	equal(t, w.changes(), before)
 }
 
 func TestRetryNowEndsBackoffsAndNoOtherDelay(t *testing.T) {
 	w := newWorld(t, nil)
 	s := w.steerer()
-	s.send(append(grouped("a1", "b1", "c1", "a2"), delayedBy(hourMs, plain("later")[0]))...)
+	id := s.send(append(grouped("a1", "b1", "c1", "a2"), delayedBy(hourMs, plain("later")[0]))...)
 	for _, d := range s.take(9, "a1 b1 c1") {
 		s.settle(after(time.Hour, outcome(d, again, "bug")))
 	}
@@ -103,7 +101,7 @@ func TestRetryNowEndsBackoffsAndNoOtherDelay(t *testing.T) {
 	equal(t, s.changed(wire.TypeQueueRetryNow, &wire.QueueRetryNowRequest{Route: jobs}), 2)
 	w.PowerCut(0)
 	w.session().take(9, "a1#2 c1#2")
-	equal(t, must(queue.RunNow(t.Context(), w.Queue(), 1, routeOf(jobs), all)).Count, 1)
+	equal(t, must(w.adminRunNow(only(id+4))).Count, 1)
 	w.session().take(9, "later")
 }
 
@@ -134,10 +132,10 @@ func TestDeadLetterHoldsItsGroupUntilItIsRetriedOrDropped(t *testing.T) {
 	equal(t, w.stopped().Groups[0], wire.QueueStoppedGroup{Group: "a", DeadLetter: id, HasDeadLetter: true})
 	info := w.steeringInfo()
 	equal(t, [...]uint64{info.DeadHeldGroups, info.HeldBy}, [...]uint64{1, id})
-	must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), only(id)))
+	must(w.adminRetry(jobs, only(id)))
 	s.finishAll(9, "a1")
 	s.take(9, "")
-	must(w.Queue().DropDead(t.Context(), 1, routeOf(jobs), all))
+	must(w.adminDrop(jobs, all))
 	s.settle(outcome(s.take(9, "a3")[0], reject, ""))
 	s.configure(settings{HasHoldOnDead: true})
 	w.statesFrom(id+2, "dead ready")

@@ -98,7 +98,7 @@ func (f *family) grant(r *matching.Request, only *backlog.Queue, waited time.Dur
 // or undoes the steering that has put these jobs first (ST-04). It leaves out the jobs whose reservations have
 // ended meanwhile.
 func (f *family) deliverOnceDurable(r *matching.Request, taken []reservation, waited time.Duration) {
-	f.Submit(f.throttleRows(f.Jobs.SaveUrgent), 0, func() {
+	f.Submit(throttleRows(f.Jobs.SaveUrgent), 0, func() {
 		standing := slices.DeleteFunc(taken, func(x reservation) bool { return !x.stands() })
 		f.Then(func() { r.Worker.Session.Resume(func() { f.deliver(r, standing, waited) }) })
 	})

@@ -95,14 +95,15 @@ func (p *plan) addUnique(q *backlog.Queue, path string, job *Job) growth {
 
 // checkOptions rejects a job whose options the family cannot store, or not at this time.
 func (p *plan) checkOptions(f *family, j *Job) *domain.Rejection {
-	needs := j.needs()
-	if needs == 0 {
-		return nil
-	}
+	options := j.options.Extras().StoredRecord()
+	needs := options.Needs()
 	if rejection := f.domain.Require(needs &^ p.storable); rejection != nil {
 		return rejection
 	}
 	p.storable |= needs
+	if j.runAtMs == 0 {
+		return nil
+	}
 	switch ahead, longest := j.runAtMs-f.Clock.Wall().UnixMilli(), f.Limits.QueueDelaySecsMax; {
 	case ahead/1000 > longest:
 		return reject(wire.CodeQueueBadRequest, fmt.Sprintf("run_at is more than queue_delay_secs_max (%d s) ahead", longest))
@@ -156,7 +157,7 @@ func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
 		return full(index.Limit, "family", f.Jobs.Totals().Jobs[backlog.Dead])
 	case crowds:
 		rejection := full(index.Limit, "queue", deadLetters)
-		rejection.Text += "; the rest of the index is kept for the family's smaller queues"
+		rejection.Text += "; the rest of the index is kept for the tenant's smaller queues"
 		return rejection
 	}
 	return nil

@@ -252,13 +252,3 @@ func TestEndWaitEndsOnlyADeadline(t *testing.T) {
 	s.await(order, "forever", untimed, "suspended")
 	equal(t, s.endWait(id), wire.CodeQueueMessageNotWaiting)
 }
-
-//
-func TestScopeRowsNeedTheirDataFormat(t *testing.T) {
-	w, s, order := startFlow(t, nil)
-	w.Queue().Format = func() uint64 { return 13 }
-	equal(t, s.beginFail(order, "a", "").Result(nil), wire.CodeQueueFull)
-	equal(t, s.beginSignal(order.MessageID, "a", "", "").Result(nil), wire.CodeQueueFull)
-	equal(t, s.beginFirst(order, "a", "b").Result(nil), wire.CodeQueueFull)
-	s.hasNoSteps()
-}

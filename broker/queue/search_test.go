@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -15,7 +14,8 @@ import (
 )
 
 func (w world) search(text string, after uint64, limit int) adminapi.DeadSearch {
-	return must(queue.SearchDead(w.t.Context(), w.Queue(), 1, routeOf(jobs), text, after, limit))
+	request := &admindispatch.DeadSearch{Family: 1, Route: routeOf(jobs), Text: text, After: after, Limit: uint32(limit)}
+	return must(w.Queue().Admin().DeadSearch(w.t.Context(), request))
 }
 
 func TestSearchSaysHowFarItHasLooked(t *testing.T) {
@@ -41,7 +41,8 @@ func TestSearchSaysHowFarItHasLooked(t *testing.T) {
 	equal(t, summary(w.search("voice", 0, 2)), `[] 2/4 "2"`)
 	equal(t, summary(w.search("voice", 2, 2)), `[3] 2/4 ""`)
 	equal(t, summary(w.search("", math.MaxUint64, 2)), `[] 0/4 ""`)
-	equal(t, summary(must(queue.SearchDead(t.Context(), w.Queue(), 2, routeOf(jobs), "", 0, 9))), `[] 0/0 ""`)
+	elsewhere := &admindispatch.DeadSearch{Family: 2, Route: routeOf(jobs), Limit: 9}
+	equal(t, summary(must(w.Queue().Admin().DeadSearch(t.Context(), elsewhere))), `[] 0/0 ""`)
 }
 
 // found follows a search to its end, and returns the IDs of each page.
@@ -190,14 +191,15 @@ func TestFreeingASlotKeepsTheJobOfALostSession(t *testing.T) {
 	for name, exclude := range exclusions {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, nil)
-			free := func(chosen func(uint64) bool) uint64 {
-				return must(queue.FreeSlots(t.Context(), w.Queue(), 1, routeOf(jobs), chosen)).Count
+			free := func(chosen admindispatch.IDs) uint64 {
+				request := &admindispatch.QueueFreeSlots{Family: 1, Route: routeOf(jobs), Ids: chosen}
+				return must(w.Queue().Admin().QueueFreeSlots(t.Context(), request)).Count
 			}
 			s := w.controlling()
 			exclude(s)
 			equal(t, free(all), 0) // its worker is connected
 			s.end()
-			equal(t, free(func(uint64) bool { return false }), 0)
+			equal(t, free(only()), 0)
 			equal(t, free(all), 1)
 			equal(t, free(all), 0)
 			w.Advance(time.Second)
@@ -219,10 +221,10 @@ func TestFirstUnfinishedJobFollowsTheDeadLetters(t *testing.T) {
 	}
 	taken := s.take(4, "a b c d")
 	s.settle(outcome(taken[0], reject, ""), outcome(taken[1], reject, ""), outcome(taken[3], reject, ""))
-	_, headers := queue.FirstUnfinished(w.Queue(), 1, routeOf(jobs))
+	_, headers := w.Queue().FirstUnfinished(1, routeOf(jobs))
 	equal(t, headers[0].Value, "c")
 	s.settle(outcome(taken[2], reject, ""))
-	sentMs, _ := queue.FirstUnfinished(w.Queue(), 1, routeOf(jobs))
+	sentMs, _ := w.Queue().FirstUnfinished(1, routeOf(jobs))
 	equal(t, sentMs, 0)
 }
 
@@ -233,6 +235,6 @@ func TestFreeingAllSlotsSparesAConnectedWorker(t *testing.T) {
 	lost.take(1, "a1")
 	running := connected.take(1, "b1")[0]
 	lost.end()
-	equal(t, must(queue.FreeSlots(t.Context(), w.Queue(), 1, routeOf(jobs), all)).Count, 1)
+	equal(t, must(w.Queue().Admin().QueueFreeSlots(t.Context(), &admindispatch.QueueFreeSlots{Family: 1, Route: routeOf(jobs), Ids: all})).Count, 1)
 	equal(t, w.get(running.MessageID).State.String(), "running")
 }

@@ -222,31 +222,13 @@ func (f *family) checkIdempotency(r pattern.Route, key dedup.Use) (v dedup.Verdi
 	if key.Name != "" {
 		v = f.Idempotency.Check(r.Path(), key, f.Clock.Now())
 	}
-	if key.LifetimeSecs > 0 && !v.Resent && v.Code != wire.CodeQueueSequenceGap && !f.keepsLifetimes() {
-		v.Code, v.Text = wire.CodeQueueFull, "key lifetimes are unavailable while a part of the broker may run an older release"
-	}
 	return v
-}
-
-// keepsLifetimes reports whether every node that may lead next honours the lifetime of an idempotency
-// key. A long key shows that an earlier leader has heard from all nodes, so a node that is down
-// does not stop a running producer.
-func (f *family) keepsLifetimes() bool {
-	if f.domain.OlderNodes == nil {
-		return true
-	}
-	known, possible := f.domain.OlderNodes()
-	_, long := f.Idempotency.Counts()
-	return !known && (!possible || long > 0)
 }
 
 // KeyLimits replies with how long idempotency keys are remembered, by default and at most.
 func (d *Domain) KeyLimits(s peer.Session, call peer.Call, _ pattern.Route, req wire.QueueKeyLimitsRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) {
-		reply := wire.QueueKeyLimitsReply{Window: uint64(f.Limits.QueueKeyMs)}
-		if f.keepsLifetimes() {
-			reply.LongestLifetime = uint64(f.Limits.QueueKeyLifetimeSecsMax)
-		}
+		reply := wire.QueueKeyLimitsReply{Window: uint64(f.Limits.QueueKeyMs), LongestLifetime: uint64(f.Limits.QueueKeyLifetimeSecsMax)}
 		f.Hold(s, call).Reply(domain.Encode(&reply))
 	})
 }
@@ -293,9 +275,6 @@ func (f *family) writeSend(batch *store.Batch, r pattern.Route, jobs []Job, key 
 	s := sent{Receipt: rows.Receipt{FirstID: f.domain.ids.Next(f.domain.Store, len(jobs))}}
 	for i := range jobs {
 		job := &jobs[i]
-		if job.options.Extras().KeepIsDefault && !f.domain.Stores(wire.CapJobEndings) {
-			job = job.withKeepResolved(q.Policy())
-		}
 		original, arrival := s.makeWay(f, batch, q, job)
 		if original != nil {
 			s.Duplicates = append(s.Duplicates, wire.QueueDuplicate{Entry: uint32(i), MessageID: original.ID})
@@ -309,8 +288,8 @@ func (f *family) writeSend(batch *store.Batch, r pattern.Route, jobs []Job, key 
 			first = backlog.Delayed
 		}
 		if j.Chained() {
-			arrival.RunAt, arrival.StoresShift = job.runAtMs > 0, f.domain.Stores(wire.CapJobEndings)
-			if job.schedule != 0 && f.Jobs.StoresMarks() {
+			arrival.RunAt = job.runAtMs > 0
+			if job.schedule != 0 {
 				j.Details = j.Marked(func(s *wire.QueueStoredJob) { s.FromSchedule = job.schedule })
 			}
 			q.Arrange(j, arrival)

@@ -109,7 +109,7 @@ func TestExpiry(t *testing.T) {
 	w.holds("released dead 0 expired", "backs off dead 1 expired", "lost dead 1 expired", "waits dead 0 expired", "later dead 0 expired")
 	w.Check()
 
-	equal(t, must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all)).Count, 5)
+	equal(t, must(w.adminRetry(jobs, all)).Count, 5)
 	w.PowerCut(time.Hour)
 	w.session().take(9, "released backs off lost waits later")
 }

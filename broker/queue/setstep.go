@@ -19,7 +19,7 @@ func (d *Domain) SetStep(s peer.Session, call peer.Call, r pattern.Route, req wi
 	if d.rejectsEmpty(s, call, "name", name) {
 		return
 	}
-	value, invalid := d.parseValue(req.Value, req.ValueFile.Owned(), req.HasValueFile)
+	value, invalid := parseValue(req.Value, req.ValueFile.Owned(), req.HasValueFile)
 	if invalid != nil {
 		d.ReplyDispatchError(s, call, invalid.Code, invalid.Text)
 		return

@@ -92,7 +92,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 			}
 		}
 		if f.Jobs.HasUrgent() {
-			changes.batch = append(changes.batch, f.throttleRows(f.Jobs.SaveUrgent)...)
+			changes.batch = append(changes.batch, throttleRows(f.Jobs.SaveUrgent)...)
 		}
 		request, value := f.Hold(s, call), domain.Encode(&reply)
 		awaitsRecords := amends
@@ -172,7 +172,7 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 		c.fail(f, waits)
 		return
 	}
-	if e.Kind == outcome.Retried && x.Undecodable && f.domain.Stores(wire.CapJobEndings) {
+	if e.Kind == outcome.Retried && x.Undecodable {
 		e.Kind, e.At = outcome.Undecodable, clock.Reached(f.Clock, f.Clock.Wall())
 	}
 	if e.Kind == outcome.Released {

@@ -2,7 +2,6 @@ package queue_test
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -93,7 +92,7 @@ func TestOutcomeIsSeenAfterItsFsync(t *testing.T) {
 	w.holds("retried ready 1 why", "purged reserved 0")
 	w.Check()
 
-	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue().PurgeAll(context.Background(), 1, routeOf(jobs)) })
+	resume := w.stalled(func() (adminapi.Changed, error) { return w.adminPurge(jobs) })
 	s.beginKeep(taken[2], 10)
 	s.beginSettle(outcome(taken[2], reject, "why"))
 	equal(t, resume(), 2)
@@ -108,7 +107,7 @@ func TestLateSuccessOvertakesARequeue(t *testing.T) {
 	s.send(plain("a")...)
 	d := s.take(1, "a")[0]
 	s.settle(outcome(d, reject, "why"))
-	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue().Retry(context.Background(), 1, routeOf(jobs), all) })
+	resume := w.stalled(func() (adminapi.Changed, error) { return w.adminRetry(jobs, all) })
 	parked := s.request(wire.TypeQueueTake, taking(1, 30))
 	s.beginSettle(outcome(d, complete, ""))
 	resume()
@@ -347,7 +346,7 @@ func TestDeadLettersAreLoggedAndCounted(t *testing.T) {
 	equal(t, w.Metric("fitz_queue_dead_letters_total"), 2*n)
 	equal(t, w.Metric("fitz_queue_settled_total"), 2*n)
 	var letter adminapi.DeadLetter
-	equal(t, w.Queue().DeadLetters(t.Context(), 1, selectorOf(jobs), func(m adminapi.DeadLetter) bool {
+	equal(t, w.listDead(jobs, func(m adminapi.DeadLetter) bool {
 		letter = m
 		return false
 	}), nil)

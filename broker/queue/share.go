@@ -78,7 +78,7 @@ func (s *Share) AddComplete(
 	}}
 	if part.HasResultFile {
 		p.settlement.ResultFile, p.settlement.HasResultFile = wire.QueueValueFileView(part.ResultFile), true
-		if _, rejection := s.domain.parseValue(part.Result, p.settlement.ResultFile.Owned(), true); rejection != nil {
+		if _, rejection := parseValue(part.Result, p.settlement.ResultFile.Owned(), true); rejection != nil {
 			rejection.Part = index
 			return rejection
 		}
@@ -233,8 +233,6 @@ func (s *Share) LinkSend(from peer.Session, part *wire.CommitPartSendView) (reje
 		rejection = badRequest("allow_failure needs parent or after")
 	case linked && p.job.hasUniqueKey():
 		rejection = badRequest(textUniqueInFlow)
-	case linked && !s.domain.Stores(wire.CapFlows):
-		rejection = reject(wire.CodeQueueFull, TextNoFlows)
 	case part.HasParent:
 		rejection = s.linkParent(p, from, part)
 	}

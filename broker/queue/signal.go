@@ -1,8 +1,6 @@
 package queue
 
 import (
-	"cmp"
-
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -20,7 +18,7 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 	if d.rejectsEmpty(s, call, "name", name) {
 		return
 	}
-	value, invalid := d.parseValue(req.Value, req.ValueFile.Owned(), req.HasValueFile)
+	value, invalid := parseValue(req.Value, req.ValueFile.Owned(), req.HasValueFile)
 	if invalid != nil {
 		d.ReplyDispatchError(s, call, invalid.Code, invalid.Text)
 		return
@@ -71,5 +69,5 @@ func (f *family) checkSignal(j *backlog.Job, name string, value rows.Value) *dom
 		return badRequest("job %d has %d signals, which is half of queue_steps_max", j.ID, limit)
 	}
 	_, rejection := f.checkValue(j, name, value, f.signalStage(j, name))
-	return cmp.Or(f.domain.Require(wire.CapFlowScope), rejection)
+	return rejection
 }

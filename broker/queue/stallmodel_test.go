@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -55,7 +54,7 @@ func (m *stallModel) waited(j *sentJob) time.Duration { return m.now - m.waits[j
 func (m *stallModel) checkReports() {
 	info := m.world.waits()
 	var causes []wire.QueueStallCause
-	for _, s := range queue.StalledQueues(m.Queue()) {
+	for _, s := range m.Queue().StalledQueues() {
 		causes = append(causes, s.Stall.Cause)
 		m.expect(m.isTrue(s.Stall), "the overview has %+v, which is untrue", s.Stall)
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/domain"
-	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -30,7 +30,7 @@ func (w world) waits() (reply wire.QueueInfoReply) {
 func (w world) stalledBy(want string) {
 	w.t.Helper()
 	var causes []string
-	for _, s := range queue.StalledQueues(w.Queue()) {
+	for _, s := range w.Queue().StalledQueues() {
 		causes = append(causes, s.Stall.Cause.String())
 	}
 	equal(w.t, strings.Join(causes, " "), want)
@@ -246,7 +246,6 @@ func TestBusyWildcardWorkerCountsAsAWorker(t *testing.T) {
 }
 
 func TestHeldSlotIsShownAndCanBeFreedForGood(t *testing.T) {
-	all := func(uint64) bool { return true }
 	for name, free := range map[string]func(w world, id uint64){
 		"cancel": func(w world, id uint64) { equal(w.t, w.session().free(id, false), 0) },
 		"purge": func(w world, _ uint64) {
@@ -254,10 +253,12 @@ func TestHeldSlotIsShownAndCanBeFreedForGood(t *testing.T) {
 			equal(w.t, w.session().Call(wire.TypeQueuePurge, request, nil), 0)
 		},
 		"admin cancel": func(w world, _ uint64) {
-			changed := must(queue.CancelAndFree(w.t.Context(), w.Queue(), 1, routeOf(jobs), all))
+			changed := must(w.adminCancelAndFree(all))
 			equal(w.t, changed.Count+changed.Freed, 1)
 		},
-		"admin purge": func(w world, _ uint64) { must(queue.PurgeAndFree(w.t.Context(), w.Queue(), 1, routeOf(jobs))) },
+		"admin purge": func(w world, _ uint64) {
+			must(w.Queue().Admin().QueuePurge(w.t.Context(), &admindispatch.QueuePurge{Family: 1, Route: routeOf(jobs), FreeSlots: true}))
+		},
 	} {
 		for _, cancelled := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, " ", cancelled), func(t *testing.T) {
@@ -290,8 +291,7 @@ func TestSlotOfAConnectedWorkerIsFreedOnlyByForce(t *testing.T) {
 	first := s.holdForAnHour("a1")
 	parked := w.session().request(wire.TypeQueueTake, taking(9, 30))
 	equal(t, s.free(id, false), wire.CodeQueueMessageNotWaiting)
-	chosen := func(other uint64) bool { return other == id }
-	equal(t, must(queue.CancelAndFree(t.Context(), w.Queue(), 1, routeOf(jobs), chosen)), adminapi.Changed{})
+	equal(t, must(w.adminCancelAndFree(only(id))), adminapi.Changed{})
 	both := &wire.QueuePurgeRequest{Route: jobs, FinishedOnly: true, HasFinishedOnly: true, FreeSlots: true, HasFreeSlots: true}
 	equal(t, s.Call(wire.TypeQueuePurge, both, nil), wire.CodeQueueBadRequest)
 	equal(t, parked.Answered(), false)

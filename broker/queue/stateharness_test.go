@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
-	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -37,8 +36,7 @@ func (s session) dropDead(id uint64) wire.Code {
 }
 
 func (w world) retryAll() adminapi.Changed {
-	request := &admindispatch.DeadRetry{Family: 1, Route: routeOf(jobs), Ids: admindispatch.IDs{All: true}}
-	changed := must(w.Queue().Admin().DeadRetry(w.t.Context(), request))
+	changed := must(w.adminRetry(jobs, all))
 	w.Settle()
 	return changed
 }

@@ -17,8 +17,6 @@ var holdOnDead = settings{HoldOnDead: true, HasHoldOnDead: true}
 
 func millis(d time.Duration) uint64 { return uint64(d.Milliseconds()) }
 
-func only(id uint64) func(uint64) bool { return func(other uint64) bool { return other == id } }
-
 func perGroup(rate uint32, period time.Duration) settings {
 	return settings{GroupRate: rate, HasGroupRate: true, GroupRatePeriod: millis(period), HasGroupRatePeriod: true}
 }

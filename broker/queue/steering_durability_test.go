@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/domain"
-	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -29,7 +29,8 @@ func (w world) adminView() string {
 	q := w.queues(jobs)[0]
 	fmt.Fprintln(&view, q.Ready, q.Delayed, q.Blocked, q.Reserved, q.Dead)
 	for _, state := range []string{"", "ready", "delayed", "blocked", "reserved", "dead"} {
-		equal(w.t, w.Queue().Messages(w.t.Context(), 1, routeOf(jobs), state, 0, 9, func(m adminapi.QueueMessage) bool {
+		request := &admindispatch.QueueMessages{Family: 1, Route: routeOf(jobs), State: state, MaxBytes: 9, HasMaxBytes: true}
+		equal(w.t, w.Queue().Admin().QueueMessages(w.t.Context(), request, func(m adminapi.QueueMessage) bool {
 			fmt.Fprintf(&view, "%s: %+v\n", state, m)
 			return true
 		}), nil)
@@ -43,7 +44,8 @@ func (w world) clientView(id uint64) string {
 	equal(w.t, w.steerer().Call(wire.TypeQueuePeek, &wire.QueuePeekRequest{Route: jobs}, &page), 0)
 	view := fmt.Sprintf("%+v\n", page)
 	for i := range uint64(4) {
-		view += fmt.Sprintf("%+v\n%+v\n", w.get(id+i), must(w.Queue().Job(1, routeOf(jobs), id+i)))
+		request := &admindispatch.QueueJob{Family: 1, Route: routeOf(jobs), ID: id + i}
+		view += fmt.Sprintf("%+v\n%+v\n", w.get(id+i), must(w.Queue().Admin().QueueJob(w.t.Context(), request)))
 	}
 	return view
 }
@@ -148,7 +150,7 @@ func TestAdminsRunNowIsInvisibleUntilItIsDurable(t *testing.T) {
 	before, submitted, ended := w.clientView(id), w.changes(), make(chan error, 1)
 	w.Stall()
 	go func() {
-		_, err := queue.RunNow(t.Context(), w.Queue(), 1, routeOf(jobs), all)
+		_, err := w.adminRunNow(only(id, id+1, id+2, id+3))
 		ended <- err
 	}()
 	for w.changes() == submitted {

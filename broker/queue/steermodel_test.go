@@ -133,9 +133,9 @@ func (m *steerModel) operate() {
 	case 7:
 		s.request(wire.TypeQueueCancelGroup, &wire.QueueCancelGroupRequest{Route: jobs, Group: group, Force: true, HasForce: true})
 	case 8:
-		_, _ = m.Queue().Retry(m.t.Context(), 1, routeOf(jobs), func(uint64) bool { return m.IntN(3) > 0 })
+		_, _ = m.Queue().RetryChosen(m.t.Context(), routeOf(jobs), func(uint64) bool { return m.IntN(3) > 0 })
 	case 9:
-		_, _ = m.Queue().DropDead(m.t.Context(), 1, routeOf(jobs), all)
+		_, _ = m.adminDrop(jobs, all)
 	case 10:
 		s.tryConfigure(settings{HoldOnDead: m.IntN(2) == 0, HasHoldOnDead: true})
 	default:
@@ -189,7 +189,7 @@ func (m *steerModel) step() {
 // drain checks that no job is stuck, and that no pause or bucket stays behind.
 func (m *steerModel) drain(emptyBytes int64) {
 	m.crash()
-	must(m.Queue().DropDead(m.t.Context(), 1, routeOf(jobs), all))
+	must(m.adminDrop(jobs, all))
 	for idle := 0; idle < 3; idle++ {
 		m.Advance(m.period + timerSlack)
 		m.take()

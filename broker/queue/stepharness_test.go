@@ -130,7 +130,7 @@ func (s stepper) record(id uint64) wire.QueueJobRecord {
 }
 
 func (s stepper) retry(id uint64) adminapi.Changed {
-	changed := must(s.w.Queue().Retry(s.w.t.Context(), 1, routeOf(jobs), only(id)))
+	changed := must(s.w.adminRetry(jobs, only(id)))
 	s.w.Settle()
 	return changed
 }

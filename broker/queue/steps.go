@@ -39,10 +39,6 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 	if req.HasName && d.rejectsEmpty(s, call, "name", string(req.Name)) {
 		return
 	}
-	if req.HasName && !d.Stores(wire.CapFlows) { // a handler asks before a step's effect, whose value could not be stored
-		d.ReplyDispatchError(s, call, wire.CodeQueueFull, TextNoFlows)
-		return
-	}
 	if req.HasName {
 		measureStorage(d, s.Family())
 	}

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -195,17 +194,6 @@ func TestHandlerRepeatsItsStepsInFullStorage(t *testing.T) {
 	equal(t, string(s.set(id, "charge", "").Value), "paid")
 	s.settle(outcome(s.fanOut(order, "a")[0], complete, ""))
 	s.finishAll(9, "order")
-	s.hasNoSteps()
-}
-
-//
-func TestStepsNeedTheirDataFormat(t *testing.T) {
-	w, s, order := startFlow(t, nil)
-	w.Queue().Format = func() uint64 { return store.FirstFormatWithFlows - 1 }
-	equal(t, s.beginSet(order.MessageID, "a", "").Result(nil), wire.CodeQueueFull)
-	equal(t, s.beginAwait(order, "a", untimed).Result(nil), wire.CodeQueueFull)
-	equal(t, s.tryBatch(batchUnder(order.MessageID, "a", plain("x")...)), wire.CodeQueueFull)
-	equal(t, s.commit(partAfter("x"), partAfter("y", 0)).Rejected.Message, queue.TextNoFlows)
 	s.hasNoSteps()
 }
 

@@ -14,7 +14,7 @@ import (
 // This file has the large values of requests and replies, which are files.
 
 // parseValue validates the three fields of a request that carry a value. The value aliases the request.
-func (d *Domain) parseValue(inline []byte, named wire.QueueValueFile, hasFile bool) (rows.Value, *domain.Rejection) {
+func parseValue(inline []byte, named wire.QueueValueFile, hasFile bool) (rows.Value, *domain.Rejection) {
 	switch file := store.File(named); {
 	case !hasFile:
 		return rows.Value{Inline: inline}, nil
@@ -25,7 +25,7 @@ func (d *Domain) parseValue(inline []byte, named wire.QueueValueFile, hasFile bo
 			"the file of a value needs an ID, and a size above queue_result_bytes_max (%d) and up to queue_value_bytes_max (%d)",
 			bounds.QueueResultBytesMax, bounds.QueueValueBytesMax))
 	default:
-		return rows.Value{File: file}, d.Require(wire.CapJobHistory)
+		return rows.Value{File: file}, nil
 	}
 }
 
@@ -78,7 +78,7 @@ func (f *family) holdResult(x *wire.QueueSettlementView) (*store.Hold, *domain.R
 	if !x.HasResultFile || x.Outcome != wire.QueueOutcomeComplete {
 		return nil, nil
 	}
-	v, rejection := f.domain.parseValue(x.Result, x.ResultFile.Owned(), true)
+	v, rejection := parseValue(x.Result, x.ResultFile.Owned(), true)
 	if rejection != nil {
 		return nil, rejection
 	}

@@ -34,7 +34,7 @@ func TestThirdUnconfirmedRetryMakesADeadLetter(t *testing.T) {
 	s := w.session()
 	s.send(limited("a", 100))
 	for round := range 2 {
-		requeued := must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all)) // which resets the count
+		requeued := must(w.adminRetry(jobs, all)) // which resets the count
 		w.Settle()
 		equal(t, int(requeued.Count), round)
 		s.unconfirmed(s.take(1, "a")[0], release)
@@ -171,7 +171,7 @@ func TestQueueIsFailingUntilAJobSucceedsOrTheFailedJobsAreGone(t *testing.T) {
 			d := s.take(2, "a#6 sound")[1]
 			s.Call(wire.TypeQueueComplete, &wire.QueueCompleteRequest{Route: jobs, MessageID: d.MessageID, Token: d.Token}, nil)
 		},
-		"purge": func(w world, _ session) { must(w.Queue().PurgeAll(w.t.Context(), 1, routeOf(jobs))) },
+		"purge": func(w world, _ session) { must(w.adminPurge(jobs)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := inMemory(t, nil)

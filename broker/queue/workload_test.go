@@ -436,7 +436,7 @@ func (w *workload) removed(slotsFreed bool, removed ...*sentJob) {
 func (w *workload) requeueDead() {
 	dead := w.where(func(j *sentJob) bool { return j.State == stateDead })
 	w.note("requeue %d dead letters", len(dead))
-	must(w.Queue().Retry(w.t.Context(), 1, routeOf(jobs), func(id uint64) bool {
+	must(w.Queue().RetryChosen(w.t.Context(), routeOf(jobs), func(id uint64) bool {
 		return slices.ContainsFunc(dead, func(j *sentJob) bool { return j.ID == id })
 	}))
 	w.Settle()

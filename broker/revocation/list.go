@@ -33,17 +33,15 @@ type Target struct {
 
 // Errors of Add and Remove. Every other error is the store's.
 var (
-	ErrFull = fmt.Errorf("the family has %d revocations (revocations_max); undo some with fitz token unrevoke, "+
+	ErrFull = fmt.Errorf("the tenant has %d revocations (revocations_max); undo some with fitz token unrevoke, "+
 		"or replace the signing key", bounds.RevocationsMax)
-	ErrOldFormat = errors.New("revocation is unavailable until every node of the cluster is upgraded")
-	ErrFamily    = errors.New("the broker has no family with this number")
+	ErrFamily = errors.New("the broker has no tenant with this number")
 )
 
 // List is the revocations of all families. It is safe for concurrent use.
 type List struct {
-	store  *store.Store
-	clock  clock.Clock
-	format func() uint64
+	store *store.Store
+	clock clock.Clock
 
 	changing sync.Mutex // held from a change's checks until it has taken effect
 
@@ -51,10 +49,9 @@ type List struct {
 	families map[uint32]map[Target]period
 }
 
-// New returns a list that is empty until Load. format returns the data format of a cluster, and is
-// nil in a single broker.
-func New(s *store.Store, c clock.Clock, format func() uint64) *List {
-	return &List{store: s, clock: c, format: format, families: map[uint32]map[Target]period{}}
+// New returns a list that is empty until Load.
+func New(s *store.Store, c clock.Clock) *List {
+	return &List{store: s, clock: c, families: map[uint32]map[Target]period{}}
 }
 
 // Revoked reports whether a JWT with that subject and id is revoked in a family.
@@ -83,8 +80,6 @@ func (l *List) Add(t Target, duration time.Duration) (adminapi.Revocation, error
 		return adminapi.Revocation{}, err
 	case t.Family > l.store.Families():
 		return adminapi.Revocation{}, ErrFamily
-	case l.format != nil && l.format() < store.FirstFormatWithRevocations:
-		return adminapi.Revocation{}, ErrOldFormat
 	}
 	now := l.clock.Wall()
 	p := period{since: unixMilli(now)}

@@ -18,7 +18,7 @@ var mailer = revocation.Target{Family: 1, Claim: revocation.Subject, Value: "mai
 
 func loaded(t *testing.T, w *storetest.World) *revocation.List {
 	t.Helper()
-	l := revocation.New(w.Store, w.Clock, nil)
+	l := revocation.New(w.Store, w.Clock)
 	if err := l.Load(); err != nil {
 		t.Fatal(err)
 	}
@@ -123,16 +123,9 @@ func TestQuotaDoesNotStopARevocation(t *testing.T) {
 	add(t, l, revocation.Target{Family: 1, Claim: revocation.Subject, Value: "another"}, 0)
 }
 
-func TestOlderClusterAndUnknownFamilyAreRejected(t *testing.T) {
+func TestUnknownFamilyIsRejected(t *testing.T) {
 	w := storetest.New(t, storetest.Options{Memory: true})
-	format := uint64(store.FirstFormatWithRevocations - 1)
-	l := revocation.New(w.Store, w.Clock, func() uint64 { return format })
-	if _, err := l.Add(mailer, 0); !errors.Is(err, revocation.ErrOldFormat) || loaded(t, w).Revoked(1, "mailer", "") {
-		t.Error(err)
-	}
-	format++
-	add(t, l, mailer, 0)
-	if _, err := l.Add(revocation.Target{Family: 2, Claim: revocation.Subject, Value: "x"}, 0); !errors.Is(err, revocation.ErrFamily) {
+	if _, err := loaded(t, w).Add(revocation.Target{Family: 2, Claim: revocation.Subject, Value: "x"}, 0); !errors.Is(err, revocation.ErrFamily) {
 		t.Error(err)
 	}
 }
@@ -146,7 +139,7 @@ func TestMalformedRowFailsTheStartAndStaysRevokedInASalvage(t *testing.T) {
 	}{{"aud", []byte{1, 0}, false}, {revocation.Subject, []byte{0x80}, true}} {
 		w.Store.Submit(store.Change{Batch: store.Batch{{Key: store.Revocations.Key(1, test.claim, []byte("mailer")), Value: test.value}}})
 		w.Settle()
-		if revocation.New(w.Store, w.Clock, nil).Load() == nil {
+		if revocation.New(w.Store, w.Clock).Load() == nil {
 			t.Errorf("%+v is loaded", test)
 		}
 		var lost []string

@@ -45,9 +45,6 @@ func newFamily(m *metrics.Schedule, queues *queue.Domain) *family {
 	}
 }
 
-// textOldFormat rejects an interval that an older leader could not read (H-22).
-const textOldFormat = "@every is unavailable until every node of the cluster is upgraded"
-
 // latest returns the definition of a path after all accepted changes, or nil.
 func (f *family) latest(path string) *definition {
 	if c := f.accepted[path]; c != nil {
@@ -61,10 +58,6 @@ func (f *family) latest(path string) *definition {
 func (f *family) store(s peer.Session, call peer.Call, changes map[string]*change, reply func() []byte) {
 	count, bytes, intervals := f.count, f.bytes, f.intervals
 	for path, c := range changes {
-		if c.definition != nil && c.when.Interval() > 0 && !f.queues.Stores(wire.CapJobSteering) {
-			f.ReplyError(s, call, wire.CodeScheduleBackendError, textOldFormat)
-			return
-		}
 		old := f.latest(path)
 		intervals += c.intervals() - old.intervals()
 		bytes += c.charge() - old.charge()

@@ -130,14 +130,3 @@ func TestLimitOfIntervals(t *testing.T) {
 	equal(t, s.cancel("b"), 0)
 	s.create(at("@every 61s", "d"))
 }
-
-// H-22
-func TestIntervalsNeedFormat12(t *testing.T) {
-	w := inMemory(t, nil)
-	w.Queue().Format = func() uint64 { return 11 }
-	s := w.session()
-	equal(t, s.try(job("a"), at("@every 1h", "b")), wire.CodeScheduleBackendError)
-	equal(t, s.Call(wire.TypeScheduleDefine, queued("@every 5s", "c", once), nil), wire.CodeScheduleBackendError)
-	s.create(job("d"))
-	s.lists("d")
-}

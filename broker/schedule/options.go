@@ -122,9 +122,6 @@ func (d *Domain) cannotStore(t *target) string {
 	if t == nil || !t.options.any() {
 		return ""
 	}
-	if !d.queues.Stores(wire.CapJobControl) || t.options.DefaultKeepFinished > 0 && !d.queues.Stores(wire.CapJobEndings) {
-		return queue.TextOldFormat
-	}
 	if rejection := d.queues.Require(t.options.stored.Needs()); rejection != nil {
 		return rejection.Text
 	}

@@ -71,18 +71,13 @@ func TestMistakesOfJobOptions(t *testing.T) {
 	for _, o := range []*options{live, keyless} {
 		equal(t, w.session().Call(wire.TypeScheduleDefine, o, nil), wire.CodeScheduleInvalidTarget)
 	}
-	w.Queue().Format = func() uint64 { return 6 }
-	equal(t, w.session().Call(wire.TypeScheduleDefine, uniquely("a", false), nil), wire.CodeScheduleBackendError)
 	equal(t, len(w.described()), 0)
 }
 
-func TestDefaultKeepReachesTheJobsAndNeedsFormat10(t *testing.T) {
+func TestDefaultKeepReachesTheJobs(t *testing.T) {
 	w := newWorld(t, nil)
 	o := queued(eachMinute, "a", once)
 	o.DefaultKeepFinished, o.HasDefaultKeepFinished = 9000, true
-	w.Queue().Format = func() uint64 { return 9 }
-	equal(t, w.session().Call(wire.TypeScheduleDefine, o, nil), wire.CodeScheduleBackendError)
-	w.Queue().Format = nil
 	w.session().define(o)
 	w.PowerCut(0)
 	for wanted, want := range map[wire.Capabilities]uint64{wire.CapJobControl: 0, wire.CapJobControl | wire.CapJobEndings: 9000} {

@@ -238,7 +238,7 @@ func (c *credential) problemWith(admission auth.Admission, why auth.Reason) stri
 		_, text := disclosed(why)
 		return text
 	case admission.Identity != c.Identity || admission.Access.Family() != c.Access.Family():
-		return "a new token must have the family, issuer and subject of the session"
+		return "a new token must have the tenant (family), issuer and subject of the session"
 	}
 	return ""
 }

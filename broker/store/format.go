@@ -14,7 +14,7 @@ type Format struct {
 	Freezes []Table // tables that are still read, and get no new rows
 	Removes []Table // tables that the steps leave empty
 	// LeadsPrevious means that its program can lead a cluster of the previous format, because it
-	// writes nothing new before the cluster has switched.
+	// writes nothing new before the cluster has switched. Clear it before deleting the code that ensures that.
 	LeadsPrevious bool
 }
 
@@ -34,63 +34,23 @@ func Formats() History {
 		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes, StreamGaps}, Freezes: []Table{KVPairs}}, // 3
 		{Adds: []Table{LeaseHorizons, LeaseTokens}},                                                                            // 4, which also has the state of a cluster node under keys that begin with 0
 		{Adds: []Table{FileReferences}},                                                                                        // 5, which also has the files that those name
-		{LeadsPrevious: true},                                                                                                  // 6, in which files of medium size are records of packs
-		{Adds: []Table{QueuePolicies, QueueRecords, QueueRecordExpiries, ScheduleOptions, Revocations}, LeadsPrevious: true}, // 7, which also appends fields to QueueMessages and QueueKeys
-		{Adds: []Table{KVHolds, StreamConsumers, StreamRetention}, LeadsPrevious: true},                                      // 8, which also has headers in StreamRecords
-		{Adds: []Table{FamilyStates}, LeadsPrevious: true},                                                                   // 9, in which two families may have the same message id
-		{LeadsPrevious: true}, // 10, which appends fields to KVHolds, QueueMessages, QueueRecords and ScheduleOptions, and has passed streams in StreamConsumers
-		{LeadsPrevious: true}, // 11, whose latest writes are in the logs of package overlay
-		{Adds: []Table{QueueThrottles, QueueEndings, QueueEndingGaps, DomainRows}, LeadsPrevious: true}, // 12, which also appends fields to QueuePolicies, and has intervals in the tables of schedules
-		{Adds: []Table{QueueSteps, QueueOutcomes}, LeadsPrevious: true},                                 // 13, which also appends fields to QueueMessages
-		{Adds: []Table{QueueFailures, QueueKeptSteps, QueueRecordKeys}, LeadsPrevious: true},            // 14, in which QueueSteps has failures, signals and waits for one of several steps, and values may be files
+		{},                                                                                                                     // 6, in which files of medium size are records of packs
+		{Adds: []Table{QueuePolicies, QueueRecords, QueueRecordExpiries, ScheduleOptions, Revocations}}, // 7, which also appends fields to QueueMessages and QueueKeys
+		{Adds: []Table{KVHolds, StreamConsumers, StreamRetention}},                                      // 8, which also has headers in StreamRecords
+		{Adds: []Table{FamilyStates}}, // 9, in which two families may have the same message id
+		{},                            // 10, which appends fields to KVHolds, QueueMessages, QueueRecords and ScheduleOptions, and has passed streams in StreamConsumers
+		{},                            // 11, whose latest writes are in the logs of package overlay
+		{Adds: []Table{QueueThrottles, QueueEndings, QueueEndingGaps, DomainRows}}, // 12, which also appends fields to QueuePolicies, and has intervals in the tables of schedules
+		{Adds: []Table{QueueSteps, QueueOutcomes}},                                 // 13, which also appends fields to QueueMessages
+		{Adds: []Table{QueueFailures, QueueKeptSteps, QueueRecordKeys}},            // 14, in which QueueSteps has failures, signals and waits for one of several steps, and values may be files
 	}
 }
 
 // FirstFormatWithPacks is the first format in whose directories files may share a pack.
 const FirstFormatWithPacks = 6
 
-// FirstFormatWithJobControl is the first format with policies of queues, and options and records of
-// jobs.
-const FirstFormatWithJobControl = 7
-
-// FirstFormatWithRevocations is the first format with revoked subjects and token ids.
-const FirstFormatWithRevocations = 7
-
-// FirstFormatWithHeldKeys is the first format with held keys.
-const FirstFormatWithHeldKeys = 8
-
-// FirstFormatWithStreamControl is the first format with stream consumers, headers of records, and
-// retention that a client has set.
-const FirstFormatWithStreamControl = 8
-
-// FirstFormatWithFamilyStates is the first format with frozen and imported families.
-const FirstFormatWithFamilyStates = 9
-
-// FirstFormatWithHeldUpdates is the first format in which a held key can have a later version than
-// its fencing token.
-const FirstFormatWithHeldUpdates = 10
-
-// FirstFormatWithJobEndings is the first format with the fields of jobs and records that the
-// capability job_endings brings.
-const FirstFormatWithJobEndings = 10
-
-// FirstFormatWithPassedStreams is the first format in which a stream consumer has offsets for single
-// streams.
-const FirstFormatWithPassedStreams = 10
-
 // FirstFormatWithOverlay is the first format whose directories have the logs of package overlay.
 const FirstFormatWithOverlay = 11
-
-// FirstFormatWithJobSteering is the first format with the rows and settings that the capability
-// job_steering brings.
-const FirstFormatWithJobSteering = 12
-
-// FirstFormatWithDomainRows is the first format with stored values and fencing tokens of users' domains.
-const FirstFormatWithDomainRows = 12
-
-// FirstFormatWithFlows is the first format with steps and outcomes, and with a job's depth, parent
-// and awaited step.
-const FirstFormatWithFlows = 13
 
 // FirstFormatWithSmallRecords is the first format whose packs have files of 32 KiB or less.
 const FirstFormatWithSmallRecords = 14

@@ -81,7 +81,7 @@ func writeEndingLayouts(call func(wire.MessageType, domain.Message, storetest.De
 
 // writeRevocationLayouts stores a revocation without an end, and one with.
 func writeRevocationLayouts(w *storetest.World) {
-	list := revocation.New(w.Store, w.Clock, nil)
+	list := revocation.New(w.Store, w.Clock)
 	must(list.Add(revocation.Target{Family: 1, Claim: revocation.Subject, Value: "mailer"}, 0))
 	must(list.Add(revocation.Target{Family: 1, Claim: revocation.TokenID, Value: "id"}, time.Hour))
 }

@@ -212,7 +212,7 @@ func (t Tenant) Keep(f Files) {
 type Hold = filestore.Hold
 
 // TextUnknownFile is the message of a request that names no payload of its family.
-const TextUnknownFile = "the payload is unknown in this family: it is unfinished, was dropped or removed as idle, or a restart cut its upload"
+const TextUnknownFile = "the payload is unknown in this tenant: it is unfinished, was dropped or removed as idle, or a restart cut its upload"
 
 // Hold checks that files are complete and have their sizes, and holds them. It returns nil if none
 // is present. One that has lost its last owner needs room in its family again (T-17), and only then

@@ -75,10 +75,10 @@ func TestRepairNamesWhatIsLost(t *testing.T) {
 		string(store.StreamRecords.At(1, "r/a/s", 1)): true, string(store.StreamRecords.At(1, "r/a/s", 4)): true,
 		string(store.QueueBodies.At(1, "", ids[0].MessageID)): true, string(store.QueueMessages.At(1, "r/a/q", ids[1].MessageID)): true,
 	}
-	want := fmt.Sprintf(`family 1, "queue://r/a/q" message %d
-family 1, the queue of message %d; its body is a dead letter of queue://lost/and/found
-family 1, "stream://r/a/s" offsets 1 to 1
-family 1, "stream://r/a/s" offsets 4 to 4`, ids[0].MessageID, ids[1].MessageID)
+	want := fmt.Sprintf(`tenant 1, "queue://r/a/q" message %d
+tenant 1, the queue of message %d; its body is a dead letter of queue://lost/and/found
+tenant 1, "stream://r/a/s" offsets 1 to 1
+tenant 1, "stream://r/a/s" offsets 4 to 4`, ids[0].MessageID, ids[1].MessageID)
 	if lost := lose(w, func(key []byte) bool { return gone[string(key)] }); lost != want {
 		t.Errorf("the list is\n%s\nwant\n%s", lost, want)
 	}

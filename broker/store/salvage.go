@@ -72,7 +72,7 @@ func (r *Repair) Discard(t Table, k Key) {
 
 // Lost reports a loss in a family.
 func (r *Repair) Lost(family uint32, format string, args ...any) {
-	r.lost(fmt.Sprintf("family %d, ", family) + fmt.Sprintf(format, args...))
+	r.lost(fmt.Sprintf("tenant %d, ", family) + fmt.Sprintf(format, args...))
 }
 
 func (r *Repair) write() {
@@ -180,5 +180,5 @@ func Describe(key []byte) string {
 	case ScheduleTargets:
 		what = fmt.Sprintf("the queue of %q", "schedule://"+k.Name)
 	}
-	return fmt.Sprintf("family %d, %s", k.Family, what)
+	return fmt.Sprintf("tenant %d, %s", k.Family, what)
 }

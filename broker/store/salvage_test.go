@@ -163,7 +163,7 @@ func TestSalvageLosesOnlyTheBadPart(t *testing.T) {
 		pair     uint64
 		most     int
 		mentions string
-	}{".sst": {15, 14, `.sst: its changes from (family 1, "kv://r/a/k" key`}, ".log": {25, 1, "writes 26 to 26"}} {
+	}{".sst": {15, 14, `.sst: its changes from (tenant 1, "kv://r/a/k" key`}, ".log": {25, 1, "writes 26 to 26"}} {
 		files := clone(whole, 100)
 		flipIn(t, files, kind, []byte(want[string(keyOf(c.pair))]))
 		got, lost := salvaged(t, files, false)

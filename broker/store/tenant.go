@@ -201,14 +201,14 @@ func (t Tenant) usedUp(inQuota, onDisk int64) string {
 	case inQuota <= 0:
 		return t.TextQuota()
 	case onDisk <= 0:
-		return "storage full: the remaining space is reserved for other families"
+		return "storage full: the remaining space is reserved for other tenants"
 	}
 	return ""
 }
 
 // TextQuota is the reason of a rejection at the family's quota.
 func (t Tenant) TextQuota() string {
-	return fmt.Sprintf("storage full: the family has reached its storage_quota of %d bytes", t.Quota())
+	return fmt.Sprintf("storage full: the tenant has reached its storage_quota of %d bytes", t.Quota())
 }
 
 // NoRoom is Store.NoRoom for a batch of the family.

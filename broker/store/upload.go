@@ -70,7 +70,7 @@ func (t Tenant) beyondFamilyBytes(bytes int64) string {
 	if bytes <= most-t.files.Usage(t.family).CountedBytes() {
 		return ""
 	}
-	return fmt.Sprintf("storage full: the family's files have reached attachment_family_bytes_max (%d)", most)
+	return fmt.Sprintf("storage full: the tenant's files have reached attachment_family_bytes_max (%d)", most)
 }
 
 // Append stores the next block. After the last one the file is durable, and a row may name it. It waits for the disk, and in a cluster

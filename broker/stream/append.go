@@ -120,8 +120,8 @@ func (d *Domain) AppendBatch(s peer.Session, call peer.Call, r pattern.Route, re
 	}
 	w.files = files
 	for rec := range req.Records.All() {
-		headers := d.storable(rec.Headers.Owned())
-		if no := d.checkHeaders(headers); no != nil {
+		headers := rec.Headers.Owned()
+		if no := checkHeaders(headers); no != nil {
 			d.CountAndReplyError(s, call, no.Code, no.Text)
 			return
 		}

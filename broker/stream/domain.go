@@ -30,8 +30,6 @@ type Domain struct {
 	// RetentionPaused reports whether the rules must neither remove nor hide records at present, because
 	// too few nodes of a cluster have them (CL-23). It may be replaced before the store opens.
 	RetentionPaused func() bool
-	// Format returns the data format of the cluster. It may be nil, which stands for the latest.
-	Format func() uint64
 	// Lend makes a body readable like a file, or reports that there is no room for it (S-83). It must
 	// be set before a session reads.
 	Lend func(family uint32, body []byte) (store.File, bool)
@@ -81,8 +79,8 @@ func (d *Domain) Append(s peer.Session, call peer.Call, req wire.StreamAppendReq
 		d.CountAndReplyError(s, call, code, text)
 		return
 	}
-	headers := d.storable(req.Headers.Owned())
-	if no := d.checkHeaders(headers); no != nil {
+	headers := req.Headers.Owned()
+	if no := checkHeaders(headers); no != nil {
 		d.CountAndReplyError(s, call, no.Code, no.Text)
 		return
 	}

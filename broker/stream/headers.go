@@ -1,45 +1,19 @@
 package stream
 
 import (
-	"slices"
 	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/broker/domain"
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// TextOldFormat is the message of a request that is rejected because CanControl is false.
-const TextOldFormat = "headers, consumers and retention settings of streams are unavailable " +
-	"until every node of the cluster is upgraded"
-
-// CanControl reports whether the data has a format with headers, consumers and retention settings.
-func (d *Domain) CanControl() bool {
-	return d.Format == nil || d.Format() >= store.FirstFormatWithStreamControl
-}
-
-// storable returns the headers that a record is stored with. While the format has no headers, a
-// record goes without a mere trace context, so that tracing fails no append during an upgrade (S-84).
-func (d *Domain) storable(headers []wire.StreamHeader) []wire.StreamHeader {
-	isOwn := func(h wire.StreamHeader) bool {
-		return h.Key != "traceparent" && h.Key != "tracestate" && h.Key != "baggage"
-	}
-	if len(headers) == 0 || d.CanControl() || slices.ContainsFunc(headers, isOwn) {
-		return headers
-	}
-	return nil
-}
-
 // checkHeaders returns why a record cannot have these headers, or nil (S-81). The codec has checked
 // their number and size.
-func (d *Domain) checkHeaders(headers []wire.StreamHeader) *domain.Rejection {
+func checkHeaders(headers []wire.StreamHeader) *domain.Rejection {
 	if err := domain.CheckHeaderNames(headers); err != nil {
 		return &domain.Rejection{Code: wire.CodeStreamInvalidSelector, Text: err.Error()}
-	}
-	if len(headers) > 0 && !d.CanControl() {
-		return &domain.Rejection{Code: wire.CodeStreamBusy, Text: TextOldFormat}
 	}
 	return nil
 }

@@ -169,22 +169,6 @@ func TestHeadersCountForRetentionAndAreListed(t *testing.T) {
 	equal(t, "headers", fmt.Sprint(headers), fmt.Sprintf("[{k %090d} {k %090d}]", 3, 2))
 }
 
-// S-84
-func TestOldFormatStoresNoHeadersOrSettings(t *testing.T) {
-	for name, add := range everyWay {
-		w := newWorld(t, nil)
-		w.Stream().Format = func() uint64 { return store.FirstFormatWithStreamControl - 1 }
-		equal(t, name, add(w.client, headed("t", "a", "k=v")), wire.CodeStreamBusy)
-		equal(t, "retention", w.tryLimit(log, age(1)), wire.CodeStreamBusy)
-		w.must(add(w.client, headed("t", "b")))
-		equal(t, name, w.typed().fetch(after(log, 0)).described(), "t[]b")
-
-		equal(t, name, add(w.client, headed("t", "c", "traceparent=p", "k=v")), wire.CodeStreamBusy)
-		w.must(add(w.client, headed("t", "d", "traceparent=p", "tracestate=s", "baggage=b")))
-		equal(t, name, w.typed().fetch(after(log, 1)).described(), "t[]d")
-	}
-}
-
 // ST-13, ST-16
 func TestMalformedHeadersAreCorruption(t *testing.T) {
 	key := store.StreamRecords.At(1, log, 1)

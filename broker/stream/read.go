@@ -50,7 +50,7 @@ func (d *Domain) Read(s peer.Session, call peer.Call, sel pattern.Selector, req 
 			if p.axis == global && (req.HasFingerprint || req.HasWatermark) {
 				p.frontier, p.end = req.Watermark, req.Watermark
 				if !req.HasFingerprint || !req.HasWatermark || p.frontier > readable || req.Fingerprint != p.fingerprint() {
-					f.ReplyError(s, call, wire.CodeStreamInvalidReadBound, "the continuation does not match this family, selector, filter and offset")
+					f.ReplyError(s, call, wire.CodeStreamInvalidReadBound, "the continuation does not match this tenant, selector, filter and offset")
 					return
 				}
 			}

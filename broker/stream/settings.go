@@ -129,10 +129,7 @@ func (s setting) exceeds(rule Rule) string {
 
 // noRoomFor returns why a setting cannot be stored in place of another, or the empty string.
 func (f *family) noRoomFor(next, former setting) string {
-	switch {
-	case !f.domain.CanControl():
-		return TextOldFormat
-	case next.any() && !former.any() && f.settings.bytes.Load()+next.charge() > f.Limits.StreamRetentionFamilyBytesMax:
+	if next.any() && !former.any() && f.settings.bytes.Load()+next.charge() > f.Limits.StreamRetentionFamilyBytesMax {
 		return "stream_retention_family_bytes_max is reached: remove the limits of other streams, or delete those streams"
 	}
 	return ""

@@ -37,9 +37,8 @@ func (s *Share) Add(part int, r pattern.Route, record wire.CommitPartAppend, fil
 	for i, h := range record.Headers {
 		headers[i] = wire.StreamHeader(h)
 	}
-	headers = s.family.domain.storable(headers)
 	w.add(newRecord([]byte(record.Discriminator), record.Metadata, record.Body, files, headers...))
-	if no := cmp.Or(s.family.domain.checkHeaders(headers), w.checkSize(s.family.Limits)); no != nil {
+	if no := cmp.Or(checkHeaders(headers), w.checkSize(s.family.Limits)); no != nil {
 		no.Part = part
 		return no
 	}

@@ -58,9 +58,6 @@ func (t *Table) judgeClocks(known, reachable []*peer, majority int) clocks {
 	} else {
 		reachable = known
 	}
-	// An older node has no known clock. It must not side with a wrong one against a right one.
-	silent := func(p *peer) bool { return p.process == 0 }
-	known, reachable = slices.DeleteFunc(slices.Clone(known), silent), slices.DeleteFunc(slices.Clone(reachable), silent)
 	c.withOwn = nthHighest(reachable, min(majority-1, len(reachable)), far, earliest)
 	c.withoutOwn = nthHighest(reachable, majority, -far, earliest)
 	c.ceiling = nthHighest(known, max(len(known)+2-majority, 1), -far, earliest)

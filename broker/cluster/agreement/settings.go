@@ -76,7 +76,7 @@ func (d Digests) differences(node string, other Digests) (all []Difference) {
 // sharingRetention counts the peers that have this node's retention rules. The lock is held.
 func (t *Table) sharingRetention(peers []*peer) (count int) {
 	for _, p := range peers {
-		if p.process == 0 || p.settings[retentionKey] == t.settings[retentionKey] {
+		if p.settings[retentionKey] == t.settings[retentionKey] {
 			count++
 		}
 	}

@@ -16,8 +16,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// Report is what a node tells the others about its clock and its settings. A node of release 0.2.0
-// sends none, and counts as agreeing. Times are in microseconds.
+// Report is what a node tells the others about its clock and its settings. Times are in microseconds.
 type Report struct {
 	Process uint64 `json:"process"` // random, and not 0
 	Wall    int64  `json:"wall"`
@@ -28,7 +27,7 @@ type Report struct {
 	Settings Digests          `json:"settings,omitempty"`
 	// Outvoted means that no majority is known to have the sender's retention rules.
 	Outvoted bool `json:"outvoted,omitempty"`
-	// IndexBudget is the sender's queue_index_total_bytes_max. Releases up to 0.4.0 send none.
+	// IndexBudget is the sender's queue_index_total_bytes_max.
 	IndexBudget int64 `json:"index_budget,omitempty"`
 	// Connectors is the digest of protect_connectors. Releases up to 0.5.0 have it in Settings, and only if it is on.
 	Connectors string `json:"connectors,omitempty"`
@@ -54,7 +53,7 @@ type Table struct {
 
 // peer is what is known about another node.
 type peer struct {
-	process  uint64 // 0 if it sends no report
+	process  uint64
 	origin   span
 	echo     int64
 	budget   int64
@@ -68,8 +67,6 @@ type verdict struct {
 	clocks
 	budget   int64 // the least that is not 0
 	outvoted bool
-	older    bool // a voter sends no report
-	unheard  bool // a voter has not been heard since this node started
 }
 
 // NewTable returns the table of the node with a name, which has heard from nobody.
@@ -78,7 +75,7 @@ func NewTable(name string, own clock.Clock, skewLimit time.Duration, settings Di
 		name: name, process: rand.Uint64() | 1, own: own, limit: skewLimit.Microseconds(),
 		settings: settings, peers: map[string]*peer{},
 	}
-	t.verdict.Store(&verdict{clocks: unchecked, outvoted: true, unheard: true})
+	t.verdict.Store(&verdict{clocks: unchecked, outvoted: true})
 	return t
 }
 
@@ -89,9 +86,7 @@ func (t *Table) Report() Report {
 	r := Report{Process: t.process, Echoes: map[uint64]int64{}, Outvoted: t.Outvoted(), IndexBudget: t.budget}
 	r.Settings, r.Connectors = t.reportedSettings(), t.settings[connectorsKey]
 	for _, p := range t.peers {
-		if p.process != 0 {
-			r.Echoes[p.process] = p.echo
-		}
+		r.Echoes[p.process] = p.echo
 	}
 	r.Wall, r.Sent = t.own.Wall().UnixMicro(), t.now()
 	return r
@@ -112,15 +107,11 @@ func (t *Table) Hear(name string, r Report) {
 	}
 	p.process, p.settings, p.echo = r.Process, r.ownSettings(), wall-plausible(r.Sent)
 	p.budget, p.comparesConnectors = r.IndexBudget, r.Connectors != ""
-	if r.Process == 0 {
-		p.origin = anytime
-	} else {
-		p.origin.earliest = plausible(r.Wall) - now
-		if echo, heard := r.Echoes[t.process]; heard {
-			p.origin.latest = plausible(echo)
-		}
-		p.origin.latest = max(p.origin.latest, p.origin.earliest) // its clock has stepped since the echo
+	p.origin.earliest = plausible(r.Wall) - now
+	if echo, heard := r.Echoes[t.process]; heard {
+		p.origin.latest = plausible(echo)
 	}
+	p.origin.latest = max(p.origin.latest, p.origin.earliest) // its clock has stepped since the echo
 	t.judge()
 }
 
@@ -146,11 +137,8 @@ func (t *Table) Configure(settings Digests) {
 // judge publishes a new verdict. The lock is held.
 func (t *Table) judge() {
 	var known, reachable []*peer
-	unheard := len(t.voters) == 0
 	for _, name := range t.voters {
-		if p := t.peers[name]; p == nil {
-			unheard = unheard || name != t.name
-		} else {
+		if p := t.peers[name]; p != nil {
 			known = append(known, p)
 			if slices.Contains(t.reachable, name) {
 				reachable = append(reachable, p)
@@ -162,8 +150,6 @@ func (t *Table) judge() {
 		budget:   leastBudget(t.budget, known),
 		clocks:   t.judgeClocks(known, reachable, majority),
 		outvoted: len(t.voters) == 0 || 1+t.sharingRetention(known) < majority,
-		older:    slices.ContainsFunc(known, func(p *peer) bool { return p.process == 0 }),
-		unheard:  unheard,
 	})
 }
 
@@ -188,12 +174,6 @@ func leastBudget(least int64, peers []*peer) int64 {
 	return least
 }
 
-// OlderNodes reports whether a voter ran release 0.2.0 when it was last heard, and whether one may run it.
-func (t *Table) OlderNodes() (known, possible bool) {
-	v := t.verdict.Load()
-	return v.older, v.older || v.unheard
-}
-
 // Difference is a setting, or the wall clock, in which a node differs from the others.
 type Difference struct {
 	Node, Group, Setting string
@@ -207,7 +187,7 @@ func (t *Table) Differences() []Difference {
 	defer t.mu.Unlock()
 	settings, upgrading := map[string]Digests{t.name: t.settings}, false
 	for _, name := range t.reachable {
-		if p := t.peers[name]; p != nil && p.process != 0 {
+		if p := t.peers[name]; p != nil {
 			settings[name] = p.settings
 			upgrading = upgrading || !p.comparesConnectors
 		}

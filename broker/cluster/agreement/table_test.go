@@ -150,28 +150,6 @@ func TestClockAtTheLimitStaysSkewed(t *testing.T) {
 	}
 }
 
-func TestOlderNodesAgree(t *testing.T) {
-	c := newNodes(2*time.Hour, 0, 0)
-	a := c.tables["a"]
-	a.Configure(Digests{retentionKey: "1"})
-	c.talk(0, "a", "b")
-	if !a.Outvoted() {
-		t.Error("one of three nodes has a majority for its rules")
-	}
-	a.Observe(c.names, []string{"b", "c"})
-	a.Hear("c", Report{})
-	if wall, expiry := c.times("a"); wall != 2*time.Hour || expiry != 0 || a.Skewed() || a.Outvoted() {
-		t.Errorf("wall %v, expiry %v, skewed %t, outvoted %t", wall, expiry, a.Skewed(), a.Outvoted())
-	}
-	if slices.ContainsFunc(a.Differences(), func(d Difference) bool { return d.Node == "c" }) {
-		t.Errorf("the older node differs: %v", a.Differences())
-	}
-	a.Hear("b", Report{})
-	if wall, expiry := c.times("a"); expiry != wall {
-		t.Errorf("among older nodes the wall time is %v, and the expiry time %v", wall, expiry)
-	}
-}
-
 func TestLifetimesCountFromTheLaterOfTwoClocks(t *testing.T) {
 	const h = time.Hour
 	for _, test := range []struct {

@@ -128,14 +128,11 @@ func Open(ctx context.Context, nc net.Conn, config *tls.Config, hello Hello) (*C
 	} else if err == nil {
 		err = r.err()
 	}
-	if err == nil && hello.Client.overQUIC() && !r.Checked { // it would pass the stream to any listener of that name
-		err = &Rejection{"its release has no QUIC; upgrade it"}
-	}
 	if err != nil {
 		c.Close()
 		return nil, asRejection(err)
 	}
-	c.socket.watched, c.Checked = hello.Kind != Files, r.Checked
+	c.socket.watched = hello.Kind != Files
 	return c, nil
 }
 
@@ -224,7 +221,7 @@ func (c *Conn) Close() {
 	c.stops = nil
 }
 
-// A pulse is one of these bytes. Release 0.2.0 sends only pulseAlive, and takes any byte for it.
+// A pulse is one of these bytes.
 const (
 	pulseAlive    byte = iota
 	pulseProgress      // the node has also read from the connection since its last pulse

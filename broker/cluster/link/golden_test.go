@@ -45,7 +45,6 @@ func TestFramesArePinned(t *testing.T) {
 }
 
 func pinHandshakes(t *testing.T, f *golden.Frames) {
-	const readsWanted = "control that reads the agreed names"
 	for _, c := range []struct {
 		name   string
 		kind   Kind
@@ -69,11 +68,10 @@ func pinHandshakes(t *testing.T, f *golden.Frames) {
 		}}, nil},
 		{"rejected", Control, nil, &Rejection{"another cluster"}},
 		{"busy", Control, nil, errors.New("try again")},
-		{readsWanted, Control, nil, nil},
 	} {
 		hello := Hello{
 			Kind: c.kind, From: "a", To: "b", ID: 1<<63 - 1, Cluster: 2, Process: 3,
-			Address: "a.example:4193", Version: "1.2.3", Client: c.client, ReadsWanted: c.name == readsWanted,
+			Address: "a.example:4193", Version: "1.2.3", Client: c.client,
 		}
 		dialler := record(nil)
 		_, _ = Open(t.Context(), dialler, nil, hello) // it gets no reply
@@ -83,8 +81,8 @@ func pinHandshakes(t *testing.T, f *golden.Frames) {
 		f.Equal(c.name, got, hello)
 		accepted.Checked = c.client != nil && c.client.Policy != nil
 		_ = accepted.Reply(c.answer) // it returns the answer
-		opened, err := Open(t.Context(), record(f.Check(c.name+", reply", acceptor.sent)), nil, hello)
-		f.Equal(c.name+", reply", []any{err, err == nil && opened.Checked}, []any{c.answer, accepted.Checked})
+		_, err = Open(t.Context(), record(f.Check(c.name+", reply", acceptor.sent)), nil, hello)
+		f.Equal(c.name+", reply", err, c.answer)
 	}
 }
 

@@ -52,8 +52,6 @@ type Hello struct {
 	Address string  `json:"address"` // at which the sender can be reached
 	Version string  `json:"version"` // of its program
 	Client  *Client `json:"client,omitempty"`
-	// ReadsWanted means that the sender learns from the leader's report why it is not added. Releases up to 0.3.0 do not.
-	ReadsWanted bool `json:"reads_wanted,omitempty"`
 }
 
 // Client describes the connection that a relay carries.
@@ -61,14 +59,13 @@ type Client struct {
 	Listener    string                 `json:"listener"`
 	Remote      netip.AddrPort         `json:"remote"` // zero on a Unix socket
 	Credentials *transport.Credentials `json:"credentials,omitempty"`
-	Policy      *Policy                `json:"policy,omitempty"` // of the listener; release 0.2.0 sends none
+	Policy      *Policy                `json:"policy,omitempty"` // of the listener
 	// Key is the hash of the client key that the follower has verified. Only QUIC has one, because any other TLS ends
 	// on the leader (CL-28).
 	Key string `json:"key,omitempty"`
-	// DrainMs is the grace that the client gets when the follower shuts down. Without it, the follower
-	// waits for drain_grace_ms.
+	// DrainMs is the grace that the client gets when the follower shuts down.
 	DrainMs uint32 `json:"drain_ms,omitempty"`
-	// Pipe is set for a named pipe. It is no part of Credentials, where an older leader would read uid 0.
+	// Pipe is set for a named pipe.
 	Pipe *transport.PipeClient `json:"pipe,omitempty"`
 }
 
@@ -83,11 +80,6 @@ func ClientOf(listener config.Listener, nc net.Conn) *Client {
 	}
 	c.Pipe = transport.PipeClientOf(nc)
 	return c
-}
-
-// overQUIC reports whether there is a client, and the follower has ended its TLS.
-func (c *Client) overQUIC() bool {
-	return c != nil && c.Policy != nil && c.Policy.Transport == config.TransportQUIC
 }
 
 // RemoteAddr returns the client's address.
@@ -133,7 +125,7 @@ func plain(text string) bool {
 type reply struct {
 	Rejected string `json:"rejected,omitempty"` // why the sender cannot belong to this cluster
 	Busy     string `json:"busy,omitempty"`     // why it should try again
-	Checked  bool   `json:"checked,omitempty"`  // the relay's policy is met; release 0.2.0 ignores policies
+	Checked  bool   `json:"checked,omitempty"`  // the relay's policy is met, which a follower of release 0.5.0 expects to hear
 }
 
 // Rejection is the error of a node that cannot belong to the other node's cluster as it is

@@ -22,7 +22,6 @@ type Fitness struct {
 
 // pace measures a node's lag in time, because entries differ in size by a factor of a million. The node
 // notes the leader's applied index as its goal, and takes the next goal when it has reached that one.
-// It needs only the reports that every release sends.
 type pace struct {
 	goal     uint64
 	setAt    clock.Instant // of the goal; 0 while there is none

@@ -37,9 +37,9 @@ type Report struct {
 	Agreement agreement.Report `json:"agreement,omitzero"` // added when the report is sent
 
 	// Only a leader sets these.
-	Blocked     bool     `json:"blocked,omitempty"`     // it does not serve; in release 0.2.0, only if an operator must act
+	Blocked     bool     `json:"blocked,omitempty"`     // it does not serve
 	Replicating []uint64 `json:"replicating,omitempty"` // the members that take its entries
-	Wanted      []string `json:"wanted,omitempty"`      // the names that may be members; releases up to 0.3.0 send none
+	Wanted      []string `json:"wanted,omitempty"`      // the names that may be members
 }
 
 // serves reports whether the node's program can serve data of a format.

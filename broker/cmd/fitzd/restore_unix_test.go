@@ -131,8 +131,8 @@ func TestRestoreCarriesRevocationsOverOrSaysThatTheyAreLost(t *testing.T) {
 	expect(t, program.ExitDone, "revocations made after this backup are lost", "restore", backup, filepath.Join(t.TempDir(), "plain"))
 	expect(t, program.ExitFailed, "is not a data directory", "restore", backup, dir, "--revocations-from", t.TempDir())
 	code, stdout, stderr := command(t, "restore", backup, dir, "--revocations-from", old)
-	const carried = `carried over: the revocation of sub "extended" in family 1, until it is undone
-carried over: the revocation of sub "late" in family 2, until it is undone
+	const carried = `carried over: the revocation of sub "extended" in tenant 1, until it is undone
+carried over: the revocation of sub "late" in tenant 2, until it is undone
 `
 	if code != program.ExitDone || !strings.HasPrefix(stdout, carried) || !strings.Contains(stdout, "access: 3 revocations") {
 		t.Fatalf("exit %d: %s%s", code, stdout, stderr)

@@ -37,8 +37,6 @@ type Request struct {
 	Limits *bounds.Limits
 	// Reserve counts memory for http_bodies_total_bytes_max until the request ends. It fails if none is left.
 	Reserve func(bytes int64) error
-	// Format returns the data format of the cluster. It is nil without a cluster.
-	Format func() uint64
 }
 
 // Result is a successful reply.

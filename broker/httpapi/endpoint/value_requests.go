@@ -39,9 +39,6 @@ func (x *exchange) storeValue(ctx context.Context, slot valueSlot) error {
 		return nil
 	case named != nil && named.Size <= bounds.QueueResultBytesMax:
 		return x.readSmallFile(ctx, slot, *named)
-	case x.Format != nil && wire.CapJobHistory.Beyond(x.Format()) != 0: // a completion would lose its result, or be a retry
-		const text = "values above queue_result_bytes_max are unavailable until every node of the cluster is upgraded"
-		return FromCode(wire.CodeQueueFull, text).at(slot.name())
 	case named != nil:
 		x.own = ownValue{id: named.ID}
 		return nil

@@ -8,7 +8,9 @@ import (
 	"github.com/fitzwire/fitz/internal/backup"
 )
 
-// The programs have no user's domain, so they get the rows of one by an import, and keep them (format 12).
+// The programs have no user's domain, so they get the rows of one by an import, and keep them.
+
+const firstDomainRowsFormat = 12
 
 func (f *facts) addDomainRow(key, value []byte) {
 	k := store.Split(key)
@@ -18,7 +20,7 @@ func (f *facts) addDomainRow(key, value []byte) {
 // withDomainRows returns an export with a block of tokens and a stored value, and adds their facts.
 func withDomainRows(export []byte, out *facts) []byte {
 	r := must(backup.NewReader(bytes.NewReader(export)))
-	if r.Format < store.FirstFormatWithDomainRows {
+	if r.Format < firstDomainRowsFormat {
 		return export
 	}
 	var rows, added store.Batch

@@ -206,7 +206,7 @@ func TestRPCRoutesCountWorkersAndWaitingCalls(t *testing.T) {
 func TestOverviewNamesTheFullestLimits(t *testing.T) {
 	b, _ := startMarked(t, "--limit", "queues_per_family_max=5")
 	c := connectTCP(t, b)
-	for i, want := range []string{"ok", "ok", "ok", "warning family 1 uses 80% of queues_per_family_max", "critical family 1 has reached queues_per_family_max"} {
+	for i, want := range []string{"ok", "ok", "ok", "warning tenant 1 uses 80% of queues_per_family_max", "critical tenant 1 has reached queues_per_family_max"} {
 		enqueueCopies(t, c, 1, wire.QueueEnqueueRequest{Route: fmt.Sprint("queue://r/a/", i)})
 		o := adminGet[adminapi.Overview](t, b, settings.AdminPathOverview)
 		got := o.Health

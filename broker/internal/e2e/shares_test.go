@@ -338,7 +338,7 @@ func fillPendingWrites(t *testing.T, w *tenancy) {
 	c.Expect(2, wire.TypeKVCommit)
 }
 
-const reservedForOthers = "reserved for other families"
+const reservedForOthers = "reserved for other tenants"
 
 func fillStorage(t *testing.T, w *tenancy) {
 	c := w.session(greedy)

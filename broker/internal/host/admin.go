@@ -108,7 +108,7 @@ func (h *Host) PageAccess(l config.Listener, holder admin.Holder) adminapi.PageA
 	case exists(func(ws config.Listener) bool { return ws.Auth == config.AuthToken }):
 		access.Auth = adminapi.PageAccessAuthToken
 	case !holder.Sees(settings.AnonymousFamily):
-		access.Problem = "the admin token is not for the family of anonymous sessions"
+		access.Problem = "the admin token is not for the tenant of anonymous sessions"
 	default:
 		access.Auth = adminapi.PageAccessAuthAnonymous
 	}

@@ -73,7 +73,7 @@ func addNamedToken(tokens admin.NamedTokens, fields []string, families uint32) e
 	case !slices.Contains(settings.AdminRoles, holder.Role):
 		return fmt.Errorf("the role must be one of %s", strings.Join(settings.AdminRoles, ", "))
 	case family != "all" && (err != nil || number < 1 || number > uint64(families)):
-		return fmt.Errorf("the family must be all, or a number from 1 to families %d", families)
+		return fmt.Errorf("the tenant must be all, or a number from 1 to families %d", families)
 	case len(token) < namedTokenMin:
 		return fmt.Errorf("the token is shorter than %d bytes; make one with openssl rand -hex 32", namedTokenMin)
 	}

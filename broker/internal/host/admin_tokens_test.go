@@ -18,8 +18,8 @@ func TestNamedTokensAreReadStrictlyAndNeverQuoted(t *testing.T) {
 	}
 	for line, want := range map[string]string{
 		"ann admin T": "four columns", "ann admin all T more": "four columns", "a/b admin all T": "the name",
-		"admin_token viewer all T": "the name", "ann T all T": "the role", "ann viewer T T": "the family",
-		"ann viewer 0 T": "the family", "ann viewer 3 T": "the family", "T viewer all short": "shorter",
+		"admin_token viewer all T": "the name", "ann T all T": "the role", "ann viewer T T": "the tenant",
+		"ann viewer 0 T": "the tenant", "ann viewer 3 T": "the tenant", "T viewer all short": "shorter",
 		"ann viewer all 'T'": "characters", "ann viewer all T-first": "same token",
 		"ann viewer all T#rest": "characters", "ann#1 viewer all T": "the name", "ann viewer all #T": "four columns",
 	} {

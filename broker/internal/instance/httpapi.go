@@ -1,7 +1,6 @@
 package instance
 
 import (
-	"cmp"
 	"errors"
 	"net/http"
 	"time"
@@ -21,7 +20,6 @@ func (in *instance) serveHTTPAPI(d *host.Door) {
 		Limits: &in.Config.Limits, Origins: in.Config.Origins, Hosts: in.Config.HTTPAPIHosts,
 		Anonymous: d.Config.Auth == config.AuthAnonymous, Loopback: d.Config.Loopback(),
 		Bodies: in.httpBodies, Transfers: in.httpTransfers, Metrics: in.metrics.Broker, Unavailable: in.whyUnavailable,
-		Format: cmp.Or(in.Term, &Term{}).Format,
 		Open: func(conn transport.Conn, accepted *transport.Accepted) session.Short {
 			return in.openShortSession(conn, accepted, door)
 		},

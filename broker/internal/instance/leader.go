@@ -1,13 +1,11 @@
 package instance
 
 import (
-	"cmp"
 	"errors"
 	"net/http"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/admin"
-	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/filestore"
@@ -27,8 +25,6 @@ type Term struct {
 	Replicator store.Replicator
 	// RetentionPaused reports whether no majority has this node's retention rules (CL-23). It may be nil.
 	RetentionPaused func() bool
-	// OlderNodes reports whether a voter is known to run release 0.2.0, and whether one may. It may be nil.
-	OlderNodes func() (known, possible bool)
 	// IndexBudget returns the least queue_index_total_bytes_max of the nodes, or 0 if none has one. It may be nil.
 	IndexBudget func() int64
 	// Format returns the data format of the cluster. It may be nil, which stands for the latest.
@@ -54,7 +50,7 @@ func (in *instance) openSession(conn transport.Conn, accepted *transport.Accepte
 func (in *instance) sendAwayWithRelay(s *session.Session, accepted *transport.Accepted) {
 	if relayed, ok := accepted.Raw().(relay); ok {
 		relayed.OnLeaving(func() {
-			s.SendAway(cmp.Or(relayed.DrainGrace(), domain.Ms(in.Config.Limits.DrainGraceMs)))
+			s.SendAway(relayed.DrainGrace())
 			if s.Negotiated() {
 				in.rpc.EndOpenStreams(s)
 			}

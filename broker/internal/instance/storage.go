@@ -67,15 +67,13 @@ func newDurable(s *Setup, registry *prometheus.Registry, leases *lease.Domain, t
 		d.store.UseFiles(term.Files, term.Replicator)
 	}
 	env := domain.NewEnv(&c.Limits, s.Clock, d.store, s.Log)
-	env.Kits.Format = term.Format
 	d.env = env
-	d.revocations = revocation.New(d.store, s.Clock, term.Format)
+	d.revocations = revocation.New(d.store, s.Clock)
 	d.attachment = attachment.New(env, metrics.NewAttachment(registry))
 	d.kv = kv.New(env, metrics.NewKV(registry), tokenSeed)
-	d.kv.Format, d.attachment.Format = term.Format, term.Format
 	d.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
 	d.queue.ResumeLimitsAll = c.QueueResumeSet
-	d.queue.OlderNodes, d.queue.Format = term.OlderNodes, term.Format
+	d.queue.Format = term.Format
 	if term.IndexBudget != nil {
 		d.queue.Budget.Limit = term.IndexBudget
 	}
@@ -84,7 +82,7 @@ func newDurable(s *Setup, registry *prometheus.Registry, leases *lease.Domain, t
 	}
 	streamMetrics := metrics.NewStream(registry)
 	d.stream = stream.New(env, streamMetrics, c.StreamRetention, c.StreamErrorForm)
-	d.stream.Format, d.stream.Lend = term.Format, d.attachment.Lend
+	d.stream.Lend = d.attachment.Lend
 	d.queue.Streams = d.stream
 	if term.RetentionPaused != nil {
 		d.stream.RetentionPaused = term.RetentionPaused

@@ -13,7 +13,7 @@ func gapFindings(gapped []queue.Gapped) []adminapi.Finding {
 }
 
 func describeGapped(g queue.Gapped) (family uint32, message string) {
-	message = fmt.Sprintf("%s of %q of family %d could not be appended to its stream: %s",
+	message = fmt.Sprintf("%s of %q of tenant %d could not be appended to its stream: %s",
 		counted(g.Count, "ending", "endings"), g.Route, g.Family, g.Cause)
 	if g.Queues > 1 {
 		message += fmt.Sprintf("; %s this problem", counted(uint64(g.Queues-1), "more queue has", "more queues have"))

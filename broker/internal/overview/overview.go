@@ -116,16 +116,16 @@ func findingsOf(s *adminapi.Status, limits []adminapi.LimitUse, withDeadLetters 
 	}
 	for _, t := range s.Tenants {
 		if t.Frozen && !t.Empty || t.Importing { // a family that has moved away and is dropped needs no attention
-			add(warning, adminapi.FindingKindState, "family %d is frozen or being imported, and turns its clients away", t.Family)
+			add(warning, adminapi.FindingKindState, "tenant %d is frozen or being imported, and turns its clients away", t.Family)
 		}
 		if t.StorageProblem != "" && s.Storage.Problem == "" {
-			add(critical, adminapi.FindingKindStorage, "family %d: %s", t.Family, t.StorageProblem)
+			add(critical, adminapi.FindingKindStorage, "tenant %d: %s", t.Family, t.StorageProblem)
 		}
 	}
 	for _, l := range limits {
 		who := "the broker"
 		if l.Family != 0 {
-			who = fmt.Sprint("family ", l.Family)
+			who = fmt.Sprint("tenant ", l.Family)
 		}
 		if l.Used >= l.Limit {
 			add(critical, adminapi.FindingKindLimit, "%s has reached %s", who, l.Name)
@@ -193,7 +193,7 @@ func rejectionFindings(rejected []reload.Rejection) (found []adminapi.Finding) {
 // failingFindings returns the warnings about failing queues.
 func failingFindings(failing []queue.Failing) []adminapi.Finding {
 	return familyFindings(adminapi.FindingKindFailingJobs, "queues are also failing in ", failing, func(f queue.Failing) (uint32, string) {
-		message := fmt.Sprintf("the last %d attempts in %q of family %d have all failed", f.Failures, f.Route, f.Family)
+		message := fmt.Sprintf("the last %d attempts in %q of tenant %d have all failed", f.Failures, f.Route, f.Family)
 		if f.Queues > 1 {
 			message += fmt.Sprintf("; %s failing", counted(uint64(f.Queues-1), "more queue is", "more queues are"))
 		}
@@ -204,7 +204,7 @@ func failingFindings(failing []queue.Failing) []adminapi.Finding {
 // strandedFindings returns the warnings about jobs that no connected consumer can take.
 func strandedFindings(stranded []queue.Stranded) []adminapi.Finding {
 	return familyFindings(adminapi.FindingKindStrandedJobs, "jobs are also stranded in ", stranded, func(s queue.Stranded) (uint32, string) {
-		message := fmt.Sprintf("no connected consumer can take %s in %q of family %d: %s",
+		message := fmt.Sprintf("no connected consumer can take %s in %q of tenant %d: %s",
 			counted(uint64(s.Jobs), "job", "jobs"), s.Route, s.Family, queue.StrandedRemedy(s.Payload))
 		if s.Queues > 1 {
 			message += fmt.Sprintf("; %s such jobs", counted(uint64(s.Queues-1), "more queue has", "more queues have"))
@@ -218,7 +218,7 @@ func strandedFindings(stranded []queue.Stranded) []adminapi.Finding {
 func consumerFindings(stopped, nearRetention []consumer.Trouble) []adminapi.Finding {
 	describe := func(problem func(consumer.Trouble) string) func(consumer.Trouble) (uint32, string) {
 		return func(t consumer.Trouble) (uint32, string) {
-			message := fmt.Sprintf("the stream consumer of %q in family %d %s", t.Queue, t.Family, problem(t))
+			message := fmt.Sprintf("the stream consumer of %q in tenant %d %s", t.Queue, t.Family, problem(t))
 			if t.Consumers > 1 {
 				message += fmt.Sprintf("; %s this problem", counted(t.Consumers-1, "more has", "more have"))
 			}
@@ -261,9 +261,9 @@ func nameFamilies(numbers []uint32) string {
 	}
 	last := len(names) - 1
 	if last == 0 {
-		return "family " + names[0]
+		return "tenant " + names[0]
 	}
-	return "families " + strings.Join(names[:last], ", ") + " and " + names[last]
+	return "tenants " + strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
 func counted(n uint64, one, several string) string {

@@ -16,9 +16,9 @@ func TestFindingsNameFamiliesAndUnreachableNodes(t *testing.T) {
 	status.Queue.Dead = 20
 	nodes := []adminapi.ClusterNode{{Name: "a", Reachable: true}, {Name: "b"}}
 	for named, families := range map[string][]uint32{
-		"family 2":            {2},
-		"families 2, 5 and 7": {2, 5, 7},
-		"families 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 and 2 more": {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12},
+		"tenant 2":           {2},
+		"tenants 2, 5 and 7": {2, 5, 7},
+		"tenants 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 and 2 more": {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12},
 	} {
 		var got []string
 		for _, f := range findingsOf(&status, nil, families, nodes) {
@@ -41,7 +41,7 @@ func TestFindingsNameDifferencesBetweenNodes(t *testing.T) {
 
 func TestFindingOfStrandedJobsNamesTheRemedy(t *testing.T) {
 	found := strandedFindings([]queue.Stranded{{Family: 2, Queues: 2, Route: "queue://r/a/q", Payload: domain.Attachment, Jobs: 3}})
-	const want = `no connected consumer can take 3 jobs in "queue://r/a/q" of family 2: start a consumer that asks for attachments; ` +
+	const want = `no connected consumer can take 3 jobs in "queue://r/a/q" of tenant 2: start a consumer that asks for attachments; ` +
 		"1 more queue has such jobs"
 	if len(found) != 1 || found[0].Message != want || found[0].Kind != adminapi.FindingKindStrandedJobs {
 		t.Errorf("%+v", found)
@@ -54,7 +54,7 @@ func TestFindingsOfStalledJobsNameTheCauseButNoGroup(t *testing.T) {
 		{Family: 1, Queues: 1, Route: route, Stall: wire.QueueStall{Cause: wire.QueueStallCauseStranded, Waited: 1}},
 		{Family: 1, Queues: 2, Route: route, Stall: wire.QueueStall{Cause: wire.QueueStallCauseGroup, Waited: 2_400_000, HeldBy: 7, Key: "ann"}},
 	})
-	const want = `jobs in "queue://r/a/q" of family 1 have waited for 40m0s: their group is stuck behind job 7; 1 more queue has this problem`
+	const want = `jobs in "queue://r/a/q" of tenant 1 have waited for 40m0s: their group is stuck behind job 7; 1 more queue has this problem`
 	if len(found) != 1 || found[0].Message != want || found[0].Kind != adminapi.FindingKindStalledJobs {
 		t.Errorf("%+v", found)
 	}
@@ -82,8 +82,8 @@ func TestFindingsOfFailingQueuesAreLimited(t *testing.T) {
 		failing = append(failing, queue.Failing{Family: uint32(i + 1), Queues: 3, Route: "queue://r/a/q", Failures: 7})
 	}
 	found := failingFindings(failing)
-	if len(found) != familiesNamed+1 || found[familiesNamed].Message != "queues are also failing in families 11 and 12" ||
-		found[0].Message != `the last 7 attempts in "queue://r/a/q" of family 1 have all failed; 2 more queues are failing` {
+	if len(found) != familiesNamed+1 || found[familiesNamed].Message != "queues are also failing in tenants 11 and 12" ||
+		found[0].Message != `the last 7 attempts in "queue://r/a/q" of tenant 1 have all failed; 2 more queues are failing` {
 		t.Errorf("got %q", found)
 	}
 }

@@ -35,7 +35,7 @@ func stalledFindings(stalled []queue.Stalled) (found []adminapi.Finding) {
 }
 
 func describeStalled(s queue.Stalled) (family uint32, message string) {
-	message = fmt.Sprintf("jobs in %q of family %d have %s", s.Route, s.Family, queue.DescribeStall(s.Stall)+s.Note)
+	message = fmt.Sprintf("jobs in %q of tenant %d have %s", s.Route, s.Family, queue.DescribeStall(s.Stall)+s.Note)
 	if s.Queues > 1 {
 		message += fmt.Sprintf("; %s this problem", counted(uint64(s.Queues-1), "more queue has", "more queues have"))
 	}

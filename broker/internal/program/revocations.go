@@ -60,7 +60,7 @@ func (c *carryOver) amend(restored store.Source) (rows store.Batch, err error) {
 func (c *carryOver) report(w io.Writer) error {
 	var text strings.Builder
 	for _, r := range c.carried {
-		fmt.Fprintf(&text, "carried over: the revocation of %s %q in family %d, until %s\n",
+		fmt.Fprintf(&text, "carried over: the revocation of %s %q in tenant %d, until %s\n",
 			r.Claim, r.Value, r.Family, cmp.Or(r.EndsAt, "it is undone"))
 	}
 	if c.from == "" {

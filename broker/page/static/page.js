@@ -1606,7 +1606,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x277bce285d8a9302n;
+var specFingerprint = 0xe9ff3a7bdb8fb483n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

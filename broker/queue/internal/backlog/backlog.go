@@ -35,8 +35,6 @@ type Env struct {
 	Clock  clock.Clock
 	// HighestID returns an id that no present job exceeds, and every later one does.
 	HighestID func() uint64
-	// StoresMarks reports whether the data format has places and marks (queue-states.md). A mirror has none.
-	StoresMarks func() bool
 	// Mirror is set on a follower, which cannot know whose turn it is.
 	Mirror bool
 }
@@ -105,9 +103,6 @@ func New(family uint32, env Env, wheel *timer.Wheel) *Backlog {
 		unsynced: map[*Queue]*unsynced{},
 	}
 }
-
-// StoresMarks reports whether rows may get places and marks.
-func (b *Backlog) StoresMarks() bool { return b.Env.StoresMarks != nil && b.Env.StoresMarks() }
 
 // Totals returns the family's counts, which must not be changed.
 func (b *Backlog) Totals() *Totals { return &b.totals }

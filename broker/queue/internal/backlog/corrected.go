@@ -16,8 +16,6 @@ import (
 func (b *Backlog) CorrectFlow(batch *store.Batch, dead *Job, hasSteps bool) bool {
 	mark := func(s *wire.QueueStoredJob) { s.Corrected, s.EndsDescendants = true, true }
 	switch {
-	case !b.StoresMarks():
-		return false
 	case hasSteps && dead.markable():
 		b.markDead(batch, dead, mark)
 	case hasSteps && b.dyingRoots[dead] != nil:

@@ -43,7 +43,7 @@ func (b *Backlog) HasUrgent() bool   { return len(b.urgent) > 0 }
 func (b *Backlog) HasDeferred() bool { return len(b.deferred) > 0 }
 
 // SaveUrgent adds the pauses and the tokens that this step has changed to a batch, which is submitted
-// next. Without a batch they stay in memory only.
+// next.
 func (b *Backlog) SaveUrgent(batch *store.Batch) {
 	b.save(batch, b.urgent)
 	b.urgent = b.urgent[:0]
@@ -61,7 +61,7 @@ func (b *Backlog) save(batch *store.Batch, listed []*limiter) {
 		if !l.unsaved {
 			continue
 		}
-		if row := l.row(); batch != nil && (l.stored || !row.Empty()) {
+		if row := l.row(); l.stored || !row.Empty() {
 			row.Save(batch, b.family)
 			l.stored = !row.Empty()
 		}

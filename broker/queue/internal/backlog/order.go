@@ -28,12 +28,11 @@ func (j *Job) ownJoinMs() int64 { return j.DueMs + j.Extras().ShiftMs }
 
 // Arrival is what Arrange must know of a send.
 type Arrival struct {
-	Replaced    *Job   // that the new job has cancelled while it had a position, or nil
-	Failed      []*Job // of which the new job takes the earliest place that it may
-	Corrects    bool   // it replaces a dead flow
-	DeadID      uint64 // of the dead letter that it replaces, or 0
-	RunAt       bool   // its delay was given as a time
-	StoresShift bool   // the data format has rows.Extras.ShiftMs, and positions of jobs that are not due yet
+	Replaced *Job   // that the new job has cancelled while it had a position, or nil
+	Failed   []*Job // of which the new job takes the earliest place that it may
+	Corrects bool   // it replaces a dead flow
+	DeadID   uint64 // of the dead letter that it replaces, or 0
+	RunAt    bool   // its delay was given as a time
 }
 
 // Arrange gives a new job with a group or a unique key its place, before Add. A replacement inherits
@@ -46,8 +45,8 @@ func (q *Queue) Arrange(j *Job, a Arrival) {
 		d.Relative = d.DelayMs > 0
 	}
 	x.ShiftMs = max(join, q.predecessorMs(x.Unique)) - j.DueMs
-	x.StoresShift = a.StoresShift && x.ShiftMs > 0
-	if old := a.Replaced; old != nil && (d.DelayMs == 0 || a.StoresShift) {
+	x.StoresShift = x.ShiftMs > 0
+	if old := a.Replaced; old != nil {
 		d.Position, x.Turn = min(cmp.Or(old.Position, old.ID), j.ID-1), old.Extras().Turn
 		if d.DelayMs == 0 {
 			d.ReadyMs = j.DueMs - old.waitedMs(j.DueMs)
@@ -63,7 +62,7 @@ func (q *Queue) Arrange(j *Job, a Arrival) {
 	}
 	if a.Corrects {
 		j.Details = j.Marked(func(s *wire.QueueStoredJob) { s.CorrectionID = j.ID })
-	} else if a.DeadID != 0 && q.backlog.StoresMarks() {
+	} else if a.DeadID != 0 {
 		j.Details = j.Marked(func(s *wire.QueueStoredJob) { s.CorrectionID = a.DeadID })
 	}
 	q.placeDescendant(j)

@@ -70,7 +70,7 @@ func (q *Queue) DeadToCorrect(key string) (dead *Job) {
 
 // mayTakePlace reports whether a job of the queue may take the place of an older one.
 func (q *Queue) mayTakePlace(j, old *Job) bool {
-	if !q.Policy().HoldOnDead || !q.backlog.StoresMarks() {
+	if !q.Policy().HoldOnDead {
 		return false
 	}
 	group := j.Extras().Group

@@ -31,7 +31,7 @@ func (b *Backlog) Reschedule(batch *store.Batch, j *Job, delay time.Duration) {
 			b.makeDue(j)
 		}
 	case delay > 0:
-		d := withChosenTime(b.Requeued(j.Details, delay), b.StoresMarks())
+		d := withChosenTime(b.Requeued(j.Details, delay), true)
 		b.Return(j, Delayed, d, b.Env.Clock.Now().Add(delay))
 	case j.state == Delayed:
 		b.makeReady(j, b.Requeued(j.Details, 0))

@@ -201,7 +201,7 @@ func (b *Backlog) Decide(j *Job, e outcome.Event) outcome.Outcome {
 }
 
 // unconfirmedRetries are those of one job. They are in memory only. A restart allows that many more
-// runs, which at-least-once delivery permits, and the rows stay readable by the older nodes of a cluster.
+// runs, which at-least-once delivery permits.
 type unconfirmedRetries struct {
 	count  int64
 	tokens []uint64 // the latest, so that a resent SETTLE counts once

@@ -26,7 +26,7 @@ func (j *Job) waitsForChosenTime() bool { return j.Upcoming() || j.BackedOff() &
 // it keeps. The job still has its unique key.
 func (j *Job) DeadDetails(d *rows.Details) *rows.Details {
 	b := j.Queue.backlog
-	return withChosenTime(j.behindPredecessor(d), j.waitsForChosenTime() && !j.Expired(b.Env.Clock.Now()) && b.StoresMarks())
+	return withChosenTime(j.behindPredecessor(d), j.waitsForChosenTime() && !j.Expired(b.Env.Clock.Now()))
 }
 
 // StartRevival adds the requeueing of a dead letter to a batch, and reports false if another job has
@@ -92,7 +92,7 @@ func (j *Job) revived(to State) *rows.Details {
 		next.Position, next.ReadyMs, next.HoldMs = j.Position, j.ReadyMs, j.HoldMs
 	}
 	inLine := x.Group != "" && x.Unique != "" && (to == Ready || s.ChosenTime)
-	if inLine && next.LastErrorBytes() == 0 && j.Queue.Policy().HoldOnDead && j.Queue.backlog.StoresMarks() {
+	if inLine && next.LastErrorBytes() == 0 && j.Queue.Policy().HoldOnDead {
 		joinMs, id := j.place() // as a taken place, since nothing else would show that it has failed
 		s.PlaceAt, s.PlaceID = uint64(joinMs), id
 	}

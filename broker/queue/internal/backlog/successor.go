@@ -28,7 +28,7 @@ func (j *Job) Replaced() bool { return j.Extras().HasStored() && j.Extras().Stor
 
 // SetReplaced sets or removes the mark of a reserved or overtaken job that has been replaced, and adds that to a batch.
 func (j *Job) SetReplaced(batch *store.Batch, replaced bool) {
-	if j.Replaced() == replaced || !j.Queue.backlog.StoresMarks() {
+	if j.Replaced() == replaced {
 		return
 	}
 	j.SetDetails(batch, j.Marked(func(s *wire.QueueStoredJob) { s.Replaced = replaced }))

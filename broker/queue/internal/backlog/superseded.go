@@ -15,7 +15,7 @@ import (
 // Supersede adds the marks for a job's completion to its batch.
 func (b *Backlog) Supersede(batch *store.Batch, completed *Job) {
 	x := completed.Extras()
-	if x.Unique != "" && completed.Queue.chains.deadWithKeys != nil && b.StoresMarks() {
+	if x.Unique != "" && completed.Queue.chains.deadWithKeys != nil {
 		b.supersedeBefore(batch, completed, x.Group, 1)
 	}
 }

@@ -33,7 +33,7 @@ func (x *fixture) sendInFlow(f flowJob) *Job {
 	j.At = x.clock.Now().Add(f.delay)
 	j.SetDepth(f.depth)
 	if j.Chained() {
-		q.Arrange(j, Arrival{StoresShift: true})
+		q.Arrange(j, Arrival{})
 	}
 	if f.after != nil {
 		j.WaitAfter("after", f.after, f.allow, f.after[0].ID)

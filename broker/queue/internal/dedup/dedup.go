@@ -161,7 +161,7 @@ func (x *Keys) Check(path string, use Use, now clock.Instant) (v Verdict) {
 // a new one.
 func (x *Keys) full(name fullName, k *Key, long bool) string {
 	const advice = "; send without a key lifetime, wait for keys to expire, or raise the limit"
-	const kept = " for this queue, and the rest is kept for the family's other queues"
+	const kept = " for this queue, and the rest is kept for the tenant's other queues"
 	own := x.byPath[name.path]
 	switch ordinary, _ := x.Counts(); {
 	case k != nil && long == (k.lifetimeSecs > 0): // it has its room

@@ -96,7 +96,7 @@ func (w *Writer) giveUp() {
 	w.wheel.Set(w, w.family.Clock.Now().Add(retryPause))
 }
 
-const textLimit = "queue_failure_bytes_max, or an eighth of the family's storage, is reached"
+const textLimit = "queue_failure_bytes_max, or an eighth of the tenant's storage, is reached"
 
 // reportDropped counts failures that were deleted early or not stored, and warns of that now and then.
 func (w *Writer) reportDropped(n int, reason string) {

@@ -90,7 +90,7 @@ func (x *Index) rowOf(j *backlog.Job, name string) rows.Step {
 	}
 	row := rows.Step{
 		StepRef: rows.StepRef{Path: j.Queue.Route.Path(), ID: j.ID, Name: name}, CreatedMs: x.clock().Wall().UnixMilli(),
-		Scoped: j.Run().InScope && x.jobs.StoresMarks(),
+		Scoped: j.Run().InScope,
 	}
 	if newest := n.newestStep(); newest != nil {
 		row.Ordinal = newest.ordinal + 1
@@ -102,7 +102,7 @@ func (x *Index) write(batch *store.Batch, row *rows.Step) *Step {
 	if row.HasValue || row.Closed || row.Children {
 		row.Links.Any = nil
 	}
-	if (row.HasValue || row.Failed) && x.jobs.StoresMarks() {
+	if row.HasValue || row.Failed {
 		switch s := x.nodes[row.ID].Step(row.Name); {
 		case s == nil:
 		case !s.HasValue && !s.Failed: // a correction keeps the time

@@ -16,7 +16,6 @@ type LateCompletion struct {
 	Hold       *store.Hold // of a large result, for Amend
 	Rejected   bool        // it was part of a commit, none of which took effect
 	NoRoom     bool        // for the result
-	OldFormat  bool        // a node of the cluster could not read the causes of an amended record
 }
 
 // amendments are the late completions that are not stored yet. Each slice of them is a sweep, so
@@ -100,9 +99,6 @@ func (c *LateCompletion) applyTo(r *rows.Record) {
 		r.State, r.Cause = wire.QueueJobStateCompleted, rows.CompletedAfterCancel
 		kept := c.Result.Storable(c.NoRoom)
 		r.SetResult(kept.Value, kept.Dropped)
-	}
-	if c.OldFormat {
-		r.Cause = rows.NoCause
 	}
 }
 

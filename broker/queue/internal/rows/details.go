@@ -43,7 +43,7 @@ type Extras struct {
 	Group, Unique string
 	KeepMs        int64  // how long its record stays, if HasKeep
 	HasKeep       bool   // otherwise the policy decides
-	StoresShift   bool   // ShiftMs is in the row, which needs format 10
+	StoresShift   bool   // ShiftMs is in the row; before format 10 it was not stored
 	KeepIsDefault bool   // a policy with keep_finished precedes KeepMs
 	Depth         uint8  // its parent's plus 1, or 0
 	Undecodable   uint32 // Unix time in seconds since which no worker could decode it, or 0

@@ -183,7 +183,7 @@ func (s *shop) verifyEffects(order uint64, approved bool) {
 	if len(charges) != 1 || !slices.Contains(s.values(order, "charge"), charges[0]) {
 		s.t.Errorf("order %d: stored %q of the charges %q", order, charges, s.values(order, "charge"))
 	}
-	if batches := s.values(order, "sent parcels"); len(batches) != 1 || len(labels) != parcelsEach {
+	if batches := s.values(order, "packed parcels"); len(batches) != 1 || len(labels) != parcelsEach {
 		s.t.Errorf("order %d: the batches %q have the labels %q", order, batches, labels)
 	}
 	endings := map[string][]string{"ship": nil, "refund": charges}

@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 The deprecated calls send each request of a flow, with no listing to answer them.
-
 package clustertest
 
 import (
@@ -39,6 +37,7 @@ type shopRun struct {
 	*fitz.QueueMessage
 	queue        *fitz.QueueClient
 	recorder, id string
+	flow         *fitz.Flow // of an order
 }
 
 // runShop handles orders and parcels until the process is killed.
@@ -50,11 +49,17 @@ func runShop(urls string) error {
 		return err
 	}
 	handle := func(ctx context.Context, m *fitz.QueueMessage) error {
-		r := shopRun{m, client.Queue(), recorder, rand.Text()}
+		r := shopRun{QueueMessage: m, queue: client.Queue(), recorder: recorder, id: rand.Text()}
 		if m.Route == packingQueue {
 			return r.pack(ctx)
 		}
-		return r.order(ctx)
+		if err := r.report(r.ID, "run", ""); err != nil { // before the flow lists its steps
+			return err
+		}
+		return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
+			r.flow = flow
+			return r.order(ctx)
+		})
 	}
 	options := &fitz.ConsumeOptions{Concurrency: 2, Reservation: 3 * time.Second}
 	for {
@@ -83,9 +88,9 @@ func (r shopRun) report(order uint64, what, value string) error {
 
 // effect is a step that reports its effect, and then its stored value.
 func (r shopRun) effect(ctx context.Context, name, value string) (string, error) {
-	stored, err := r.Step(ctx, name, func(context.Context) ([]byte, error) {
+	stored, err := fitz.Step(ctx, r.flow, name, func(context.Context) ([]byte, error) {
 		return []byte(value), r.report(r.ID, name, value)
-	})
+	}, nil)
 	if err != nil {
 		return "", err
 	}
@@ -98,9 +103,6 @@ func (r shopRun) order(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.report(r.ID, "run", ""); err != nil {
-		return err
-	}
 	charge, err := r.effect(ctx, "charge", "receipt-"+r.id)
 	if err != nil {
 		return err
@@ -109,13 +111,13 @@ func (r shopRun) order(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Sleep(ctx, "cool-off", 24*time.Hour); err != nil {
+	if err := r.flow.Sleep(ctx, "cool-off", 24*time.Hour); err != nil {
 		return err
 	}
-	_, approved, err := r.Wait(ctx, "approval", timeout)
+	approval, err := r.flow.Wait(ctx, "approval", timeout)
 	switch {
 	case err != nil:
-	case approved:
+	case approval != nil:
 		_, err = r.effect(ctx, "ship", strings.Join(labels, " "))
 	default:
 		_, err = r.effect(ctx, "refund", charge)
@@ -125,24 +127,26 @@ func (r shopRun) order(ctx context.Context) error {
 
 // packAll sends the order's parcels, and returns their labels once all are packed.
 func (r shopRun) packAll(ctx context.Context) (labels []string, _ error) {
-	parcels := make([]fitz.QueueEntry, parcelsEach)
-	receipt, err := r.queue.SendMany(ctx, packingQueue, parcels, &fitz.SendManyOptions{Parent: r.AsParent("pack")})
+	if err := r.flow.Send(ctx, "pack", func(ctx context.Context, parent *fitz.QueueParent) error {
+		_, err := r.queue.SendMany(ctx, packingQueue, make([]fitz.QueueEntry, parcelsEach), &fitz.SendManyOptions{Parent: parent})
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	if err := r.report(r.ID, "sent parcels", ""); err != nil {
+		return nil, err
+	}
+	if _, err := r.flow.Wait(ctx, "pack", 0); err != nil {
+		return nil, err
+	}
+	parcels, err := fitz.Results[[]byte](ctx, r.flow, "pack")
 	if err != nil {
 		return nil, err
 	}
-	if err := r.report(r.ID, "sent parcels", fmt.Sprint(receipt.FirstID)); err != nil {
-		return nil, err
+	for _, parcel := range parcels {
+		labels = append(labels, string(parcel.QueueStepJob.Result))
 	}
-	if _, _, err := r.Wait(ctx, "pack", 0); err != nil {
-		return nil, err
-	}
-	for job, err := range r.Results(ctx, "pack") {
-		if err != nil {
-			return nil, err
-		}
-		labels = append(labels, string(job.Result))
-	}
-	return labels, nil
+	return labels, r.report(r.ID, "packed parcels", strings.Join(labels, " "))
 }
 
 // pack returns a label that only this job can have.

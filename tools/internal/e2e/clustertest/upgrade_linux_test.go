@@ -15,6 +15,20 @@ import (
 
 const root = "../../../.."
 
+// awaitFormat waits until the directories of all nodes have a format.
+func (c *cluster) awaitFormat(format int) {
+	c.t.Helper()
+	for _, n := range c.Nodes {
+		c.await(func() error {
+			text, err := os.ReadFile(filepath.Join(n.Dir, "VERSION"))
+			if err == nil && !strings.HasPrefix(string(text), fmt.Sprintf("fitz data %d\n", format)) {
+				return fmt.Errorf("node %s has %q", n.Name, text)
+			}
+			return err
+		})
+	}
+}
+
 // buildLastRelease builds the last release's fitzd from the Git history, and keeps it for later runs.
 func buildLastRelease(t *testing.T) string {
 	last, err := releases.Last(root)
@@ -44,15 +58,7 @@ func TestLastReleaseIsUpgradedNodeByNodeUnderWrites(t *testing.T) {
 		}
 		work.awaitWrites(20)
 	}
-	for _, n := range c.Nodes {
-		c.await(func() error {
-			text, err := os.ReadFile(filepath.Join(n.Dir, "VERSION"))
-			if want := fmt.Sprintf("fitz data %d\n", store.Formats().Latest()); err == nil && !strings.HasPrefix(string(text), want) {
-				return fmt.Errorf("node %s has %q", n.Name, text)
-			}
-			return err
-		})
-	}
+	c.awaitFormat(store.Formats().Latest())
 	work.awaitWrites(20)
 	work.verify()
 }
