@@ -235,7 +235,7 @@ func TestDashboard(t *testing.T) {
 		}
 	}
 	want := []string{"Broker", "Sessions", "Leases", "Lateness of expiry", "Queue depths", "Refusals", "Slow consumers", "Memory and garbage collection", "TLS and reload", "Notices", "Calls",
-		"Store", "KV", "Queues", "Streams", "Schedules", "Families", "Commits, waiting writers and expiry", "Cluster", "Selected queues", "Attachments",
+		"Store", "KV", "Queues", "Streams", "Schedules", "Tenants", "Commits, waiting writers and expiry", "Cluster", "Selected queues", "Attachments",
 		"Stream consumers"}
 	if !slices.Equal(rows, want) {
 		t.Errorf("rows %v", rows)

@@ -92,9 +92,9 @@ paths:
   leases:
     path: /v1/leases
     audit: none
-    doc: "A snapshot of a family's held leases that match a selector, as JSON. One listing runs at a time; others wait for it."
+    doc: "A snapshot of a tenant's held leases that match a selector, as JSON. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: selector, type: string, required: true, example: "lease://acme/**", doc: "What to list: lease://realm/area/resource with * for one segment and ** for any number."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed, which costs the broker no memory."}
     answers:
@@ -105,14 +105,14 @@ paths:
           leases:
             - {route: "lease://acme/renderers/1", owner_id: worker-7, holder_incarnation: "00f1e2d3c4b5a697", acquired_at: "2026-01-02T03:04:05.678Z", expires_in_seconds: 29, renewals: 2}
           truncated: false
-      - {status: 400, type: failure, doc: The family or limit is not a positive number., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 400, type: failure, doc: The tenant or limit is not a positive number., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The inventory is unavailable. It is never reported as empty., example: {error: {code: inventory.unavailable, message: inventory unavailable}}}
   notice_subscriptions:
     path: /v1/notice/subscriptions
     audit: none
-    doc: "Notice subscriptions in a family, as JSON. One listing runs at a time; others wait for it."
+    doc: "Notice subscriptions in a tenant, as JSON. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: pattern, type: string, required: true, example: "notice://acme/**", doc: "Lists the registrations whose pattern is contained in this one. notice://** contains all."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
@@ -123,13 +123,13 @@ paths:
           subscriptions:
             - {id: 7, pattern: "notice://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697", no_echo: false}
           truncated: false
-      - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 400, type: failure, doc: "The tenant or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
   rpc_workers:
     path: /v1/rpc/workers
     audit: none
-    doc: "RPC worker registrations in a family, as JSON. One listing runs at a time; others wait for it."
+    doc: "RPC worker registrations in a tenant, as JSON. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: pattern, type: string, required: true, example: "rpc://acme/**", doc: "Lists the registrations whose pattern is contained in this one. rpc://** contains all."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
@@ -140,13 +140,13 @@ paths:
           workers:
             - {pattern: "rpc://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697", credit: 16, running: 3, cancellation: true}
           truncated: false
-      - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 400, type: failure, doc: "The tenant or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
   rpc_routes:
     path: /v1/rpc/routes
     audit: none
-    doc: "The patterns that workers serve in a family, with their load, and the routes on which calls wait without any worker."
+    doc: "The patterns that workers serve in a tenant, with their load, and the routes on which calls wait without any worker."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: pattern, type: string, required: true, example: "rpc://acme/**", doc: "Lists the patterns that are contained in this one. rpc://** contains all."}
       - {name: after, type: string, example: "rpc://acme/a", doc: "The member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
@@ -159,9 +159,9 @@ paths:
   connectors:
     path: /v1/connectors
     audit: none
-    doc: "The connectors of a family, as fitz-connect reports them in KV. The broker does not verify these reports."
+    doc: "The connectors of a tenant, as fitz-connect reports them in KV. The broker does not verify these reports."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: after, type: string, example: "alerts-out", doc: "The member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
     answers:
@@ -179,7 +179,7 @@ paths:
     audit: none
     doc: "Client sessions, with their SDK, identity and address, and counts of what they hold."
     parameters:
-      - {name: family, type: u32, example: "1", doc: "Lists only this family (tenant). By default all are listed."}
+      - {name: family, type: u32, example: "1", doc: "Lists only this tenant. By default all are listed."}
       - {name: after, type: string, example: "0000000000000000", doc: "The member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
     answers:
@@ -272,7 +272,7 @@ paths:
     guarded: true
     doc: "The keys of a keyspace with their values, versions and expiry."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: string, required: true, example: "kv://acme/a/b", doc: "The keyspace."}
       - {name: prefix, type: string, example: "user/", doc: "Lists only the keys that begin with these bytes."}
       - {name: after, type: string, example: "dXNlci8w", doc: "The member next of the previous page: a key in base64."}
@@ -293,7 +293,7 @@ paths:
     guarded: true
     doc: "The messages of a queue with their bodies, headers and last errors. Nothing is reserved. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
       - {name: state, type: string, values: [ready, delayed, blocked, reserved, dead], example: dead, doc: "Lists only the messages that are ready, delayed, blocked, reserved or dead."}
       - {name: after, type: u64, example: "0", doc: "Lists the messages with a higher ID: the member next of the previous page."}
@@ -313,7 +313,7 @@ paths:
     guarded: true
     doc: "The groups of a queue that have a blocked message, each with its first message."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
     answers:
@@ -330,10 +330,10 @@ paths:
     guarded: true
     doc: "The state, progress and result of one job. A finished job with a history also has its body and headers."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: id, type: u64, required: true, example: "2", doc: "The job's ID."}
-      - {name: recent, type: bool, example: "true", doc: "If true, a job without a record is also looked up among the family's latest endings (queue_endings_max), which are kept in memory."}
+      - {name: recent, type: bool, example: "true", doc: "If true, a job without a record is also looked up among the tenant's latest endings (queue_endings_max), which are kept in memory."}
     answers:
       - status: 200
         type: queue_job
@@ -348,7 +348,7 @@ paths:
     guarded: true
     doc: "The first failure of a job and its latest four, each with its worker, causes and stack trace."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: id, type: u64, required: true, example: "2", doc: "The job's ID."}
     answers:
@@ -365,7 +365,7 @@ paths:
     guarded: true
     doc: "The records of a queue's completed and cancelled jobs. A job leaves one only if it or its queue has keep_finished, or its queue has keep_history."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: before, type: u64, example: "900", doc: "Lists the jobs with a lower ID: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
@@ -385,14 +385,14 @@ paths:
     changes: true
     doc: "Changes the given settings of a queue's policy, and keeps the others. It needs at least one, and 0 resets it. The queue need not exist."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
       - {include: policy_settings}
       - {name: endings, type: string, example: "stream://acme/jobs/endings", doc: "The stream that gets a record of each job that ends, or none."}
     answers:
       - {status: 200, type: changed, doc: "The policy is synced to disk. The count is 1.", example: {count: 1, bytes: 0}}
       - {status: 400, type: failure, doc: "A parameter is missing or invalid, or the settings contradict each other (policy.invalid).", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
-      - {status: 503, type: failure, doc: "The store is not open, the family has no room for another queue, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: "The store is not open, the tenant has no room for another queue, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_cancel:
     path: /v1/queues/cancel
     handler: queue
@@ -401,7 +401,7 @@ paths:
     changes: true
     doc: "Removes messages that are ready, delayed or blocked. Reserved messages and dead letters stay, and are not counted."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
       - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
       - {name: free_slots, type: bool, example: "false", doc: "If true, also removes reserved messages whose session has ended, and frees their slots and those of cancelled jobs at once, even if their handlers may still run."}
@@ -417,7 +417,7 @@ paths:
     changes: true
     doc: "Ends the delay of jobs. Jobs that are not delayed stay as they are, and are not counted."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated job IDs, or all for the jobs that wait after a failure or a snooze. Send a long list in the body instead of the URL."}
     answers:
@@ -432,7 +432,7 @@ paths:
     changes: true
     doc: "Makes dead letters of jobs that are ready, delayed or blocked. They keep their last error."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated job IDs, or all for the jobs that wait after a failure. Send a long list in the body instead of the URL."}
     answers:
@@ -447,7 +447,7 @@ paths:
     changes: true
     doc: "Lets reservations expire now whose job is cancelled or whose session has ended, even if their handlers may still run. It removes no job."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated job IDs, or all. Send a long list in the body instead of the URL."}
     answers:
@@ -462,7 +462,7 @@ paths:
     changes: true
     doc: "Pauses a queue or one of its groups, and replaces an operator's earlier pause."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: group, type: string, bound: queue_group_bytes_max, example: "customer-7", doc: "The group. By default it is the whole queue."}
       - {name: duration_ms, type: u64, min: 1, max: queue_pause_ms_max, example: "600000", doc: "How long, from 1 to queue_pause_ms_max. By default it lasts until it is resumed."}
@@ -478,7 +478,7 @@ paths:
     changes: true
     doc: "Ends the pause of a queue or a group, also one that a worker has asked for. Resuming a queue leaves its groups paused."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: group, type: string, bound: queue_group_bytes_max, example: "customer-7", doc: "The group. By default it is the whole queue."}
     answers:
@@ -492,7 +492,7 @@ paths:
     guarded: true
     doc: "The flow that a job belongs to: the jobs that are linked to it by steps. It examines up to 50,000 jobs, steps and links, failures first, and lists up to 200 jobs. A flow that changes meanwhile is not shown at one moment. A finished job has its steps if its queue has keep_history."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
       - {name: id, type: u64, required: true, example: "3", doc: "The job's ID."}
       - {name: step, type: string, bound: queue_step_name_bytes_max, example: approval, doc: "A step of that job, to get its value, or all its jobs in addition."}
@@ -512,7 +512,7 @@ paths:
     changes: true
     doc: "Retries the dead letters that break a job's flow, in all its queues. The jobs that died of them then wait again. It leaves failures below a step that allows them or has timed out. If the flow is partial, repeat it until the count is 0."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
       - {name: id, type: u64, required: true, example: "3", doc: "The job's ID."}
     answers:
@@ -527,7 +527,7 @@ paths:
     changes: true
     doc: "Sends a completed or cancelled job again, as a new job. Its queue must have had keep_history. Every step runs again."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
       - {name: id, type: u64, required: true, example: "2", doc: "The finished job's ID."}
       - {name: key, type: string, bound: queue_key_bytes_max, example: "ticket-81", doc: "An idempotency key, with which the request is safe to repeat."}
@@ -546,7 +546,7 @@ paths:
     body: "The value, of up to queue_result_bytes_max bytes. It may be empty, and is not logged."
     body_bound: queue_result_bytes_max
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
       - {name: id, type: u64, required: true, example: "3", doc: "The job's ID."}
       - {name: step, type: string, bound: queue_step_name_bytes_max, required: true, example: approval, doc: "The step's name."}
@@ -568,7 +568,7 @@ paths:
       with name and value), delay_ms, group, unique and priority.
     body_bound: admin_body_bytes_max
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue. It is created if it does not exist."}
     answers:
       - {status: 200, type: changed, doc: "The job is synced to disk. The count is 1, or 0 if an unfinished job has its unique key.", example: {count: 1, bytes: 3, id: "7"}}
@@ -581,7 +581,7 @@ paths:
     guarded: true
     doc: "The groups of a queue that are paused or held by a dead letter."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
     answers:
@@ -598,7 +598,7 @@ paths:
     guarded: true
     doc: "The groups of a queue that have the most waiting jobs."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: limit, type: u32, example: "10", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
     answers:
@@ -615,7 +615,7 @@ paths:
     guarded: true
     doc: "Examines one page of a queue's jobs, and returns those that match: unfinished jobs and dead letters by rising ID, and then finished jobs by falling ID. A job that finishes between two requests may be returned twice. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
       - {name: state, type: string, values: [all, unfinished, ready, delayed, blocked, suspended, running, reserved, dead, finished, completed, cancelled], example: all, doc: "Which jobs to examine: all, which is the default, unfinished, ready, delayed, blocked, suspended, running, dead, finished, completed or cancelled. Unfinished includes dead, blocked includes suspended, and reserved means running."}
       - {name: text, type: string, example: "k", doc: "What the last error, its causes, the body, group, unique key, awaited step or a header must contain, in any case; or an ID. A finished job has a body, headers and causes only with keep_history. By default all match."}
@@ -637,7 +637,7 @@ paths:
     guarded: true
     doc: "Is /v1/queues/search for dead letters, with an ID as its cursor. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
       - {name: text, type: string, example: "k", doc: "What the last error, its causes, the body, group, unique key, awaited step or a header must contain, in any case; or an ID. By default all match."}
       - {name: after, type: u64, example: "0", doc: "Examines the dead letters with a higher ID: the member next of the previous page."}
@@ -655,7 +655,7 @@ paths:
     guarded: true
     doc: "The records of a stream that are synced to disk."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: string, required: true, example: "stream://acme/a/b", doc: "The stream."}
       - {name: before, type: string, example: "900", doc: "Lists the records with a lower offset: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
@@ -681,13 +681,13 @@ paths:
     tenant: number
     guarded: true
     changes: true
-    doc: "Sends a family's clients away, turns new ones away, and stops its schedules, consumers and expiry. It waits until no client can still trust a lease. Paths that use the family's data then answer 503 with family.frozen."
+    doc: "Sends a tenant's clients away, turns new ones away, and stops its schedules, consumers and expiry. It waits until no client can still trust a lease. Paths that use the tenant's data then answer 503 with family.frozen."
     parameters:
-      - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: number, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
     answers:
-      - {status: 200, type: tenant, doc: "The family is frozen, also after a restart.", example: {family: 1, connections: 0, requests: 48200, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true}}
+      - {status: 200, type: tenant, doc: "The tenant is frozen, also after a restart.", example: {family: 1, connections: 0, requests: 48200, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
-      - {status: 409, type: failure, doc: "Another operation on the family is running, or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
+      - {status: 409, type: failure, doc: "Another operation on the tenant is running.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the tenant is running"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   family_thaw:
     path: /v1/family/thaw
@@ -695,27 +695,27 @@ paths:
     tenant: number
     guarded: true
     changes: true
-    doc: "Loads a frozen family and admits its clients again."
+    doc: "Loads a frozen tenant and admits its clients again."
     parameters:
-      - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: empty, type: string, example: "true", doc: "true thaws a family that has no data and no completed import. After a failed import, that loses its ids, fencing tokens and revocations."}
+      - {name: number, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
+      - {name: empty, type: string, example: "true", doc: "true thaws a tenant that has no data and no completed import. After a failed import, that loses its ids, fencing tokens and revocations."}
     answers:
-      - {status: 200, type: tenant, doc: "The family serves.", example: {family: 1, connections: 0, requests: 48200, jobs_waiting: 12, jobs_sent: 12, storage_bytes: 31000000, storage_quota_bytes: 0}}
+      - {status: 200, type: tenant, doc: "The tenant serves.", example: {family: 1, connections: 0, requests: 48200, jobs_waiting: 12, jobs_sent: 12, storage_bytes: 31000000, storage_quota_bytes: 0}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
-      - {status: 409, type: failure, doc: "Another operation on the family is running, it has no data (family.empty), or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
-      - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the family's data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 409, type: failure, doc: "Another operation on the tenant is running, or it has no data (family.empty).", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the tenant is running"}}}
+      - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the tenant's data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   family_export:
     path: /v1/family/export
     audit: read
     tenant: number
     guarded: true
-    doc: "One consistent copy of a family's durable data, in the format of a backup."
+    doc: "One consistent copy of a tenant's durable data, in the format of a backup."
     parameters:
-      - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: number, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
     answers:
       - {status: 200, type: binary, example: "fitz backup 1\n", doc: "The export, followed by its checksum. One that fails midway breaks off as a backup does."}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
-      - {status: 409, type: failure, doc: "Another operation on the family is running.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
+      - {status: 409, type: failure, doc: "Another operation on the tenant is running.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the tenant is running"}}}
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   family_import:
     path: /v1/family/import
@@ -723,17 +723,17 @@ paths:
     tenant: number
     guarded: true
     changes: true
-    doc: "Fills an empty family, whole or not at all. A frozen family stays frozen, and any other is frozen meanwhile."
+    doc: "Fills an empty tenant, whole or not at all. A frozen tenant stays frozen, and any other is frozen meanwhile."
     body: "An export or a backup, not encrypted."
     parameters:
-      - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: from, type: u32, example: "1", doc: "The family in the body. By default it is that of an export, and in a backup the one with the same number."}
-      - {name: move, type: string, example: "true", doc: "true keeps the family's identity, so that stream positions stay valid. It needs the export of a frozen family."}
-      - {name: bytes, type: string, example: "31000000", doc: "The size of the family in the body. With it, too little free space is found before anything is written."}
+      - {name: number, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
+      - {name: from, type: u32, example: "1", doc: "The tenant in the body. By default it is that of an export, and in a backup the one with the same number."}
+      - {name: move, type: string, example: "true", doc: "true keeps the tenant's identity, so that stream positions stay valid. It needs the export of a frozen tenant."}
+      - {name: bytes, type: string, example: "31000000", doc: "The size of the tenant in the body. With it, too little free space is found before anything is written."}
     answers:
       - {status: 200, type: tenant, doc: "The import is synced to disk.", example: {family: 1, connections: 0, requests: 48200, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true, data_id: 4503599627370497}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
-      - {status: 409, type: failure, doc: "Another operation on the family is running, the family has data (family.not_empty), or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
+      - {status: 409, type: failure, doc: "Another operation on the tenant is running, the tenant has data (family.not_empty), or (cluster.upgrading) the body has a newer format than the cluster.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the tenant is running"}}}
       - {status: 422, type: failure, doc: "The body is cut or corrupt, has a newer format, or does not match the parameters.", example: {error: {code: import.invalid, message: "nothing was imported: this is not a backup, or it comes from a newer fitzd"}}}
       - {status: 503, type: failure, doc: "The store is not open, or has too little space.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   family_drop:
@@ -742,20 +742,20 @@ paths:
     tenant: number
     guarded: true
     changes: true
-    doc: "Removes all data of a frozen family but its revocations. It stays frozen."
+    doc: "Removes all data of a frozen tenant but its revocations. It stays frozen."
     parameters:
-      - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: number, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
     answers:
       - {status: 200, type: tenant, doc: "The removal is synced to disk.", example: {family: 1, connections: 0, requests: 48200, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true, empty: true, data_id: 4503599627370497}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
-      - {status: 409, type: failure, doc: "Another operation on the family is running, it is not frozen (family.not_frozen), or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
+      - {status: 409, type: failure, doc: "Another operation on the tenant is running, or it is not frozen (family.not_frozen).", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the tenant is running"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   kv_routes:
     path: /v1/kv/routes
     audit: none
-    doc: "A family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it."
+    doc: "A tenant's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: selector, type: string, required: true, example: "kv://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
       - {name: after, type: string, example: "kv://acme/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
@@ -770,9 +770,9 @@ paths:
     path: /v1/queues
     handler: queue
     audit: none
-    doc: "Queues of a family with their backlog. One listing runs at a time; others wait for it."
+    doc: "Queues of a tenant with their backlog. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: selector, type: selector, required: true, example: "queue://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
       - {name: after, type: route, example: "queue://acme/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
@@ -789,7 +789,7 @@ paths:
     audit: none
     doc: "How many jobs of the selected queues need a worker now, for an autoscaler. It waits for its turn like a listing."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: selector, type: selector, required: true, example: "queue://acme/**", doc: "The queues to count; * matches one segment and ** any number."}
     answers:
       - {status: 200, type: queue_demand, doc: "The sum over the queues, which is 0 if none matches.", example: {demand: 48}}
@@ -803,7 +803,7 @@ paths:
     doc: "Dead letters with their bodies. One listing runs at a time; others wait for it."
     large_items: true
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: selector, type: selector, required: true, example: "queue://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
       - {name: large_bodies, type: ids, example: none, doc: "Which bodies larger than one record are included: all, which is the default, none, or those of these comma-separated message IDs."}
@@ -822,7 +822,7 @@ paths:
     changes: true
     doc: "Requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken or whose replacement is unfinished or dead, and for all also one that a completed job has superseded."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
       - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
       - {name: skip_superseded, type: bool, example: "false", doc: "If true, it skips a superseded dead letter even if ids names it."}
@@ -838,7 +838,7 @@ paths:
     changes: true
     doc: "Removes dead letters."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
       - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
     answers:
@@ -853,7 +853,7 @@ paths:
     changes: true
     doc: "Removes every message of a queue, reserved ones too, and the records of its finished jobs."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
       - {name: free_slots, type: bool, example: "false", doc: "If true, also frees the groups, unique keys and concurrency slots of reserved and cancelled jobs at once, even if their handlers may still run."}
     answers:
@@ -863,9 +863,9 @@ paths:
   streams:
     path: /v1/streams
     audit: none
-    doc: "Streams of a family with their offsets. One listing runs at a time; others wait for it."
+    doc: "Streams of a tenant with their offsets. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
       - {name: after, type: string, example: "stream://acme/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
@@ -879,9 +879,9 @@ paths:
   stream_retention:
     path: /v1/streams/retention
     audit: none
-    doc: "The retention that clients have set for streams of a family, also for those without records. One listing runs at a time; others wait for it."
+    doc: "The retention that clients have set for streams of a tenant, also for those without records. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
       - {name: after, type: string, example: "stream://acme/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
@@ -899,7 +899,7 @@ paths:
     changes: true
     doc: "Removes records from the front of streams."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "The streams."}
       - {name: before, type: string, required: true, example: "100", doc: "A position, as from_offset of a READ with the selector, or a time in RFC 3339."}
       - {name: dry_run, type: string, example: "true", doc: "If true, nothing is removed, and the response counts what would be."}
@@ -910,9 +910,9 @@ paths:
   stream_consumers:
     path: /v1/streams/consumers
     audit: none
-    doc: "A family's stream consumers with their state and lag. One listing runs at a time; others wait for it."
+    doc: "A tenant's stream consumers with their state and lag. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "The queues whose consumers to list; * matches one segment and ** any number."}
       - {name: after, type: string, example: "queue://acme/a/a", doc: "Lists the queues after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
@@ -929,9 +929,9 @@ paths:
   schedules:
     path: /v1/schedules
     audit: none
-    doc: "A family's schedules with their next and last run times. One listing runs at a time; others wait for it."
+    doc: "A tenant's schedules with their next and last run times. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: selector, type: string, required: true, example: "schedule://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
       - {name: after, type: string, example: "schedule://acme/a/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
@@ -946,9 +946,9 @@ paths:
     path: /v1/revocations
     audit: read
     guarded: true
-    doc: "The revoked subjects and token ids of a family."
+    doc: "The revoked subjects and token ids of a tenant."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
     answers:
       - status: 200
         type: revocations
@@ -963,7 +963,7 @@ paths:
     changes: true
     doc: "Revokes a subject or a token id: closes its sessions and rejects new ones. It can extend a revocation, but never shortens one."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: claim, type: string, required: true, example: sub, doc: "sub for every JWT of a subject, or jti for the JWT with an id, whichever claim token_id_claim names."}
       - {name: value, type: string, required: true, example: mailer, doc: "The claim's value."}
       - {name: seconds, type: u32, example: "3600", doc: "When the revocation ends, from now. By default it stays until it is removed."}
@@ -973,7 +973,7 @@ paths:
         doc: The revocation is synced to disk, and the sessions execute no further request.
         example: {revocation: {claim: sub, value: mailer, revoked_at: "2026-01-02T03:04:05Z", ends_at: "2026-01-02T04:04:05Z"}, sessions: 2, durable: true}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
-      - {status: 409, type: failure, doc: "The family has reached revocations_max, or (cluster.upgrading) a node runs an older release.", example: {error: {code: revocation.limit, message: "the family has 10000 revocations (revocations_max); undo some with fitz token unrevoke, or replace the signing key"}}}
+      - {status: 409, type: failure, doc: "The tenant has reached revocations_max.", example: {error: {code: revocation.limit, message: "the tenant has 10000 revocations (revocations_max); undo some with fitz token unrevoke, or replace the signing key"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   revocation_remove:
     path: /v1/revocations/remove
@@ -983,13 +983,13 @@ paths:
     changes: true
     doc: "Undoes a revocation."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
       - {name: claim, type: string, required: true, example: sub, doc: "sub for every JWT of a subject, or jti for the JWT with an id, whichever claim token_id_claim names."}
       - {name: value, type: string, required: true, example: mailer, doc: "The claim's value."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 1, bytes: 0}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
-      - {status: 404, type: failure, doc: "The revocation has ended, or never existed.", example: {error: {code: revocation.unknown, message: the family has no such revocation}}}
+      - {status: 404, type: failure, doc: "The revocation has ended, or never existed.", example: {error: {code: revocation.unknown, message: the tenant has no such revocation}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   cluster:
     path: /v1/cluster
@@ -1089,7 +1089,7 @@ paths:
 
 refusals:                           # what every path may answer before it is looked at, one with token: true only a path that is not open
   - {status: 401, token: true, type: failure, doc: "The admin token is missing or wrong. Paths that change data or show its content always require it; the others do if one is configured, unless admin_open_reads is set. If there is none and a listener authenticates its clients, only /metrics, /v1/cluster and /v1/cluster/checksum answer, unless admin_open_reads is set (token.unconfigured).", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
-  - {status: 403, type: failure, doc: "The Host header does not name this machine and port. Only loopback listeners check this. A change is also rejected if its Origin header is that of another site (origin.invalid). An admin token is rejected if it lacks the path's least role, x-least-role, or is for another family (token.forbidden).", example: {error: {code: host.invalid, message: the Host header must name this machine}}}
+  - {status: 403, type: failure, doc: "The Host header does not name this machine and port. Only loopback listeners check this. A change is also rejected if its Origin header is that of another site (origin.invalid). An admin token is rejected if it lacks the path's least role, x-least-role, or is for another tenant (token.forbidden).", example: {error: {code: host.invalid, message: the Host header must name this machine}}}
   - {status: 431, type: failure, doc: "The URL and headers exceed http_header_bytes_max.", example: {error: {code: request.too_large, message: "the URL and headers exceed http_header_bytes_max; send a long list of ids in the body"}}}
 
 types:
@@ -1107,8 +1107,8 @@ types:
       - {name: state, type: string, values: [starting, ready, draining], doc: "starting until startup is complete, ready while new sessions are accepted, draining once shutdown has begun."}
       - {name: listeners, type: list<listener>, doc: Every open address.}
       - {name: sessions, type: sessions, doc: Connections of clients.}
-      - {name: leases, type: counts, doc: Totals over all families.}
-      - {name: families, type: list<family>, doc: "Families that have used leases, by their number."}
+      - {name: leases, type: counts, doc: Totals over all tenants.}
+      - {name: families, type: list<family>, doc: "Tenants that have used leases, by their number."}
       - {name: notices, type: notices, doc: Notice totals.}
       - {name: rpc, type: rpc, doc: RPC totals.}
       - {name: storage, type: storage, doc: The store.}
@@ -1117,7 +1117,7 @@ types:
       - {name: stream, type: stream_status, doc: That domain's totals.}
       - {name: schedule, type: schedule_status, doc: That domain's totals.}
       - {name: attachments, type: attachment_status, doc: Files and pipes of large bodies and attachments.}
-      - {name: tenants, type: list<tenant>, doc: "Every configured family, by its number."}
+      - {name: tenants, type: list<tenant>, doc: "Every configured tenant, by its number."}
       - {name: bounds, type: list<bound_use>, doc: The process's limits and their current use.}
   listener:
     doc: One open address.
@@ -1136,7 +1136,7 @@ types:
       - {name: preauth, type: u64, doc: Connections without a complete first record.}
       - {name: paused, type: u64, doc: Sessions that are not being read because their replies are backed up.}
   counts:
-    doc: Totals of the families.
+    doc: Totals of the tenants.
     fields:
       - {name: held, type: u64, doc: Leases held.}
       - {name: waiters, type: u64, doc: Requests waiting for a lease.}
@@ -1144,7 +1144,7 @@ types:
       - {name: snapshots, type: u64, doc: Snapshots kept for listings that are not finished.}
       - {name: withheld_ms, type: u64, optional: true, doc: "How much longer leases wait for earlier holders to stop, after a crash, failover or restore."}
   family:
-    doc: What one family holds.
+    doc: What one tenant holds.
     fields:
       - {name: family, type: u32, doc: Its number.}
       - {name: sessions, type: u64, doc: "Sessions with a lease, a waiter or a registration."}
@@ -1153,7 +1153,7 @@ types:
       - {name: subscriptions, type: u64, doc: Registrations for notifications.}
       - {name: charged_bytes, type: u64, doc: Bytes that count for lease_family_bytes_max.}
   tenant:
-    doc: What one family uses of the broker.
+    doc: What one tenant uses of the broker.
     fields:
       - {name: family, type: u32, doc: Its number.}
       - {name: name, type: string, optional: true, doc: "Its name in family_names."}
@@ -1166,10 +1166,10 @@ types:
       - {name: jobs_removed, type: u64, optional: true, doc: "Jobs that were completed, cancelled, dropped or purged since its queues were loaded."}
       - {name: storage_bytes, type: u64, doc: "Space that its data takes. On disk this is an estimate."}
       - {name: storage_quota_bytes, type: u64, doc: "Its storage_quota, or 0 if it has none."}
-      - {name: storage_problem, type: string, optional: true, doc: "Why this family cannot add data: its quota, or space that is reserved for other families."}
+      - {name: storage_problem, type: string, optional: true, doc: "Why this tenant cannot add data: its quota, or space that is reserved for other tenants."}
       - {name: frozen, type: bool, optional: true, doc: "An operator has frozen it, so its clients are turned away."}
       - {name: empty, type: bool, optional: true, doc: "It is frozen and has no data."}
-      - {name: imported_empty, type: bool, optional: true, doc: "Only in the answer to an import: the input had no stored rows of the family, so only counters and revocations were carried over."}
+      - {name: imported_empty, type: bool, optional: true, doc: "Only in the answer to an import: the input had no stored rows of the tenant, so only counters and revocations were carried over."}
       - {name: importing, type: bool, optional: true, doc: "An import is running or being removed, so its clients are turned away."}
       - {name: data_id, type: u64, optional: true, doc: "The identity of its data, if an import or a drop has made that differ from the store's."}
   bound_use:
@@ -1195,11 +1195,11 @@ types:
   notices:
     doc: Notice totals.
     fields:
-      - {name: subscriptions, type: u64, doc: Registrations in all families.}
-      - {name: jobs, type: u64, doc: Unfinished publishes in all families.}
-      - {name: families, type: list<notice_family>, doc: "Families that have used notices, by their number."}
+      - {name: subscriptions, type: u64, doc: Registrations in all tenants.}
+      - {name: jobs, type: u64, doc: Unfinished publishes in all tenants.}
+      - {name: families, type: list<notice_family>, doc: "Tenants that have used notices, by their number."}
   notice_family:
-    doc: What one family holds in the notice domain.
+    doc: What one tenant holds in the notice domain.
     fields:
       - {name: family, type: u32, doc: Its number.}
       - {name: subscriptions, type: u64, doc: Registrations.}
@@ -1218,7 +1218,7 @@ types:
       - {name: session_incarnation, type: string, pattern: "^[0-9a-f]{16}$", doc: "Equal for all registrations of one session, and to holder_incarnation of its leases."}
       - {name: no_echo, type: bool, doc: "It leaves out its own client's notices."}
   rpc:
-    doc: RPC totals over all families.
+    doc: RPC totals over all tenants.
     fields:
       - {name: workers, type: u64, doc: Registrations.}
       - {name: free_credit, type: u64, doc: Additional calls that the workers can accept.}
@@ -1447,7 +1447,7 @@ types:
     doc: One job of a flow.
     fields:
       - {name: route, type: string, doc: "Its queue."}
-      - {name: id, type: string, doc: "Its ID in decimal digits, which is unique in the family."}
+      - {name: id, type: string, doc: "Its ID in decimal digits, which is unique in the tenant."}
       - {name: state, type: string, values: [unknown, ready, delayed, blocked, running, dead, completed, cancelled], doc: "What has become of it."}
       - {name: attempts, type: u32, doc: "Its failed attempts, while it is in its queue."}
       - {name: last_error, type: string, optional: true, doc: "Why its last attempt failed, or why it is dead."}
@@ -1741,7 +1741,7 @@ types:
     doc: "One client session. The SDK, service and owner names are the client's own claims."
     fields:
       - {name: id, type: string, pattern: "^[0-9a-f]{16}$", doc: "Its incarnation, as in holder_incarnation of its leases."}
-      - {name: family, type: u32, doc: "Its family, or 0 until it has authenticated."}
+      - {name: family, type: u32, doc: "Its tenant, or 0 until it has authenticated."}
       - {name: state, type: string, values: [connected, paused, retained], doc: "paused while it is not read because its replies are backed up; retained while its leases outlast its connection."}
       - {name: listener, type: string, doc: "Name of the listener that accepted it."}
       - {name: transport, type: string, doc: "Transport of its connection."}
@@ -1782,7 +1782,7 @@ types:
     fields:
       - {name: health, type: string, values: [ok, warning, critical], doc: "The highest severity of the findings, or ok without any."}
       - {name: findings, type: list<finding>, doc: "What needs attention, critical findings first."}
-      - {name: limits, type: list<limit_use>, doc: "The five fullest limits of the process, and of each family."}
+      - {name: limits, type: list<limit_use>, doc: "The five fullest limits of the process, and of each tenant."}
   finding:
     doc: Something that needs attention.
     fields:
@@ -1792,7 +1792,7 @@ types:
   limit_use:
     doc: The use of one limit.
     fields:
-      - {name: family, type: u32, doc: "The family that it applies to, or 0 for the whole process."}
+      - {name: family, type: u32, doc: "The tenant that it applies to, or 0 for the whole process."}
       - {name: name, type: string, doc: "Name of the limit or setting."}
       - {name: used, type: u64, doc: "How much is in use. For a limit on each queue or domain, by the fullest one."}
       - {name: limit, type: u64, doc: "Value of the limit."}
@@ -1894,7 +1894,7 @@ types:
       - {name: has_attachment, type: bool, optional: true, doc: "True if it has an attachment."}
       - {name: attachment_size, type: u64, optional: true, doc: "Bytes of its attachment."}
   revocations:
-    doc: The revocations of a family.
+    doc: The revocations of a tenant.
     fields:
       - {name: revocations, type: list<revocation>, doc: "The items."}
   revocation:
@@ -1910,9 +1910,9 @@ types:
       - {name: revocation, type: revocation, doc: "The revocation as it is stored."}
       - {name: sessions, type: u64, doc: "Sessions that were closed."}
       - {name: durable, type: bool, doc: "False if the storage is memory, so that a restart undoes the revocation."}
-      - {name: token_ids, type: token_ids, optional: true, doc: "Only for a token id: whether the family's JWTs have one."}
+      - {name: token_ids, type: token_ids, optional: true, doc: "Only for a token id: whether the tenant's JWTs have one."}
   token_ids:
-    doc: How many of the JWTs that a family's clients have connected with had an id, since the broker started or became the leader.
+    doc: How many of the JWTs that a tenant's clients have connected with had an id, since the broker started or became the leader.
     fields:
       - {name: claim, type: string, doc: "The setting token_id_claim."}
       - {name: present, type: u64, doc: "JWTs with an id."}
@@ -1922,16 +1922,16 @@ types:
     fields:
       - {name: auth, type: string, values: [anonymous, token, none], doc: "Whether its CONNECT needs a client JWT; none if the page gets no session."}
       - {name: problem, type: string, optional: true, doc: Why the page gets no session.}
-      - {name: anonymous_family, type: u32, doc: Family of anonymous sessions.}
+      - {name: anonymous_family, type: u32, doc: Tenant of anonymous sessions.}
       - {name: admin_token, type: string, values: [none, optional, required], doc: "none if the broker has no admin token; optional if only content and changes need it (admin_open_reads)."}
       - {name: name, type: string, optional: true, doc: "The name of the request's admin token, if it has one."}
       - {name: role, type: string, optional: true, values: [metrics, viewer, operator, admin], doc: "That token's role. In fitzd dev, every request has the role admin."}
-      - {name: family, type: u32, optional: true, doc: "The only family that the token may see and change. Absent if it is for all."}
-      - {name: family_names, type: list<family_name>, optional: true, doc: "The names of the families that the token may see, by number. The role metrics gets none."}
+      - {name: family, type: u32, optional: true, doc: "The only tenant that the token may see and change. Absent if it is for all."}
+      - {name: family_names, type: list<family_name>, optional: true, doc: "The names of the tenants that the token may see, by number. The role metrics gets none."}
   family_name:
     doc: An entry of the setting family_names.
     fields:
-      - {name: family, type: u32, doc: The family's number.}
+      - {name: family, type: u32, doc: The tenant's number.}
       - {name: name, type: string, doc: Its name.}
   failure:
     doc: The body of every error response.

@@ -34,7 +34,7 @@ bounds:
   preauth_sessions_max:
     {default: 8192, unit: "sessions without a complete first record after preauth_grace_ms, TLS and HTTP upgrade included", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the oldest of them is reset (`connect timeout`)",
-     no_share: {because: "these connections have no family yet, and new ones are never evicted"},
+     no_share: {because: "these connections have no tenant yet, and new ones are never evicted"},
      because: "a silent connection cannot be sent an error, and the oldest is the least likely to send anything"}
   preauth_per_address_max:
     {default: 8192, unit: "the same, per remote address", scope: "address", chosen_by: peer, operator_may_change: true, reaction: evict,
@@ -274,11 +274,11 @@ bounds:
      beyond: "remaining sessions closed `going away`",
      because: "clients need time to finish their work and disconnect"}
   domain_mailbox_max:
-    {default: 16384, unit: "commands", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 16384, unit: "commands", scope: "tenant and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "\"not accepted\" code of the domain",
      because: "only that request needs to fail"}
   domain_mailbox_bytes_max:
-    {default: 67108864, unit: "bytes of queued commands incl. 256 each", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 67108864, unit: "bytes of queued commands incl. 256 each", scope: "tenant and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "\"not accepted\" code of the domain",
      because: "only that request needs to fail"}
   command_deadline_control_ms:
@@ -302,33 +302,33 @@ bounds:
      beyond: "E-10, E-11",
      because: "a request must not wait indefinitely in an overloaded broker"}
   domain_waiters_max:
-    {default: 65536, unit: "parked requests of a user's domain", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 65536, unit: "parked requests of a user's domain", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "the request fails with the domain's code for not accepted",
      because: "a client must not choose how much memory the broker uses"}
   domain_waiters_per_session_max:
     {default: 1024, unit: "parked requests of a user's domain", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "the request fails with the domain's code for not accepted",
-     because: "one client must not use up the family's limit"}
+     because: "one client must not use up the tenant's limit"}
   domain_timers_max:
-    {default: 262144, unit: "timers of a user's domain", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 262144, unit: "timers of a user's domain", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "After returns an error",
      because: "a client must not choose how much memory the broker uses"}
   domain_close_hooks_max:
-    {default: 262144, unit: "close hooks of a user's domain", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 262144, unit: "close hooks of a user's domain", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "OnClose returns an error",
      because: "a client must not choose how much memory the broker uses"}
   domain_close_hooks_per_session_max:
     {default: 16384, unit: "close hooks of a user's domain", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "OnClose returns an error",
-     because: "one client must not use up the family's limit"}
+     because: "one client must not use up the tenant's limit"}
   domain_outbox_bytes_max:
-    {default: 33554432, unit: "bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 33554432, unit: "bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "requests are not accepted, and timers wait",
      because: "a stalled disk must not fill the memory"}
   domain_batch_bytes_max:
     {default: 1048576, unit: "bytes of stored changes, each counted with 256 more", scope: "command or callback of a user's domain", chosen_by: peer, reaction: refuse,
      beyond: "none of its changes is stored",
-     because: "one write must not delay the other families"}
+     because: "one write must not delay the other tenants"}
   domain_token_block:
     {default: 16384, unit: "fencing tokens", scope: "write of a user's domain", chosen_by: local, reaction: none,
      beyond: "the next block is reserved in the store",
@@ -390,7 +390,7 @@ bounds:
      beyond: "with less time left, a NEW_TOKEN that repeats the JWT gets a reason",
      because: "a program with a fixed JWT must be warned before it loses its leases"}
   revocations_max:
-    {default: 10000, unit: "revoked subjects and token ids", scope: "family", chosen_by: local, reaction: refuse,
+    {default: 10000, unit: "revoked subjects and token ids", scope: "tenant", chosen_by: local, reaction: refuse,
      beyond: "another revocation is rejected until one has ended or is undone",
      because: "all are kept in memory, and dropping one would admit a revoked client"}
   revocation_value_bytes_max:
@@ -410,7 +410,7 @@ bounds:
      beyond: "further events are counted in one line that names the source",
      because: "a program that defines its schedules at once must not lose their names, and each route takes memory"}
   audit_sources_max:
-    {default: 1024, unit: "identities and addresses in a second", scope: "kind of event and family", chosen_by: peer, reaction: clamp,
+    {default: 1024, unit: "identities and addresses in a second", scope: "kind of event and tenant", chosen_by: peer, reaction: clamp,
      beyond: "the events of further sources are counted in one line",
      because: "peers choose their addresses, and each source takes memory"}
   audit_value_bytes_max:
@@ -430,13 +430,13 @@ bounds:
      beyond: "CONNECT is rejected",
      because: "an unauthenticated peer must not choose how much work its JWT costs"}
   families_max:
-    {default: 1024, unit: "families", scope: "broker", chosen_by: local, operator_may_change: true, reaction: refuse,
+    {default: 1024, unit: "tenants", scope: "broker", chosen_by: local, operator_may_change: true, reaction: refuse,
      beyond: "configuration rejected",
      because: "the configuration is validated at startup"}
   family_name_bytes_max:
     {default: 64, unit: "bytes", scope: "name in family_names", chosen_by: local, reaction: refuse,
      beyond: "configuration rejected",
-     because: "Every status has each family's name, and a table must have room for it."}
+     because: "Every status has each tenant's name, and a table must have room for it."}
   jwks_keys_tried_max:
     {default: 4, unit: "keys", scope: "JWT without a key id", chosen_by: peer, reaction: refuse,
      beyond: "CONNECT is rejected; the issuer must name its key in kid",
@@ -474,7 +474,7 @@ bounds:
      beyond: "the domain's subscription limit code (W-93)",
      because: "only that request needs to fail"}
   subs_per_family_max:
-    {default: 1000000, unit: "registrations", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 1000000, unit: "registrations", scope: "tenant and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "\"not accepted\" code of the domain",
      because: "only that request needs to fail"}
   fanout_slice_max:
@@ -517,10 +517,6 @@ bounds:
     {default: 100, unit: "queue routes and selectors that metrics name", scope: "SDK client", chosen_by: local, reaction: none,
      beyond: "further ones are recorded as `_OTHER`",
      because: "each route adds time series that last as long as the process"}
-  sdk_queue_failures_max:
-    {default: 4096, unit: "messages", scope: "SDK consumer", chosen_by: local, reaction: none,
-     beyond: "—",
-     because: "Deprecated and unused: the broker counts attempts."}
   sdk_queue_unsettled_max:
     {default: 1024, unit: "finished messages whose SETTLE is not answered", scope: "SDK consumer", chosen_by: local, reaction: pause,
      beyond: "the consumer takes no more messages",
@@ -574,7 +570,7 @@ bounds:
      beyond: "5007",
      because: "only that request needs to fail"}
   lease_waiters_per_family_max:
-    {default: 100000, unit: "waiters", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
+    {default: 100000, unit: "waiters", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
      because: "only that request needs to fail"}
   lease_waiter_labels_max:
@@ -586,7 +582,7 @@ bounds:
      beyond: "5007",
      because: "only that request needs to fail"}
   leases_per_family_max:
-    {default: 1000000, unit: "leases", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
+    {default: 1000000, unit: "leases", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
      because: "only that request needs to fail"}
   lease_session_bytes_max:
@@ -594,12 +590,12 @@ bounds:
      beyond: "5007; on 407 5008 with the fixed text `subscription memory limit exceeded`",
      because: "only that request needs to fail"}
   lease_family_bytes_max:
-    {default: 1073741824, least: 1024, unit: "the same", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 1073741824, least: 1024, unit: "the same", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "5007, also on 407",
      because: "only that request needs to fail"}
   lease_fanout_jobs_max:
-    {default: 1024, unit: "unfinished fan-outs", scope: "family", chosen_by: peer, operator_may_change: true, reaction: pause,
-     beyond: "the family accepts no commands until below the limit",
+    {default: 1024, unit: "unfinished fan-outs", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: pause,
+     beyond: "the tenant accepts no commands until below the limit",
      because: "backpressure loses no notification"}
   lease_acquired_at_bytes_max:
     {default: 64, unit: "bytes", scope: "acquired_at received by an SDK", chosen_by: peer, reaction: refuse,
@@ -626,7 +622,7 @@ bounds:
      beyond: "—",
      because: "a tuning or accounting value; nothing is rejected"}
   lease_recent_grants_max:
-    {default: 16384, unit: "latest grants that are in no ordered map yet", scope: "family", chosen_by: local, reaction: defer,
+    {default: 16384, unit: "latest grants that are in no ordered map yet", scope: "tenant", chosen_by: local, reaction: defer,
      beyond: "the oldest is indexed",
      because: "a listing must index them first"}
   lease_list_page_max:
@@ -711,11 +707,11 @@ bounds:
      beyond: "continue in the next batch",
      because: "other commands must be able to run in between"}
   notice_jobs_max:
-    {default: 4096, unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 4096, unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "rejected (N-04)",
      because: "only that request needs to fail"}
   notice_turn_slices_max:
-    {default: 128, unit: "slices", scope: "critical section of a family", chosen_by: local, operator_may_change: true, reaction: defer,
+    {default: 128, unit: "slices", scope: "critical section of a tenant", chosen_by: local, operator_may_change: true, reaction: defer,
      beyond: "continue after other commands have run",
      because: "outbound writers need CPU time"}
   notice_publisher_slices_max:
@@ -725,13 +721,13 @@ bounds:
   notice_jobs_per_session_max:
     {default: 2048, unit: "queued publishes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "rejected (N-04)",
-     because: "one publisher must not use all of its family's jobs"}
+     because: "one publisher must not use all of its tenant's jobs"}
   notice_lost_retry_ms:
     {default: 1000, unit: "ms", scope: "registration with a loss that is not reported", chosen_by: local, reaction: none,
      beyond: "—",
      because: "a tuning or accounting value; nothing is rejected"}
   notice_family_bytes_max:
-    {default: 2147483648, unit: "bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [NOTICE_BUSY],
+    {default: 2147483648, unit: "bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [NOTICE_BUSY],
      beyond: "3006",
      because: "only that request needs to fail"}
   pattern_segment_overhead:
@@ -755,7 +751,7 @@ bounds:
      beyond: "changes are not accepted",
      because: "A slow disk must not fill the memory."}
   storage_waiting_max:
-    {default: 65536, unit: "requests that wait for the store", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 65536, unit: "requests that wait for the store", scope: "tenant and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "the broker is overloaded and did not execute the request",
      because: "Such requests stay in memory until their deadline, even if their session closes."}
   storage_cache_bytes:
@@ -777,9 +773,9 @@ bounds:
   storage_slice_max:
     {default: 1024, unit: "deadlines, messages, definitions or records", scope: "critical section of a durable domain", chosen_by: peer, reaction: defer,
      beyond: "continue in the next batch",
-     because: "The family's commands wait for at most one batch."}
+     because: "The tenant's commands wait for at most one batch."}
   storage_fanout_jobs_max:
-    {default: 4096, unit: "unfinished events", scope: "family and domain", chosen_by: peer, reaction: pause,
+    {default: 4096, unit: "unfinished events", scope: "tenant and domain", chosen_by: peer, reaction: pause,
      beyond: "commands wait",
      because: "Notifications are not dropped, so the writes that cause them are slowed down."}
   queue_body_max:
@@ -831,7 +827,7 @@ bounds:
      beyond: "4005",
      because: "only that request needs to fail"}
   queues_per_family_max:
-    {default: 100000, unit: "queues", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 100000, unit: "queues", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
      because: "only that request needs to fail"}
   queue_loss_window_ms:
@@ -875,7 +871,7 @@ bounds:
      beyond: "the least recently used one is forgotten",
      because: "The broker must know a queue's busy consumers to report jobs that none of them can take."}
   queue_dead_logged_max:
-    {default: 20, unit: "log lines about dead letters per second", scope: "family", chosen_by: peer, reaction: drop,
+    {default: 20, unit: "log lines about dead letters per second", scope: "tenant", chosen_by: peer, reaction: drop,
      beyond: "one line counts the rest",
      because: "A backlog that expires must not flood the log."}
   queue_headers_max:
@@ -903,7 +899,7 @@ bounds:
      beyond: "the second oldest is replaced",
      because: "The first failure often explains the later ones."}
   queue_failure_bytes_max:
-    {default: 67108864, least: 0, unit: "bytes of stored failures, 0 for none", scope: "family, and at most an eighth of its quota or share of the disk", chosen_by: peer, operator_may_change: true, reaction: evict,
+    {default: 67108864, least: 0, unit: "bytes of stored failures, 0 for none", scope: "tenant, and at most an eighth of its quota or share of the disk", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the oldest jobs of the queues with the most lose their failures, which are counted and logged, and keep their last errors (Q-202)",
      because: "An outage that fails every job must fill no quota and no disk."}
   queue_retry_delay_ms_max:
@@ -919,7 +915,7 @@ bounds:
      beyond: "the key is forgotten",
      because: "It covers a restart and the retries of a producer."}
   queue_keys_max:
-    {default: 1100000, unit: "idempotency keys", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 1100000, unit: "idempotency keys", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005 for a new key",
      because: "A key that is forgotten early would let a duplicate in."}
   queue_key_lifetime_secs_max:
@@ -927,7 +923,7 @@ bounds:
      beyond: "4006; the limit can only be lowered",
      because: "A key occupies memory for its whole lifetime."}
   queue_long_keys_max:
-    {default: 1100000, unit: "idempotency keys with a lifetime", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 1100000, unit: "idempotency keys with a lifetime", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005 for a new key with a lifetime",
      because: "Keys that live for days must not use up queue_keys_max."}
   queue_priority_max:
@@ -984,15 +980,15 @@ bounds:
      beyond: "never reached, because the broker chooses the names",
      because: "It leaves room for the causes of later releases."}
   queue_records_max:
-    {default: 1000000, unit: "records of finished jobs", scope: "family", chosen_by: peer, operator_may_change: true, reaction: evict,
+    {default: 1000000, unit: "records of finished jobs", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the queue with the most loses those that finished first, which are counted and logged",
      because: "A job must complete whatever its history costs, and a start counts the records."}
   queue_endings_max:
-    {default: 8192, unit: "endings of jobs in memory", scope: "family", chosen_by: peer, reaction: evict,
+    {default: 8192, unit: "endings of jobs in memory", scope: "tenant", chosen_by: peer, reaction: evict,
      beyond: "the oldest is forgotten, so a WAIT for that job needs its record; as many jobs that were cancelled after a delivery count apart",
      because: "A wait that comes a moment late needs no record, and a job costs no allocation."}
   queue_endings_bytes_max:
-    {default: 1048576, unit: "bytes", scope: "results, groups and unique keys of a family's endings", chosen_by: peer, reaction: evict,
+    {default: 1048576, unit: "bytes", scope: "results, groups and unique keys of a tenant's endings", chosen_by: peer, reaction: evict,
      beyond: "the oldest are overwritten, and a WAIT for such a result gets result_dropped",
      because: "Results are in memory for a moment only."}
   queue_rate_max:
@@ -1040,15 +1036,15 @@ bounds:
      beyond: "4006",
      because: "It stops a handler that sends itself as its own child without end."}
   queue_paused_groups_max:
-    {default: 100000, unit: "paused groups", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 100000, unit: "paused groups", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005; from half of it on, a handler's job is delayed instead",
      because: "A pause is stored and in memory, even while its group has no job."}
   queue_rated_groups_max:
-    {default: 1000000, unit: "groups with a delivery in their rate's period", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 1000000, unit: "groups with a delivery in their rate's period", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005 for a send to another group with a rate, until the rate of one has recovered",
      because: "A group's deliveries are remembered even while it has no job."}
   queue_pending_endings_max:
-    {default: 1000000, unit: "stored endings that are not yet in their stream", scope: "family", chosen_by: peer, operator_may_change: true, reaction: evict,
+    {default: 1000000, unit: "stored endings that are not yet in their stream", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the job ends, and its ending is counted as a gap (Q-123)",
      because: "A job must end whatever becomes of its stream, and a start counts the pending endings."}
   queue_ending_wait_ms:
@@ -1076,27 +1072,27 @@ bounds:
      beyond: "another ready job of that priority goes first",
      because: "Flows that poll must not starve the job that they wait for."}
   queue_index_bytes_max:
-    {default: 1879048192, unit: "bytes incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 1879048192, unit: "bytes incl. overhead", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
      because: "About seven million plain jobs, and over four million with keep_finished. Unless it is set, fitzd raises it to queue_index_total_bytes_max (Q-25)."}
   queue_index_total_bytes_max:
     {default: 0, unit: "bytes incl. overhead, 0 for no limit", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL], least: 0,
      beyond: "4005",
-     because: "The indexes of all families must fit into memory. Unless it is set, fitzd derives it from the machine's (Q-25)."}
+     because: "The indexes of all tenants must fit into memory. Unless it is set, fitzd derives it from the machine's (Q-25)."}
   queue_flow_excess_bytes_max:
-    {default: 0, unit: "bytes beyond queue_index_bytes_max, 0 for a quarter of it", scope: "started flows of a family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL], least: 0,
+    {default: 0, unit: "bytes beyond queue_index_bytes_max, 0 for a quarter of it", scope: "started flows of a tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL], least: 0,
      beyond: "4005, except for queue_finishing_flows_max flows; the job waits for room (Q-146)",
      because: "Only a flow that can store its next step can finish and free its room."}
   queue_finishing_flows_max:
-    {default: 16, unit: "flows that continue beyond the excess", scope: "family", chosen_by: peer, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 16, unit: "flows that continue beyond the excess", scope: "tenant", chosen_by: peer, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005; the job waits until one of them has ended",
      because: "A few flows that run to their end free room, where all together would only use more."}
   queue_finishing_bytes_max:
-    {default: 16777216, unit: "bytes that those flows add to the index, and as many of values and children", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 16777216, unit: "bytes that those flows add to the index, and as many of values and children", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005; the job waits for room. From half of it on, only the first of those flows continues",
      because: "A flow that sends children without end must not fill the memory."}
   queue_value_excess_bytes_max:
-    {default: 1073741824, unit: "bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
+    {default: 1073741824, unit: "bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
      beyond: "10006; a step's upload is repeated. From half of it on, only the first finishing flow begins steps (Q-146)",
      because: "A step begins before the size of its value is known, and its flow frees room only by finishing."}
   queue_overhead:
@@ -1124,7 +1120,7 @@ bounds:
      beyond: "1014 or 2014",
      because: "only that request needs to fail"}
   writers_waiting_bytes_max:
-    {default: 134217728, unit: "bytes of the parked writes of one domain, each counted with 256 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY, STREAM_BUSY],
+    {default: 134217728, unit: "bytes of the parked writes of one domain, each counted with 256 more", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY, STREAM_BUSY],
      beyond: "1014 or 2014",
      because: "only that request needs to fail"}
   attachment_block_bytes:
@@ -1148,15 +1144,15 @@ bounds:
      beyond: "10001",
      because: "A receiver holds a body in memory."}
   attachment_family_bytes_max:
-    {default: 274877906944, unit: "bytes of files", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
+    {default: 274877906944, unit: "bytes of files", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
      beyond: "10006",
-     because: "One family must not take the whole disk."}
+     because: "One tenant must not take the whole disk."}
   attachments_per_family_max:
-    {default: 100000, unit: "pipes, uploads, and files that are not packed", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
+    {default: 100000, unit: "pipes, uploads, and files that are not packed", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
      beyond: "10006",
      because: "The broker keeps an entry in memory for each."}
   attachments_released_max:
-    {default: 1000000, unit: "files that are not packed, have lost their last owner and wait for the sweep", scope: "family", chosen_by: local, reaction: none,
+    {default: 1000000, unit: "files that are not packed, have lost their last owner and wait for the sweep", scope: "tenant", chosen_by: local, reaction: none,
      beyond: "the others count for attachments_per_family_max",
      because: "The broker keeps an entry in memory for each."}
   attachment_packed_bytes_min:
@@ -1184,9 +1180,9 @@ bounds:
      beyond: "10002",
      because: "Pipes are held in memory."}
   attachment_pipe_floor_bytes:
-    {default: 7864320, unit: "bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_BUSY],
+    {default: 7864320, unit: "bytes of pipes that a tenant gets even when attachment_pipe_bytes_max is reached", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_BUSY],
      beyond: "10002, unless attachment_pipe_bytes_max has room",
-     because: "A call needs two windows, for its request and its answer, and the share of one family among many is smaller."}
+     because: "A call needs two windows, for its request and its answer, and the share of one tenant among many is smaller."}
   attachment_open_max:
     {default: 256, unit: "open files", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "the least recently used file is closed",
@@ -1236,7 +1232,7 @@ bounds:
      beyond: "10001; config.invalid in an SDK",
      because: "It holds 4 MiB of bodies, keys and headers with their encoding, and becomes one write."}
   batch_uploads_max:
-    {default: 4, unit: "uploads of one domain that are being decoded", scope: "family", chosen_by: peer, reaction: pause,
+    {default: 4, unit: "uploads of one domain that are being decoded", scope: "tenant", chosen_by: peer, reaction: pause,
      beyond: "the session is not read until one of them is submitted",
      because: "A request of a few bytes makes the broker read batch_upload_bytes_max into memory."}
   commit_parts_max:
@@ -1264,7 +1260,7 @@ bounds:
      beyond: "1007",
      because: "Every restart counts the duration afresh, so a dead holder must not keep its key for long."}
   kv_held_bytes_max:
-    {default: 67108864, unit: "bytes of the routes and keys of held keys, each counted with 256 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
+    {default: 67108864, unit: "bytes of the routes and keys of held keys, each counted with 256 more", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014 for a HOLD, until keys are released or expire",
      because: "Held keys are kept in memory."}
   kv_parked_per_session_max:
@@ -1272,15 +1268,15 @@ bounds:
      beyond: "1014",
      because: "only that request needs to fail"}
   kv_parked_bytes_max:
-    {default: 67108864, unit: "bytes of parked CHANGES and HOLD requests, each counted with 256 more; separately, of large GET_MANY replies that wait for a write", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
+    {default: 67108864, unit: "bytes of parked CHANGES and HOLD requests, each counted with 256 more; separately, of large GET_MANY replies that wait for a write", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014",
      because: "only that request needs to fail"}
   kv_watched_bytes_max:
-    {default: 67108864, unit: "bytes of the routes and prefixes that are watched, each counted with 512 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
+    {default: 67108864, unit: "bytes of the routes and prefixes that are watched, each counted with 512 more", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014 for the CHANGES of another prefix, until one is idle for kv_watch_idle_ms",
      because: "Dropping another prefix would make its watchers scan again and again."}
   kv_changes_bytes_max:
-    {default: 67108864, unit: "bytes of the remembered changes of watched prefixes, each counted with 256 more", scope: "family", chosen_by: local, operator_may_change: true, reaction: evict,
+    {default: 67108864, unit: "bytes of the remembered changes of watched prefixes, each counted with 256 more", scope: "tenant", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "the oldest change is forgotten, and a watcher that has not seen it gets a reset",
      because: "A watcher can scan its prefix instead."}
   kv_watch_idle_ms:
@@ -1304,7 +1300,7 @@ bounds:
      beyond: "1014",
      because: "only that request needs to fail"}
   kv_tx_per_family_max:
-    {default: 65536, unit: "open transactions", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
+    {default: 65536, unit: "open transactions", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014",
      because: "only that request needs to fail"}
   kv_tx_mutations_max:
@@ -1352,7 +1348,7 @@ bounds:
      beyond: "new calls wait, P-17",
      because: "a queued call has its own limits and deadline"}
   rpc_family_bytes_max:
-    {default: 268435456, unit: "bytes of registrations, as notice_family_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
+    {default: 268435456, unit: "bytes of registrations, as notice_family_bytes_max", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "300: 6003",
      because: "only that request needs to fail"}
   rpc_match_steps_max:
@@ -1360,11 +1356,11 @@ bounds:
      beyond: "6003",
      because: "other calls must be able to run"}
   rpc_deadlines_per_turn_max:
-    {default: 256, unit: "calls", scope: "critical section of a family", chosen_by: peer, reaction: defer,
+    {default: 256, unit: "calls", scope: "critical section of a tenant", chosen_by: peer, reaction: defer,
      beyond: "continue in the next batch",
      because: "other commands must be able to run in between"}
   rpc_retry_ms:
-    {default: 10, unit: "ms", scope: "worker without room, family without a place", chosen_by: local, reaction: none,
+    {default: 10, unit: "ms", scope: "worker without room, tenant without a place", chosen_by: local, reaction: none,
      beyond: "retried (P-06)",
      because: "a tuning or accounting value; nothing is rejected"}
   rpc_worker_wait_ms:
@@ -1468,15 +1464,15 @@ bounds:
      beyond: "2019",
      because: "The route counts for queue_body_max, and the body of every record must fit."}
   stream_consumers_per_family_max:
-    {default: 10000, unit: "consumers", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_INVALID_SETTING],
+    {default: 10000, unit: "consumers", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_INVALID_SETTING],
      beyond: "2019",
      because: "only that request needs to fail"}
   stream_consumer_family_bytes_max:
-    {default: 33554432, unit: "bytes of definitions incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_INVALID_SETTING],
+    {default: 33554432, unit: "bytes of definitions incl. overhead", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_INVALID_SETTING],
      beyond: "2019",
      because: "only that request needs to fail"}
   stream_consumer_jobs_bytes_max:
-    {default: 1048576, unit: "bytes of jobs", scope: "one write of a consumer; a family has about four in flight", chosen_by: local, reaction: none,
+    {default: 1048576, unit: "bytes of jobs", scope: "one write of a consumer; a tenant has about four in flight", chosen_by: local, reaction: none,
      beyond: "continue with the next write",
      because: "Consumers must leave storage_pending_bytes_max to requests."}
   stream_consumer_stream_jobs_max:
@@ -1508,7 +1504,7 @@ bounds:
      beyond: "2010",
      because: "A hundred years fit every clock."}
   stream_retention_family_bytes_max:
-    {default: 67108864, unit: "bytes: its route plus 128 for each stream with a retention setting", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+    {default: 67108864, unit: "bytes: its route plus 128 for each stream with a retention setting", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014 for a stream without a setting; setting both limits of another to zero, or deleting it, makes room",
      because: "Every setting is kept in memory, also while its stream has no records."}
   stream_fetch_wait_ms_max:
@@ -1520,7 +1516,7 @@ bounds:
      beyond: "2014",
      because: "only that request needs to fail"}
   stream_followers_bytes_max:
-    {default: 134217728, unit: "bytes of parked FETCH requests, each counted with 256 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+    {default: 134217728, unit: "bytes of parked FETCH requests, each counted with 256 more", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
      because: "only that request needs to fail"}
   stream_sessions_per_session_max:
@@ -1528,7 +1524,7 @@ bounds:
      beyond: "2014",
      because: "only that request needs to fail"}
   stream_sessions_per_family_max:
-    {default: 65536, unit: "append sessions", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+    {default: 65536, unit: "append sessions", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
      because: "only that request needs to fail"}
   stream_session_idle_ms:
@@ -1552,11 +1548,11 @@ bounds:
      beyond: "—",
      because: "a tuning or accounting value; nothing is rejected"}
   streams_per_family_max:
-    {default: 1000000, unit: "resources", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+    {default: 1000000, unit: "resources", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
      because: "only that request needs to fail"}
   stream_family_bytes_max:
-    {default: 268435456, unit: "bytes of the routes of its resources", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+    {default: 268435456, unit: "bytes of the routes of its resources", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
      because: "The route of every resource is kept in memory, and streams_per_family_max alone would allow 4 GB."}
   stream_batch_total_bytes_max:
@@ -1564,7 +1560,7 @@ bounds:
      beyond: "2014",
      because: "The per-session limits alone would allow 256 GiB."}
   stream_retention_bytes_per_sec:
-    {default: 67108864, unit: "bytes removed in a second, incl. overhead", scope: "family", chosen_by: local, operator_may_change: true, reaction: defer,
+    {default: 67108864, unit: "bytes removed in a second, incl. overhead", scope: "tenant", chosen_by: local, operator_may_change: true, reaction: defer,
      beyond: "retention falls behind",
      because: "It shares the disk with commits."}
   schedule_cron_bytes_max:
@@ -1588,15 +1584,15 @@ bounds:
      beyond: "7004",
      because: "only that request needs to fail"}
   schedules_per_family_max:
-    {default: 100000, unit: "definitions", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
+    {default: 100000, unit: "definitions", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
      beyond: "7003",
      because: "only that request needs to fail"}
   schedule_intervals_per_family_max:
-    {default: 1000, unit: "definitions", scope: "family, with an interval that is no whole number of minutes", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
+    {default: 1000, unit: "definitions", scope: "tenant, with an interval that is no whole number of minutes", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
      beyond: "7003",
      because: "The broker examines each of them every second."}
   schedule_family_bytes_max:
-    {default: 268435456, unit: "bytes incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
+    {default: 268435456, unit: "bytes incl. overhead", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
      beyond: "7003",
      because: "Definitions are kept in memory."}
   schedule_overhead:
@@ -1749,7 +1745,7 @@ bounds:
      because: "Clients choose the routes, and every series costs the monitoring system memory."}
   stream_consumer_metrics_series_max:
     {default: 1000, least: 0, unit: "consumers with a series of their own", scope: "scrape of the metrics", chosen_by: peer, operator_may_change: true, reaction: drop,
-     beyond: "each family exports an equal share, the largest lags first",
+     beyond: "each tenant exports an equal share, the largest lags first",
      because: "Clients choose the routes, and every series costs the monitoring system memory."}
   admin_page_items_max:
     {default: 1000, unit: "items", scope: "page of an admin listing", chosen_by: peer, reaction: clamp,

@@ -18,18 +18,18 @@ settings:
   quic:               {type: text, flag: quic, env: FITZ_QUIC, doc: "HOST:PORT at which to accept QUIC over UDP, such as :4191. It needs tls_cert and tls_key."}
   exit_with_stdin:    {type: bool, default: false, flag: exit-with-stdin, env: FITZ_EXIT_WITH_STDIN, doc: "Shut down when standard input closes, so that a child broker exits with its parent."}
   auth:               {type: enum, values: [anonymous, token, peer], default: anonymous, flag: auth, env: FITZ_AUTH, doc: "Default authentication of the listeners: anonymous, token to require a JWT, or peer to require a row in the principals file. If it is not set, a principals file implies peer, and otherwise any JWT secret or key set implies token."}
-  principals_file:    {type: path, flag: principals-file, env: FITZ_PRINCIPALS_FILE, doc: "Table that grants a family and permissions by uid, gid, SID, client key, or JWT issuer and subject. Reloaded when it changes."}
+  principals_file:    {type: path, flag: principals-file, env: FITZ_PRINCIPALS_FILE, doc: "Table that grants a tenant and permissions by uid, gid, SID, client key, or JWT issuer and subject. Reloaded when it changes."}
   hmac_secret:        {type: secret, env: FITZ_JWT_HMAC_SECRET, doc: Secret of HS256 tokens.}
   hmac_secret_file:   {type: path, flag: hmac-secret-file, env: FITZ_HMAC_SECRET_FILE, doc: "File that holds the secret of HS256 tokens; it is read again when it changes."}
   hmac_second_secret_file: {type: path, flag: hmac-second-secret-file, env: FITZ_HMAC_SECOND_SECRET_FILE, doc: "File that holds a second secret of HS256 tokens during a rotation. While it is missing or empty, only the first is accepted. It is read again when it changes."}
   jwks:               {type: text_map, flag: jwks, env: FITZ_JWKS, aliases: [FITZ_JWT_JWKS_MAP], doc: "Key sets of RS256, ES256 and EdDSA tokens by issuer: a file, or a URL with https."}
   issuers:            {type: list, flag: issuer, env: FITZ_ISSUERS, doc: "Accepted issuers of HS256 JWTs. Without any, the issuer must be the empty string."}
   audiences:          {type: list, default: "fitz,fitz-broker", flag: audience, env: FITZ_AUDIENCES, aliases: [FITZ_JWT_AUDIENCES, FITZ_JWT_AUDIENCE], doc: "Accepted JWT audiences; a JWT must name one."}
-  families:           {type: number, default: 1, flag: families, env: FITZ_FAMILIES, aliases: [FITZ_ROUTE_FAMILIES], doc: "Number of families. FITZ_ROUTE_FAMILIES may also list them, such as 1,2,3; the highest is the number."}
-  family_names:       {type: text_map, flag: family-name, env: FITZ_FAMILY_NAMES, doc: "Names by family (tenant) number, such as 2=Acme. The console and fitz status show them; they grant no access."}
-  family_map:         {type: number_map, flag: family, env: FITZ_FAMILY_MAP, aliases: [FITZ_ROUTE_FAMILY_MAP], doc: Maps each value of the family claim to a family (tenant) number.}
-  family_claim:       {type: text, default: tid, flag: family-claim, env: FITZ_FAMILY_CLAIM, aliases: [FITZ_ROUTE_FAMILY_CLAIM], doc: Claim that names the family.}
-  organisation_claim: {type: text, flag: organisation-claim, env: FITZ_ORGANISATION_CLAIM, aliases: [FITZ_AUTH_ORG_CLAIM], doc: Claim that overrides the family claim when a JWT has it.}
+  families:           {type: number, default: 1, flag: families, env: FITZ_FAMILIES, aliases: [FITZ_ROUTE_FAMILIES], doc: "Number of tenants. FITZ_ROUTE_FAMILIES may also list them, such as 1,2,3; the highest is the number."}
+  family_names:       {type: text_map, flag: family-name, env: FITZ_FAMILY_NAMES, doc: "Names by tenant number, such as 2=Acme. The console and fitz status show them; they grant no access."}
+  family_map:         {type: number_map, flag: family, env: FITZ_FAMILY_MAP, aliases: [FITZ_ROUTE_FAMILY_MAP], doc: Maps each value of the tenant claim to a tenant number.}
+  family_claim:       {type: text, default: tid, flag: family-claim, env: FITZ_FAMILY_CLAIM, aliases: [FITZ_ROUTE_FAMILY_CLAIM], doc: Claim that names the tenant.}
+  organisation_claim: {type: text, flag: organisation-claim, env: FITZ_ORGANISATION_CLAIM, aliases: [FITZ_AUTH_ORG_CLAIM], doc: Claim that overrides the tenant claim when a JWT has it.}
   custom_claim:       {type: text, flag: custom-claim, env: FITZ_CUSTOM_CLAIM, aliases: [FITZ_AUTH_CUSTOM_CLAIM], doc: Claim object that holds permissions.}
   permissions_claim:  {type: text, flag: permissions-claim, env: FITZ_PERMISSIONS_CLAIM, aliases: [FITZ_AUTH_PERMISSIONS_CLAIM], doc: Claim that holds permissions.}
   role_claim:         {type: text, default: roles, flag: role-claim, env: FITZ_ROLE_CLAIM, aliases: [FITZ_AUTH_ROLE_CLAIM], doc: "Claim that holds roles. Like every claim name it may be nested, such as realm_access.roles."}
@@ -56,7 +56,7 @@ settings:
   http_api_hosts:     {type: list, flag: http-api-host, env: FITZ_HTTP_API_HOSTS, doc: "Host names, besides localhost, under which an anonymous listener serves the HTTP API."}
   storage:            {type: enum, values: [local, memory], default: local, flag: storage, env: FITZ_STORAGE, aliases: [FITZ_STORAGE_MODE], doc: "Where KV data, queues, streams and schedules are stored: in data_dir (local) or only in memory."}
   data_dir:           {type: path, flag: data-dir, env: FITZ_DATA_DIR, aliases: [FITZ_STORAGE_PATH], doc: "Directory of the data. Without it, STATE_DIRECTORY of systemd, else ./fitz-data."}
-  storage_quota:      {type: text_map, flag: storage-quota, env: FITZ_STORAGE_QUOTA, doc: "Storage quota by family number, such as 2=10GiB. The name default applies to all other families, and the value off means no quota."}
+  storage_quota:      {type: text_map, flag: storage-quota, env: FITZ_STORAGE_QUOTA, doc: "Storage quota by tenant number, such as 2=10GiB. The name default applies to all other tenants, and the value off means no quota."}
   stream_retention:   {type: text_map, flag: stream-retention, env: FITZ_STREAM_RETENTION, doc: "Retention rules by selector, such as stream://acme/**=age=72h bytes=1000000. A stream without a rule keeps everything."}
   stream_error_form:  {type: enum, values: [auto, plain, coded], default: auto, flag: stream-error-form, env: FITZ_STREAM_ERROR_FORM, doc: "Format of stream errors for public Fitz clients. auto sends codes only for correlated requests."}
   cluster_nodes:      {type: text_map, flag: cluster-nodes, env: FITZ_CLUSTER_NODES, doc: "The three or five nodes of a cluster, each as NAME=HOST:PORT at which the other nodes reach it."}
@@ -90,7 +90,7 @@ development:                        # what suites and examples use, compat.md se
   issuer: ""
   audience: fitz
   subject: dev
-  families: {dev: 1, ops: 2}        # value of the family claim
+  families: {dev: 1, ops: 2}        # value of the tenant claim
 
 aliases:                            # environment names of the public broker, compat.md section 6
   FITZ_BIND_ADDR: {sets: bind, doc: "Host of the listeners whose address is not given otherwise."}
@@ -104,4 +104,4 @@ aliases:                            # environment names of the public broker, co
   FITZ_ADMIN_AUTH_MODE: {without_effect: true, doc: Accepted without effect.}
 
 admin:
-  anonymous_family: 1               # A-03: the family of every anonymous session
+  anonymous_family: 1               # A-03: the tenant of every anonymous session

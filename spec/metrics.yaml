@@ -10,13 +10,13 @@ metrics:
     - {name: fitz_connections_limit, type: gauge, doc: "The setting connections_max, or less if the OS allows too few file descriptors. At the limit, new connections wait in the listen backlog."}
     - {name: fitz_accept_pauses_total, type: counter, doc: Times that connections_max was reached and accepting paused.}
     - {name: fitz_address_refusals_total, type: counter, doc: Connections reset because their address had reached connections_per_address_max.}
-    - {name: fitz_family_connections, type: gauge, labels: [family], doc: "Connections and retained sessions of a family, which count for its share of connections_max."}
-    - {name: fitz_family_jobs, type: gauge, labels: [family, state], doc: "A family's jobs in all its queues, by state waiting (ready, delayed or blocked), running or dead."}
-    - {name: fitz_family_storage_bytes, type: gauge, labels: [family], doc: "Space that a family's data takes. On disk this is an estimate."}
-    - {name: fitz_family_storage_quota_bytes, type: gauge, labels: [family], doc: "A family's storage_quota, or 0 if it has none."}
-    - {name: fitz_family_frozen, type: gauge, labels: [family], doc: "1 while a family turns its clients away, because it is frozen or being imported."}
-    - {name: fitz_family_frozen_with_data, type: gauge, labels: [family], doc: "1 while a family is being imported, or is frozen and has data. A family that has moved away and is dropped has 0."}
-    - {name: fitz_family_storage_full, type: gauge, labels: [family], doc: "1 while a family cannot add data because of its quota, or because the remaining space is reserved for other families."}
+    - {name: fitz_family_connections, type: gauge, labels: [family], doc: "Connections and retained sessions of a tenant, which count for its share of connections_max."}
+    - {name: fitz_family_jobs, type: gauge, labels: [family, state], doc: "A tenant's jobs in all its queues, by state waiting (ready, delayed or blocked), running or dead."}
+    - {name: fitz_family_storage_bytes, type: gauge, labels: [family], doc: "Space that a tenant's data takes. On disk this is an estimate."}
+    - {name: fitz_family_storage_quota_bytes, type: gauge, labels: [family], doc: "A tenant's storage_quota, or 0 if it has none."}
+    - {name: fitz_family_frozen, type: gauge, labels: [family], doc: "1 while a tenant turns its clients away, because it is frozen or being imported."}
+    - {name: fitz_family_frozen_with_data, type: gauge, labels: [family], doc: "1 while a tenant is being imported, or is frozen and has data. A tenant that has moved away and is dropped has 0."}
+    - {name: fitz_family_storage_full, type: gauge, labels: [family], doc: "1 while a tenant cannot add data because of its quota, or because the remaining space is reserved for other tenants."}
     - {name: fitz_accept_failures_total, type: counter, labels: [listener], doc: "Failed accept calls, for example when file descriptors run out."}
     - {name: fitz_preauth_evictions_total, type: counter, labels: [bound], doc: "Connections evicted before their first complete record, by the limit reached."}
     - {name: fitz_unread_resets_total, type: counter, doc: "Closed connections that were reset because the peer did not read or close."}
@@ -36,7 +36,7 @@ metrics:
     - {name: fitz_lease_list_identities_examined_total, type: counter, doc: Leases examined for LIST pages.}
     - {name: fitz_lease_list_items_total, type: counter, doc: Items returned on pages.}
     - {name: fitz_lease_index_builds_total, type: counter, doc: Index builds that wildcard listings started.}
-    - {name: fitz_lease_index_leases_sorted_total, type: counter, doc: "Leases sorted to build indexes. A build sorts its whole family."}
+    - {name: fitz_lease_index_leases_sorted_total, type: counter, doc: "Leases sorted to build indexes. A build sorts its whole tenant."}
     - {name: fitz_lease_notify_sent_total, type: counter, doc: NOTIFY and CHANGED frames enqueued.}
     - {name: fitz_lease_notify_dropped_total, type: counter, doc: NOTIFY and CHANGED frames dropped because an outbound queue was full.}
     - {name: fitz_lease_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
@@ -52,22 +52,22 @@ metrics:
     - {name: fitz_lease_waiter_timeouts_total, type: counter, doc: Queued acquires that timed out.}
     - {name: fitz_lease_fence_rejects_total, type: counter, doc: Requests with a wrong fencing token.}
     - {name: fitz_lease_cancelled_total, type: counter, doc: Waiting requests that were cancelled.}
-    - {name: fitz_lease_families, type: gauge, doc: Families that have been used since the start.}
-    - {name: fitz_lease_charged_bytes, type: gauge, doc: "Bytes charged to families for leases, waiters and registrations."}
-    - {name: fitz_lease_mailbox_commands, type: gauge, doc: Requests waiting for the family lock.}
-    - {name: fitz_lease_mailbox_bytes, type: gauge, doc: Bytes charged for requests waiting for the family lock.}
+    - {name: fitz_lease_families, type: gauge, doc: Tenants that have been used since the start.}
+    - {name: fitz_lease_charged_bytes, type: gauge, doc: "Bytes charged to tenants for leases, waiters and registrations."}
+    - {name: fitz_lease_mailbox_commands, type: gauge, doc: Requests waiting for the tenant lock.}
+    - {name: fitz_lease_mailbox_bytes, type: gauge, doc: Bytes charged for requests waiting for the tenant lock.}
     - {name: fitz_lease_fanout_jobs, type: gauge, doc: Changes whose notifications are not all enqueued yet.}
   notice:
     - {name: fitz_notice_requests_total, type: counter, labels: [operation], doc: "Notice requests, including rejected ones."}
     - {name: fitz_notice_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests by error code, including publishes that get no error frame."}
-    - {name: fitz_notice_latency_seconds, type: histogram, labels: [operation], buckets: [0.000002, 0.000005, 0.00001, 0.00002, 0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.005, 0.02, 0.1], doc: Time from the start of a request in the domain until it releases the family lock.}
+    - {name: fitz_notice_latency_seconds, type: histogram, labels: [operation], buckets: [0.000002, 0.000005, 0.00001, 0.00002, 0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.005, 0.02, 0.1], doc: Time from the start of a request in the domain until it releases the tenant lock.}
     - {name: fitz_notice_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
     - {name: fitz_notice_match_steps_total, type: counter, doc: Index nodes and segments examined for publishes.}
     - {name: fitz_notice_notify_sent_total, type: counter, doc: NOTIFY frames enqueued.}
     - {name: fitz_notice_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_notice_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
-    - {name: fitz_notice_charged_bytes, type: gauge, doc: Bytes charged to families for registrations.}
-    - {name: fitz_notice_mailbox_commands, type: gauge, doc: Requests waiting for the family lock.}
+    - {name: fitz_notice_charged_bytes, type: gauge, doc: Bytes charged to tenants for registrations.}
+    - {name: fitz_notice_mailbox_commands, type: gauge, doc: Requests waiting for the tenant lock.}
     - {name: fitz_notice_mailbox_bytes, type: gauge, doc: Bytes charged for requests that wait and for unfinished publishes.}
     - {name: fitz_notice_fanout_jobs, type: gauge, doc: Publishes whose NOTIFY frames are not all enqueued yet.}
   rpc:
@@ -94,13 +94,13 @@ metrics:
     - {name: fitz_storage_kv_cache_hits_total, type: counter, doc: "Reads of a KV key that were answered from the cache."}
     - {name: fitz_storage_kv_cache_misses_total, type: counter, doc: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}
     - {name: fitz_storage_write_stalls_total, type: counter, doc: "Times that the engine made writes wait for its background work."}
-    - {name: fitz_storage_exports_waiting, type: gauge, doc: "Exports of a family that wait for a running backup or export."}
+    - {name: fitz_storage_exports_waiting, type: gauge, doc: "Exports of a tenant that wait for a running backup or export."}
     - {name: fitz_storage_corruptions_total, type: counter, doc: "Times that a request, retention, a backup or a compaction found corrupt data. The log names the file."}
     - {name: fitz_storage_oldest_snapshot_seconds, type: gauge, doc: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}
   kv:
     - {name: fitz_kv_requests_total, type: counter, labels: [operation], doc: "KV requests, including rejected ones."}
     - {name: fitz_kv_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
-    - {name: fitz_kv_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync."}
+    - {name: fitz_kv_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the tenant lock, excluding the fsync."}
     - {name: fitz_kv_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
     - {name: fitz_kv_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_kv_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
@@ -116,7 +116,7 @@ metrics:
   queue:
     - {name: fitz_queue_requests_total, type: counter, labels: [operation], doc: "Queue requests, including rejected ones."}
     - {name: fitz_queue_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
-    - {name: fitz_queue_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync."}
+    - {name: fitz_queue_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the tenant lock, excluding the fsync."}
     - {name: fitz_queue_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
     - {name: fitz_queue_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_queue_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
@@ -132,7 +132,7 @@ metrics:
     - {name: fitz_queue_dead_letters_total, type: counter, labels: [cause], doc: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt, unconfirmed, undecodable, operator, dependency or storage."}
     - {name: fitz_queue_failing, type: gauge, doc: "Queues whose last five attempts or more have all failed."}
     - {name: fitz_queue_stalled, type: gauge, labels: [cause], doc: "Queues with jobs that have waited for queue_stall_ms, by cause room, paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority or backlog."}
-    - {name: fitz_queue_index_bytes, type: gauge, doc: "What the indexes of all families count for queue_index_total_bytes_max."}
+    - {name: fitz_queue_index_bytes, type: gauge, doc: "What the indexes of all tenants count for queue_index_total_bytes_max."}
     - {name: fitz_queue_index_limit_bytes, type: gauge, doc: "The value of queue_index_total_bytes_max, in a cluster the least of its nodes, or 0 without a limit."}
     - {name: fitz_queue_waiting_for_room, type: gauge, doc: "Delayed jobs that wait until there is room for their next step."}
     - {name: fitz_queue_duplicates_total, type: counter, doc: "Requests that stored nothing because their idempotency key and sequence were already used."}
@@ -160,7 +160,7 @@ metrics:
   stream:
     - {name: fitz_stream_requests_total, type: counter, labels: [operation], doc: "Stream requests, including rejected ones."}
     - {name: fitz_stream_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
-    - {name: fitz_stream_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync."}
+    - {name: fitz_stream_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the tenant lock, excluding the fsync."}
     - {name: fitz_stream_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
     - {name: fitz_stream_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_stream_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
@@ -177,9 +177,9 @@ metrics:
     - {name: fitz_stream_writers_waiting, type: gauge, doc: Appends that wait for an append session to end.}
     - {name: fitz_stream_followers_waiting, type: gauge, doc: FETCH requests that wait for a record.}
     - {name: fitz_stream_consumers, type: gauge, labels: [state], doc: "Consumers by state reading, window_full, queue_full or corrupt."}
-    - {name: fitz_stream_consumer_lag, type: gauge, labels: [family], doc: "The largest lag of a family's consumers: unread offsets plus unfinished jobs."}
+    - {name: fitz_stream_consumer_lag, type: gauge, labels: [family], doc: "The largest lag of a tenant's consumers: unread offsets plus unfinished jobs."}
     - {name: fitz_stream_consumer_route_lag, type: gauge, labels: [family, route], series_max: stream_consumer_metrics_series_max, doc: "The lag of a consumer whose queue queue_metrics selects."}
-    - {name: fitz_stream_consumer_stopped_seconds, type: gauge, labels: [family], doc: "The longest time for which a family's consumer with unread records has made no job. The full window of a paused queue does not count."}
+    - {name: fitz_stream_consumer_stopped_seconds, type: gauge, labels: [family], doc: "The longest time for which a tenant's consumer with unread records has made no job. The full window of a paused queue does not count."}
     - {name: fitz_stream_consumer_retention_ratio, type: gauge, labels: [family], doc: "The largest part of a stream's age or size limit that records take which a consumer has not read. At 1 they are removed."}
     - {name: fitz_stream_consumer_jobs_total, type: counter, doc: "Jobs that consumers have made of records."}
     - {name: fitz_stream_consumer_removed_total, type: counter, doc: "Offsets that retention or deletion removed before a consumer read them."}
@@ -200,14 +200,14 @@ metrics:
   schedule:
     - {name: fitz_schedule_requests_total, type: counter, labels: [operation], doc: "Schedule requests, including rejected ones."}
     - {name: fitz_schedule_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
-    - {name: fitz_schedule_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync."}
+    - {name: fitz_schedule_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the tenant lock, excluding the fsync."}
     - {name: fitz_schedule_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
     - {name: fitz_schedule_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_schedule_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_schedule_definitions, type: gauge, doc: "Definitions."}
     - {name: fitz_schedule_occurrences_total, type: counter, doc: "Occurrences that became a job or that a subscriber took."}
     - {name: fitz_schedule_missed_total, type: counter, doc: "Occurrences that got no job in their queue, or that no subscriber took."}
-    - {name: fitz_schedule_lag_seconds, type: histogram, buckets: [0.01, 0.1, 0.5, 1, 5, 30], doc: "Time from their due time until a family's live occurrences are delivered."}
+    - {name: fitz_schedule_lag_seconds, type: histogram, buckets: [0.01, 0.1, 0.5, 1, 5, 30], doc: "Time from their due time until a tenant's live occurrences are delivered."}
   session:
     - {name: fitz_sessions, type: gauge, labels: [transport], doc: Open sessions.}
     - {name: fitz_sessions_retained, type: gauge, doc: Sessions closed by the broker that keep their leases until the client must have noticed.}
@@ -216,7 +216,7 @@ metrics:
     - {name: fitz_received_bytes_total, type: counter, labels: [transport], doc: "Bytes of complete transport messages from sessions, their headers included."}
     - {name: fitz_sent_bytes_total, type: counter, labels: [transport], doc: Bytes written to session sockets.}
     - {name: fitz_records_received_total, type: counter, doc: Records received from sessions.}
-    - {name: fitz_family_requests_total, type: counter, labels: [family], doc: "Requests of a family's clients to all domains, including rejected ones and those of the HTTP API."}
+    - {name: fitz_family_requests_total, type: counter, labels: [family], doc: "Requests of a tenant's clients to all domains, including rejected ones and those of the HTTP API."}
     - {name: fitz_frames_sent_total, type: counter, doc: Transport messages handed to sockets.}
     - {name: fitz_malformed_requests_total, type: counter, doc: Requests answered as malformed.}
     - {name: fitz_dropped_records_total, type: counter, doc: Records that the protocol requires the broker to drop silently.}

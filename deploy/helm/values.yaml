@@ -75,7 +75,7 @@ connect:
   filesSecret: ""
   # An existing Secret whose key token has the runners' JWT. Without it, NAME-connect is generated.
   tokenSecret: ""
-  # The family claim of the generated JWT. Without it, the first key of family_map.
+  # The tenant claim of the generated JWT. Without it, the first key of family_map.
   family: ""
   # Further variables, such as FITZ_CA_FILE.
   env: {}

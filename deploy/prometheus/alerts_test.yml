@@ -100,7 +100,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="FitzDown"}', value: 1}
 
-  - name: only a family that stays full is reported
+  - name: only a tenant that stays full is reported
     interval: 1m
     input_series:
       - {series: 'fitz_family_storage_full{job="fitz", instance="a", family="1"}', values: 0x7 1x3}

@@ -153,7 +153,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has more requests than turns"
           description: >-
-            Requests wait for their family and are refused as busy beyond domain_mailbox_max. Look for wide fan-outs and for listings of everything; more families
+            Requests wait for their tenant and are refused as busy beyond domain_mailbox_max. Look for wide fan-outs and for listings of everything; more tenants
             are served side by side.
 
       - alert: FitzFanoutBehind
@@ -162,7 +162,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} is behind with notifications"
-          description: Changes come faster than they can be told. Beyond lease_fanout_jobs_max the family takes no request until it has caught up.
+          description: Changes come faster than they can be told. Beyond lease_fanout_jobs_max the tenant takes no request until it has caught up.
 
       - alert: FitzWrongFencingTokens
         expr: rate(fitz_lease_fence_rejects_total[10m]) > 0.1
@@ -290,9 +290,9 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "Family {{ $labels.family }} at {{ $labels.instance }} cannot add data"
+          summary: "Tenant {{ $labels.family }} at {{ $labels.instance }} cannot add data"
           description: >-
-            It has reached its storage_quota, or the remaining space is reserved for other families; /v1/status says which. It can still read and delete.
+            It has reached its storage_quota, or the remaining space is reserved for other tenants; /v1/status says which. It can still read and delete.
             Have it delete data, raise its quota or enlarge the file system.
 
       - alert: FitzFamilyFrozen
@@ -300,9 +300,9 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "Family {{ $labels.family }} at {{ $labels.instance }} turns its clients away"
+          summary: "Tenant {{ $labels.family }} at {{ $labels.instance }} turns its clients away"
           description: >-
-            A move or an import has not finished. If the family serves elsewhere, remove this copy with fitz family drop. Otherwise
+            A move or an import has not finished. If the tenant serves elsewhere, remove this copy with fitz family drop. Otherwise
             finish the move, or abandon it with fitz family thaw. Never thaw both copies.
 
       - alert: FitzExportWaits
@@ -311,7 +311,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "An export at {{ $labels.instance }} waits for a backup or another export"
-          description: A family that is being moved is down meanwhile. Stop the running fitz backup to let the export begin, and repeat the backup afterwards.
+          description: A tenant that is being moved is down meanwhile. Stop the running fitz backup to let the export begin, and repeat the backup afterwards.
 
       - alert: FitzFlushSlow
         expr: histogram_quantile(0.99, sum by (le, job, instance) (rate(fitz_storage_flush_seconds_bucket[5m]))) > 0.1
@@ -417,7 +417,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} deletes the records of finished jobs early"
           description: >-
-            A family has reached queue_records_max, so clients find jobs unknown and lose their results. Shorten keep_finished, or raise the limit.
+            A tenant has reached queue_records_max, so clients find jobs unknown and lose their results. Shorten keep_finished, or raise the limit.
 
       - alert: FitzJobEndingsMissing
         expr: increase(fitz_queue_ending_gaps_total[15m]) > 0
@@ -472,7 +472,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "A stream consumer of family {{ $labels.family }} at {{ $labels.instance }} is about to miss records"
+          summary: "A stream consumer of tenant {{ $labels.family }} at {{ $labels.instance }} is about to miss records"
           description: >-
             Records that it has not read take three quarters of their stream's age or size limit, and retention removes them when they reach it.
             fitz stream consumer ls names the consumer. Start or repair its workers, raise its window, or raise the retention.
@@ -490,7 +490,7 @@ groups:
         expr: fitz_stream_consumer_stopped_seconds >= 300
         labels: {severity: ticket}
         annotations:
-          summary: "A stream consumer of family {{ $labels.family }} at {{ $labels.instance }} has stopped"
+          summary: "A stream consumer of tenant {{ $labels.family }} at {{ $labels.instance }} has stopped"
           description: >-
             It has made no job for five minutes although records wait: no job of its window finishes, its queue or the disk is full, or a record is corrupt.
             fitz stream consumer ls shows the reason, and fitz queue info the stream whose first job keeps failing.
@@ -607,7 +607,7 @@ groups:
             Below half of storage_reserve_bytes a node stops replicating, which leaves the cluster without its spare. Enlarge its file
             system or delete data.
 
-  # Runners of fitz-connect export these metrics. Give the runners of each family a scrape job of their own, with
+  # Runners of fitz-connect export these metrics. Give the runners of each tenant a scrape job of their own, with
   # fitz-connect in its name. A connector moves between runners, so its rules ignore the instance.
   - name: fitz-connect
     rules:

@@ -19,7 +19,7 @@
 {{ regexFindAll `/etc/fitz/files/[-.\w]+` (toJson .) -1 | uniq | join "," | replace "/etc/fitz/files/" "" }}
 {{- end }}
 
-{{/* The first value of the family claim. */}}
+{{/* The first value of the tenant claim. */}}
 {{- define "fitz.family" -}}
 {{ .Values.config.family_map | default (dict "default" 1) | keys | sortAlpha | first }}
 {{- end }}

@@ -20,7 +20,7 @@
   {{- end }}
 {{- end }}
 {{- if and (hasKey $v.config "family_map") (not (and (kindIs "map" $v.config.family_map) $v.config.family_map)) }}
-  {{- fail "config.family_map must map values of the family claim to numbers, such as {acme: 1}" }}
+  {{- fail "config.family_map must map values of the tenant claim to numbers, such as {acme: 1}" }}
 {{- end }}
 {{- if and (include "fitz.files" $v.config) (not $v.secrets.files) }}
   {{- fail "config names a file in /etc/fitz/files, so secrets.files must name the Secret that has it" }}

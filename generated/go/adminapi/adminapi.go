@@ -27,9 +27,9 @@ type Status struct {
 	Listeners []Listener `json:"listeners"`
 	// Connections of clients.
 	Sessions Sessions `json:"sessions"`
-	// Totals over all families.
+	// Totals over all tenants.
 	Leases Counts `json:"leases"`
-	// Families that have used leases, by their number.
+	// Tenants that have used leases, by their number.
 	Families []Family `json:"families"`
 	// Notice totals.
 	Notices Notices `json:"notices"`
@@ -47,7 +47,7 @@ type Status struct {
 	Schedule ScheduleStatus `json:"schedule"`
 	// Files and pipes of large bodies and attachments.
 	Attachments AttachmentStatus `json:"attachments"`
-	// Every configured family, by its number.
+	// Every configured tenant, by its number.
 	Tenants []Tenant `json:"tenants"`
 	// The process's limits and their current use.
 	Bounds []BoundUse `json:"bounds"`
@@ -105,7 +105,7 @@ type Sessions struct {
 	Paused uint64 `json:"paused"`
 }
 
-// Counts is an object: totals of the families.
+// Counts is an object: totals of the tenants.
 type Counts struct {
 	// Leases held.
 	Held uint64 `json:"held"`
@@ -119,7 +119,7 @@ type Counts struct {
 	WithheldMs uint64 `json:"withheld_ms,omitempty"`
 }
 
-// Family is an object: what one family holds.
+// Family is an object: what one tenant holds.
 type Family struct {
 	// Its number.
 	Family uint32 `json:"family"`
@@ -135,7 +135,7 @@ type Family struct {
 	ChargedBytes uint64 `json:"charged_bytes"`
 }
 
-// Tenant is an object: what one family uses of the broker.
+// Tenant is an object: what one tenant uses of the broker.
 type Tenant struct {
 	// Its number.
 	Family uint32 `json:"family"`
@@ -159,13 +159,13 @@ type Tenant struct {
 	StorageBytes uint64 `json:"storage_bytes"`
 	// Its storage_quota, or 0 if it has none.
 	StorageQuotaBytes uint64 `json:"storage_quota_bytes"`
-	// Why this family cannot add data: its quota, or space that is reserved for other families.
+	// Why this tenant cannot add data: its quota, or space that is reserved for other tenants.
 	StorageProblem string `json:"storage_problem,omitempty"`
 	// An operator has frozen it, so its clients are turned away.
 	Frozen bool `json:"frozen,omitempty"`
 	// It is frozen and has no data.
 	Empty bool `json:"empty,omitempty"`
-	// Only in the answer to an import: the input had no stored rows of the family, so only counters and revocations were
+	// Only in the answer to an import: the input had no stored rows of the tenant, so only counters and revocations were
 	// carried over.
 	ImportedEmpty bool `json:"imported_empty,omitempty"`
 	// An import is running or being removed, so its clients are turned away.
@@ -210,15 +210,15 @@ type Lease struct {
 
 // Notices is an object: notice totals.
 type Notices struct {
-	// Registrations in all families.
+	// Registrations in all tenants.
 	Subscriptions uint64 `json:"subscriptions"`
-	// Unfinished publishes in all families.
+	// Unfinished publishes in all tenants.
 	Jobs uint64 `json:"jobs"`
-	// Families that have used notices, by their number.
+	// Tenants that have used notices, by their number.
 	Families []NoticeFamily `json:"families"`
 }
 
-// NoticeFamily is an object: what one family holds in the notice domain.
+// NoticeFamily is an object: what one tenant holds in the notice domain.
 type NoticeFamily struct {
 	// Its number.
 	Family uint32 `json:"family"`
@@ -250,7 +250,7 @@ type NoticeSubscription struct {
 	NoEcho bool `json:"no_echo"`
 }
 
-// RPC is an object: RPC totals over all families.
+// RPC is an object: RPC totals over all tenants.
 type RPC struct {
 	// Registrations.
 	Workers uint64 `json:"workers"`
@@ -734,7 +734,7 @@ type Flow struct {
 type FlowJob struct {
 	// Its queue.
 	Route string `json:"route"`
-	// Its ID in decimal digits, which is unique in the family.
+	// Its ID in decimal digits, which is unique in the tenant.
 	ID string `json:"id"`
 	// What has become of it.
 	State string `json:"state"`
@@ -1326,7 +1326,7 @@ type SessionList struct {
 type Session struct {
 	// Its incarnation, as in holder_incarnation of its leases.
 	ID string `json:"id"`
-	// Its family, or 0 until it has authenticated.
+	// Its tenant, or 0 until it has authenticated.
 	Family uint32 `json:"family"`
 	// paused while it is not read because its replies are backed up; retained while its leases outlast its connection.
 	State string `json:"state"`
@@ -1420,7 +1420,7 @@ type Overview struct {
 	Health string `json:"health"`
 	// What needs attention, critical findings first.
 	Findings []Finding `json:"findings"`
-	// The five fullest limits of the process, and of each family.
+	// The five fullest limits of the process, and of each tenant.
 	Limits []LimitUse `json:"limits"`
 }
 
@@ -1464,7 +1464,7 @@ const (
 
 // LimitUse is an object: the use of one limit.
 type LimitUse struct {
-	// The family that it applies to, or 0 for the whole process.
+	// The tenant that it applies to, or 0 for the whole process.
 	Family uint32 `json:"family"`
 	// Name of the limit or setting.
 	Name string `json:"name"`
@@ -1659,7 +1659,7 @@ type StreamRecord struct {
 	AttachmentSize uint64 `json:"attachment_size,omitempty"`
 }
 
-// Revocations is an object: the revocations of a family.
+// Revocations is an object: the revocations of a tenant.
 type Revocations struct {
 	// The items.
 	Revocations []Revocation `json:"revocations"`
@@ -1691,11 +1691,11 @@ type Revoked struct {
 	Sessions uint64 `json:"sessions"`
 	// False if the storage is memory, so that a restart undoes the revocation.
 	Durable bool `json:"durable"`
-	// Only for a token id: whether the family's JWTs have one.
+	// Only for a token id: whether the tenant's JWTs have one.
 	TokenIds TokenIds `json:"token_ids,omitempty,omitzero"`
 }
 
-// TokenIds is an object: how many of the JWTs that a family's clients have connected with had an id, since the broker
+// TokenIds is an object: how many of the JWTs that a tenant's clients have connected with had an id, since the broker
 // started or became the leader.
 type TokenIds struct {
 	// The setting token_id_claim.
@@ -1712,7 +1712,7 @@ type PageAccess struct {
 	Auth string `json:"auth"`
 	// Why the page gets no session.
 	Problem string `json:"problem,omitempty"`
-	// Family of anonymous sessions.
+	// Tenant of anonymous sessions.
 	AnonymousFamily uint32 `json:"anonymous_family"`
 	// none if the broker has no admin token; optional if only content and changes need it (admin_open_reads).
 	AdminToken string `json:"admin_token"`
@@ -1720,9 +1720,9 @@ type PageAccess struct {
 	Name string `json:"name,omitempty"`
 	// That token's role. In fitzd dev, every request has the role admin.
 	Role string `json:"role,omitempty"`
-	// The only family that the token may see and change. Absent if it is for all.
+	// The only tenant that the token may see and change. Absent if it is for all.
 	Family uint32 `json:"family,omitempty"`
-	// The names of the families that the token may see, by number. The role metrics gets none.
+	// The names of the tenants that the token may see, by number. The role metrics gets none.
 	FamilyNames []FamilyName `json:"family_names,omitempty"`
 }
 
@@ -1750,7 +1750,7 @@ const (
 
 // FamilyName is an object: an entry of the setting family_names.
 type FamilyName struct {
-	// The family's number.
+	// The tenant's number.
 	Family uint32 `json:"family"`
 	// Its name.
 	Name string `json:"name"`

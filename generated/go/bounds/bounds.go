@@ -173,10 +173,10 @@ const (
 	SDKPeerTimeoutMs = 25000
 	// DrainGraceMs: ms, per broker. An operator may change it. Beyond it: remaining sessions closed `going away`.
 	DrainGraceMs = 25000
-	// DomainMailboxMax: commands, per family and domain. An operator may change it. Beyond it: "not accepted" code of the
+	// DomainMailboxMax: commands, per tenant and domain. An operator may change it. Beyond it: "not accepted" code of the
 	// domain.
 	DomainMailboxMax = 16384
-	// DomainMailboxBytesMax: bytes of queued commands incl. 256 each, per family and domain. An operator may change it.
+	// DomainMailboxBytesMax: bytes of queued commands incl. 256 each, per tenant and domain. An operator may change it.
 	// Beyond it: "not accepted" code of the domain.
 	DomainMailboxBytesMax = 67108864
 	// CommandDeadlineControlMs: ms, per command of lease, notice, rpc, schedule. An operator may change it. Beyond it:
@@ -191,22 +191,22 @@ const (
 	// DomainDeadlineMs: ms, per command of a user's domain, waiting not counted. An operator may change it. Beyond it:
 	// E-10, E-11.
 	DomainDeadlineMs = 4000
-	// DomainWaitersMax: parked requests of a user's domain, per family. An operator may change it. Beyond it: the request
+	// DomainWaitersMax: parked requests of a user's domain, per tenant. An operator may change it. Beyond it: the request
 	// fails with the domain's code for not accepted.
 	DomainWaitersMax = 65536
 	// DomainWaitersPerSessionMax: parked requests of a user's domain, per session. An operator may change it. Beyond it:
 	// the request fails with the domain's code for not accepted.
 	DomainWaitersPerSessionMax = 1024
-	// DomainTimersMax: timers of a user's domain, per family. An operator may change it. Beyond it: After returns an error.
+	// DomainTimersMax: timers of a user's domain, per tenant. An operator may change it. Beyond it: After returns an error.
 	DomainTimersMax = 262144
-	// DomainCloseHooksMax: close hooks of a user's domain, per family. An operator may change it. Beyond it: OnClose
+	// DomainCloseHooksMax: close hooks of a user's domain, per tenant. An operator may change it. Beyond it: OnClose
 	// returns an error.
 	DomainCloseHooksMax = 262144
 	// DomainCloseHooksPerSessionMax: close hooks of a user's domain, per session. An operator may change it. Beyond it:
 	// OnClose returns an error.
 	DomainCloseHooksPerSessionMax = 16384
 	// DomainOutboxBytesMax: bytes of a user's domain's replies and pushes that wait for the store, each counted with 256
-	// more, per family. An operator may change it. Beyond it: requests are not accepted, and timers wait.
+	// more, per tenant. An operator may change it. Beyond it: requests are not accepted, and timers wait.
 	DomainOutboxBytesMax = 33554432
 	// DomainBatchBytesMax: bytes of stored changes, each counted with 256 more, per command or callback of a user's domain.
 	// Beyond it: none of its changes is stored.
@@ -245,7 +245,7 @@ const (
 	// TokenRefreshWarningMs: ms, per JWT of a session with recheck_access. Beyond it: with less time left, a NEW_TOKEN that
 	// repeats the JWT gets a reason.
 	TokenRefreshWarningMs = 10000
-	// RevocationsMax: revoked subjects and token ids, per family. Beyond it: another revocation is rejected until one has
+	// RevocationsMax: revoked subjects and token ids, per tenant. Beyond it: another revocation is rejected until one has
 	// ended or is undone.
 	RevocationsMax = 10000
 	// RevocationValueBytesMax: bytes, per revoked subject or token id. Beyond it: the revocation is rejected.
@@ -259,7 +259,7 @@ const (
 	// AuditSourceRoutesMax: routes in a second, per definitions or policy changes of one operation, identity and address.
 	// Beyond it: further events are counted in one line that names the source.
 	AuditSourceRoutesMax = 1024
-	// AuditSourcesMax: identities and addresses in a second, per kind of event and family. Beyond it: the events of further
+	// AuditSourcesMax: identities and addresses in a second, per kind of event and tenant. Beyond it: the events of further
 	// sources are counted in one line.
 	AuditSourcesMax = 1024
 	// AuditValueBytesMax: bytes, per value in an audit line. Beyond it: it is cut, and ends with an ellipsis.
@@ -270,7 +270,7 @@ const (
 	PermissionsMax = 1024
 	// PermissionBytesMax: bytes, per permission entry (pattern + `#write`). Beyond it: CONNECT is rejected.
 	PermissionBytesMax = 4102
-	// FamiliesMax: families, per broker. An operator may change it. Beyond it: configuration rejected.
+	// FamiliesMax: tenants, per broker. An operator may change it. Beyond it: configuration rejected.
 	FamiliesMax = 1024
 	// FamilyNameBytesMax: bytes, per name in family_names. Beyond it: configuration rejected.
 	FamilyNameBytesMax = 64
@@ -295,7 +295,7 @@ const (
 	WildcardSubsPerSessionMax = 128
 	// SubsPerSessionMax: registrations, per session and domain. Beyond it: the domain's subscription limit code (W-93).
 	SubsPerSessionMax = 1024
-	// SubsPerFamilyMax: registrations, per family and domain. An operator may change it. Beyond it: "not accepted" code of
+	// SubsPerFamilyMax: registrations, per tenant and domain. An operator may change it. Beyond it: "not accepted" code of
 	// the domain.
 	SubsPerFamilyMax = 1000000
 	// FanoutSliceMax: targets, per one event. An operator may change it. Beyond it: continue in the next batch.
@@ -325,8 +325,6 @@ const (
 	// SDKMetricRoutesMax: queue routes and selectors that metrics name, per SDK client. Beyond it: further ones are
 	// recorded as `_OTHER`.
 	SDKMetricRoutesMax = 100
-	// SDKQueueFailuresMax: messages, per SDK consumer.
-	SDKQueueFailuresMax = 4096
 	// SDKQueueUnsettledMax: finished messages whose SETTLE is not answered, per SDK consumer. Beyond it: the consumer takes
 	// no more messages.
 	SDKQueueUnsettledMax = 1024
@@ -358,20 +356,20 @@ const (
 	LeaseWaitersPerKeyMax = 100
 	// LeaseWaitersPerSessionMax: waiters, per session. An operator may change it. Beyond it: 5007.
 	LeaseWaitersPerSessionMax = 4096
-	// LeaseWaitersPerFamilyMax: waiters, per family. An operator may change it. Beyond it: 5007.
+	// LeaseWaitersPerFamilyMax: waiters, per tenant. An operator may change it. Beyond it: 5007.
 	LeaseWaitersPerFamilyMax = 100000
 	// LeaseWaiterLabelsMax: correlated requests, per waiter. An operator may change it. Beyond it: 5008.
 	LeaseWaiterLabelsMax = 8
 	// LeasesPerSessionMax: leases, per session. An operator may change it. Beyond it: 5007.
 	LeasesPerSessionMax = 65536
-	// LeasesPerFamilyMax: leases, per family. An operator may change it. Beyond it: 5007.
+	// LeasesPerFamilyMax: leases, per tenant. An operator may change it. Beyond it: 5007.
 	LeasesPerFamilyMax = 1000000
 	// LeaseSessionBytesMax: bytes of leases, waiters and registrations: allocated capacity + 256 each, per session. An
 	// operator may change it. Beyond it: 5007; on 407 5008 with the fixed text `subscription memory limit exceeded`.
 	LeaseSessionBytesMax = 33554432
-	// LeaseFamilyBytesMax: the same, per family. An operator may change it. Beyond it: 5007, also on 407.
+	// LeaseFamilyBytesMax: the same, per tenant. An operator may change it. Beyond it: 5007, also on 407.
 	LeaseFamilyBytesMax = 1073741824
-	// LeaseFanoutJobsMax: unfinished fan-outs, per family. An operator may change it. Beyond it: the family accepts no
+	// LeaseFanoutJobsMax: unfinished fan-outs, per tenant. An operator may change it. Beyond it: the tenant accepts no
 	// commands until below the limit.
 	LeaseFanoutJobsMax = 1024
 	// LeaseAcquiredAtBytesMax: bytes, per acquired_at received by an SDK. Beyond it: protocol.violation.
@@ -387,7 +385,7 @@ const (
 	LeaseExpirySliceMax = 1024
 	// LeaseListPageDefault: items, per 410.
 	LeaseListPageDefault = 100
-	// LeaseRecentGrantsMax: latest grants that are in no ordered map yet, per family. Beyond it: the oldest is indexed.
+	// LeaseRecentGrantsMax: latest grants that are in no ordered map yet, per tenant. Beyond it: the oldest is indexed.
 	LeaseRecentGrantsMax = 16384
 	// LeaseListPageMax: items, per 410. Beyond it: treated as 500.
 	LeaseListPageMax = 500
@@ -437,10 +435,10 @@ const (
 	// NoticeFanoutTargetsMax: targets, per slice of a publish. An operator may change it. Beyond it: continue in the next
 	// batch.
 	NoticeFanoutTargetsMax = 64
-	// NoticeJobsMax: queued publishes, their bytes count for domain_mailbox_bytes_max, per family. An operator may change
+	// NoticeJobsMax: queued publishes, their bytes count for domain_mailbox_bytes_max, per tenant. An operator may change
 	// it. Beyond it: rejected (N-04).
 	NoticeJobsMax = 4096
-	// NoticeTurnSlicesMax: slices, per critical section of a family. An operator may change it. Beyond it: continue after
+	// NoticeTurnSlicesMax: slices, per critical section of a tenant. An operator may change it. Beyond it: continue after
 	// other commands have run.
 	NoticeTurnSlicesMax = 128
 	// NoticePublisherSlicesMax: slices, per one PUBLISH. An operator may change it. Beyond it: the remaining batches run in
@@ -451,7 +449,7 @@ const (
 	// NoticeLostRetryMs: ms, per registration with a loss that is not reported.
 	NoticeLostRetryMs = 1000
 	// NoticeFamilyBytesMax: bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each, per
-	// family. An operator may change it. Beyond it: 3006.
+	// tenant. An operator may change it. Beyond it: 3006.
 	NoticeFamilyBytesMax = 2147483648
 	// PatternSegmentOverhead: bytes, per segment of a registration.
 	PatternSegmentOverhead = 256
@@ -466,7 +464,7 @@ const (
 	// StoragePendingBytesMax: bytes accepted and not written, per broker. An operator may change it. Beyond it: changes are
 	// not accepted.
 	StoragePendingBytesMax = 268435456
-	// StorageWaitingMax: requests that wait for the store, per family and domain. An operator may change it. Beyond it: the
+	// StorageWaitingMax: requests that wait for the store, per tenant and domain. An operator may change it. Beyond it: the
 	// broker is overloaded and did not execute the request.
 	StorageWaitingMax = 65536
 	// StorageCacheBytes: bytes, per broker. An operator may change it. Beyond it: blocks are read from the disk again.
@@ -483,7 +481,7 @@ const (
 	// StorageSliceMax: deadlines, messages, definitions or records, per critical section of a durable domain. Beyond it:
 	// continue in the next batch.
 	StorageSliceMax = 1024
-	// StorageFanoutJobsMax: unfinished events, per family and domain. Beyond it: commands wait.
+	// StorageFanoutJobsMax: unfinished events, per tenant and domain. Beyond it: commands wait.
 	StorageFanoutJobsMax = 4096
 	// QueueBodyMax: bytes, per 200, less the bytes of route. Beyond it: 4006.
 	QueueBodyMax = 65495
@@ -509,7 +507,7 @@ const (
 	QueueMessageOverhead = 256
 	// QueueReservationsPerSessionMax: reservations, per session. An operator may change it. Beyond it: 4005.
 	QueueReservationsPerSessionMax = 65536
-	// QueuesPerFamilyMax: queues, per family. An operator may change it. Beyond it: 4005.
+	// QueuesPerFamilyMax: queues, per tenant. An operator may change it. Beyond it: 4005.
 	QueuesPerFamilyMax = 100000
 	// QueueLossWindowMs: ms, per broker. An operator may change it.
 	QueueLossWindowMs = 0
@@ -535,7 +533,7 @@ const (
 	// QueueInterestBytesMax: bytes of remembered selectors of RESERVE and TAKE, incl. overhead, per session. Beyond it: the
 	// least recently used one is forgotten.
 	QueueInterestBytesMax = 65536
-	// QueueDeadLoggedMax: log lines about dead letters per second, per family. Beyond it: one line counts the rest.
+	// QueueDeadLoggedMax: log lines about dead letters per second, per tenant. Beyond it: one line counts the rest.
 	QueueDeadLoggedMax = 20
 	// QueueHeadersMax: headers, per message. Beyond it: 4006.
 	QueueHeadersMax = 32
@@ -551,7 +549,7 @@ const (
 	QueueTraceBytesMax = 8192
 	// QueueFailuresMax: stored failures, per job. Beyond it: the second oldest is replaced.
 	QueueFailuresMax = 5
-	// QueueFailureBytesMax: bytes of stored failures, 0 for none, per family, and at most an eighth of its quota or share
+	// QueueFailureBytesMax: bytes of stored failures, 0 for none, per tenant, and at most an eighth of its quota or share
 	// of the disk. An operator may change it. Beyond it: the oldest jobs of the queues with the most lose their failures,
 	// which are counted and logged, and keep their last errors (Q-202).
 	QueueFailureBytesMax = 67108864
@@ -562,12 +560,12 @@ const (
 	// QueueKeyMs: ms, per idempotency key, from its last message. An operator may change it. Beyond it: the key is
 	// forgotten.
 	QueueKeyMs = 120000
-	// QueueKeysMax: idempotency keys, per family. An operator may change it. Beyond it: 4005 for a new key.
+	// QueueKeysMax: idempotency keys, per tenant. An operator may change it. Beyond it: 4005 for a new key.
 	QueueKeysMax = 1100000
 	// QueueKeyLifetimeSecsMax: s, per lifetime that a send names for its idempotency key. An operator may change it. Beyond
 	// it: 4006; the limit can only be lowered.
 	QueueKeyLifetimeSecsMax = 2592000
-	// QueueLongKeysMax: idempotency keys with a lifetime, per family. An operator may change it. Beyond it: 4005 for a new
+	// QueueLongKeysMax: idempotency keys with a lifetime, per tenant. An operator may change it. Beyond it: 4005 for a new
 	// key with a lifetime.
 	QueueLongKeysMax = 1100000
 	// QueuePriorityMax: levels, per priority of a job, above or below 0. Beyond it: the request's error for a bad value.
@@ -604,13 +602,13 @@ const (
 	// QueueWaitCauseBytesMax: bytes, per name of a cause in the record of a job. Beyond it: never reached, because the
 	// broker chooses the names.
 	QueueWaitCauseBytesMax = 32
-	// QueueRecordsMax: records of finished jobs, per family. An operator may change it. Beyond it: the queue with the most
+	// QueueRecordsMax: records of finished jobs, per tenant. An operator may change it. Beyond it: the queue with the most
 	// loses those that finished first, which are counted and logged.
 	QueueRecordsMax = 1000000
-	// QueueEndingsMax: endings of jobs in memory, per family. Beyond it: the oldest is forgotten, so a WAIT for that job
+	// QueueEndingsMax: endings of jobs in memory, per tenant. Beyond it: the oldest is forgotten, so a WAIT for that job
 	// needs its record; as many jobs that were cancelled after a delivery count apart.
 	QueueEndingsMax = 8192
-	// QueueEndingsBytesMax: bytes, per results, groups and unique keys of a family's endings. Beyond it: the oldest are
+	// QueueEndingsBytesMax: bytes, per results, groups and unique keys of a tenant's endings. Beyond it: the oldest are
 	// overwritten, and a WAIT for such a result gets result_dropped.
 	QueueEndingsBytesMax = 1048576
 	// QueueRateMax: deliveries, per rate and burst of a queue. Beyond it: 4006.
@@ -638,13 +636,13 @@ const (
 	QueueErrorTypeBytesMax = 128
 	// QueueFlowDepthMax: ancestors, per job. Beyond it: 4006.
 	QueueFlowDepthMax = 16
-	// QueuePausedGroupsMax: paused groups, per family. An operator may change it. Beyond it: 4005; from half of it on, a
+	// QueuePausedGroupsMax: paused groups, per tenant. An operator may change it. Beyond it: 4005; from half of it on, a
 	// handler's job is delayed instead.
 	QueuePausedGroupsMax = 100000
-	// QueueRatedGroupsMax: groups with a delivery in their rate's period, per family. An operator may change it. Beyond it:
+	// QueueRatedGroupsMax: groups with a delivery in their rate's period, per tenant. An operator may change it. Beyond it:
 	// 4005 for a send to another group with a rate, until the rate of one has recovered.
 	QueueRatedGroupsMax = 1000000
-	// QueuePendingEndingsMax: stored endings that are not yet in their stream, per family. An operator may change it.
+	// QueuePendingEndingsMax: stored endings that are not yet in their stream, per tenant. An operator may change it.
 	// Beyond it: the job ends, and its ending is counted as a gap (Q-123).
 	QueuePendingEndingsMax = 1000000
 	// QueueEndingWaitMs: ms, per wait of endings for a stream that an append session holds. An operator may change it.
@@ -662,23 +660,23 @@ const (
 	// QueueWokenRunMax: woken jobs that are delivered in a row, per priority of a queue. Beyond it: another ready job of
 	// that priority goes first.
 	QueueWokenRunMax = 3
-	// QueueIndexBytesMax: bytes incl. overhead, per family. An operator may change it. Beyond it: 4005.
+	// QueueIndexBytesMax: bytes incl. overhead, per tenant. An operator may change it. Beyond it: 4005.
 	QueueIndexBytesMax = 1879048192
 	// QueueIndexTotalBytesMax: bytes incl. overhead, 0 for no limit, per broker. An operator may change it. Beyond it:
 	// 4005.
 	QueueIndexTotalBytesMax = 0
-	// QueueFlowExcessBytesMax: bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a family. An
+	// QueueFlowExcessBytesMax: bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a tenant. An
 	// operator may change it. Beyond it: 4005, except for queue_finishing_flows_max flows; the job waits for room (Q-146).
 	QueueFlowExcessBytesMax = 0
-	// QueueFinishingFlowsMax: flows that continue beyond the excess, per family. Beyond it: 4005; the job waits until one
+	// QueueFinishingFlowsMax: flows that continue beyond the excess, per tenant. Beyond it: 4005; the job waits until one
 	// of them has ended.
 	QueueFinishingFlowsMax = 16
-	// QueueFinishingBytesMax: bytes that those flows add to the index, and as many of values and children, per family. An
+	// QueueFinishingBytesMax: bytes that those flows add to the index, and as many of values and children, per tenant. An
 	// operator may change it. Beyond it: 4005; the job waits for room. From half of it on, only the first of those flows
 	// continues.
 	QueueFinishingBytesMax = 16777216
 	// QueueValueExcessBytesMax: bytes by which large values may exceed one and a half times the quota or
-	// attachment_family_bytes_max, per family. An operator may change it. Beyond it: 10006; a step's upload is repeated.
+	// attachment_family_bytes_max, per tenant. An operator may change it. Beyond it: 10006; a step's upload is repeated.
 	// From half of it on, only the first finishing flow begins steps (Q-146).
 	QueueValueExcessBytesMax = 1073741824
 	// QueueOverhead: bytes, per accounting.
@@ -695,7 +693,7 @@ const (
 	// WritersWaitingPerSessionMax: parked writes of one domain, per session. An operator may change it. Beyond it: 1014 or
 	// 2014.
 	WritersWaitingPerSessionMax = 2048
-	// WritersWaitingBytesMax: bytes of the parked writes of one domain, each counted with 256 more, per family. An operator
+	// WritersWaitingBytesMax: bytes of the parked writes of one domain, each counted with 256 more, per tenant. An operator
 	// may change it. Beyond it: 1014 or 2014.
 	WritersWaitingBytesMax = 134217728
 	// AttachmentBlockBytes: bytes, per block. Beyond it: 10001.
@@ -709,12 +707,12 @@ const (
 	AttachmentBytesMax = 68719476736
 	// AttachmentBodyBytesMax: bytes, per large body. Beyond it: 10001.
 	AttachmentBodyBytesMax = 1073741824
-	// AttachmentFamilyBytesMax: bytes of files, per family. An operator may change it. Beyond it: 10006.
+	// AttachmentFamilyBytesMax: bytes of files, per tenant. An operator may change it. Beyond it: 10006.
 	AttachmentFamilyBytesMax = 274877906944
-	// AttachmentsPerFamilyMax: pipes, uploads, and files that are not packed, per family. An operator may change it. Beyond
+	// AttachmentsPerFamilyMax: pipes, uploads, and files that are not packed, per tenant. An operator may change it. Beyond
 	// it: 10006.
 	AttachmentsPerFamilyMax = 100000
-	// AttachmentsReleasedMax: files that are not packed, have lost their last owner and wait for the sweep, per family.
+	// AttachmentsReleasedMax: files that are not packed, have lost their last owner and wait for the sweep, per tenant.
 	// Beyond it: the others count for attachments_per_family_max.
 	AttachmentsReleasedMax = 1000000
 	// AttachmentPackedBytesMin: bytes, per file. Beyond it: a larger file is packed.
@@ -731,8 +729,8 @@ const (
 	// AttachmentPipeBytesMax: bytes, of which each pipe reserves a window, per broker. An operator may change it. Beyond
 	// it: 10002.
 	AttachmentPipeBytesMax = 268435456
-	// AttachmentPipeFloorBytes: bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached, per
-	// family. An operator may change it. Beyond it: 10002, unless attachment_pipe_bytes_max has room.
+	// AttachmentPipeFloorBytes: bytes of pipes that a tenant gets even when attachment_pipe_bytes_max is reached, per
+	// tenant. An operator may change it. Beyond it: 10002, unless attachment_pipe_bytes_max has room.
 	AttachmentPipeFloorBytes = 7864320
 	// AttachmentOpenMax: open files, per broker. An operator may change it. Beyond it: the least recently used file is
 	// closed.
@@ -767,7 +765,7 @@ const (
 	SDKOutboxBytesMax = 8388608
 	// BatchUploadBytesMax: bytes, as encoded, per upload of 210 or 800. Beyond it: 10001; config.invalid in an SDK.
 	BatchUploadBytesMax = 5242880
-	// BatchUploadsMax: uploads of one domain that are being decoded, per family. Beyond it: the session is not read until
+	// BatchUploadsMax: uploads of one domain that are being decoded, per tenant. Beyond it: the session is not read until
 	// one of them is submitted.
 	BatchUploadsMax = 4
 	// CommitPartsMax: parts, per 800. Beyond it: 8001.
@@ -783,18 +781,18 @@ const (
 	KVChangesPageMax = 4096
 	// KVHoldMsMax: ms, per 118. Beyond it: 1007.
 	KVHoldMsMax = 3600000
-	// KVHeldBytesMax: bytes of the routes and keys of held keys, each counted with 256 more, per family. An operator may
+	// KVHeldBytesMax: bytes of the routes and keys of held keys, each counted with 256 more, per tenant. An operator may
 	// change it. Beyond it: 1014 for a HOLD, until keys are released or expire.
 	KVHeldBytesMax = 67108864
 	// KVParkedPerSessionMax: parked CHANGES and HOLD requests, per session. An operator may change it. Beyond it: 1014.
 	KVParkedPerSessionMax = 1024
 	// KVParkedBytesMax: bytes of parked CHANGES and HOLD requests, each counted with 256 more; separately, of large
-	// GET_MANY replies that wait for a write, per family. An operator may change it. Beyond it: 1014.
+	// GET_MANY replies that wait for a write, per tenant. An operator may change it. Beyond it: 1014.
 	KVParkedBytesMax = 67108864
-	// KVWatchedBytesMax: bytes of the routes and prefixes that are watched, each counted with 512 more, per family. An
+	// KVWatchedBytesMax: bytes of the routes and prefixes that are watched, each counted with 512 more, per tenant. An
 	// operator may change it. Beyond it: 1014 for the CHANGES of another prefix, until one is idle for kv_watch_idle_ms.
 	KVWatchedBytesMax = 67108864
-	// KVChangesBytesMax: bytes of the remembered changes of watched prefixes, each counted with 256 more, per family. An
+	// KVChangesBytesMax: bytes of the remembered changes of watched prefixes, each counted with 256 more, per tenant. An
 	// operator may change it. Beyond it: the oldest change is forgotten, and a watcher that has not seen it gets a reset.
 	KVChangesBytesMax = 67108864
 	// KVWatchIdleMs: ms without a CHANGES, per watched prefix. An operator may change it. Beyond it: its changes are
@@ -808,7 +806,7 @@ const (
 	KVScanPageMax = 1024
 	// KVTxPerSessionMax: open transactions, per session. An operator may change it. Beyond it: 1014.
 	KVTxPerSessionMax = 256
-	// KVTxPerFamilyMax: open transactions, per family. An operator may change it. Beyond it: 1014.
+	// KVTxPerFamilyMax: open transactions, per tenant. An operator may change it. Beyond it: 1014.
 	KVTxPerFamilyMax = 65536
 	// KVTxMutationsMax: operations, per transaction. An operator may change it. Beyond it: 1010, rolled back.
 	KVTxMutationsMax = 65536
@@ -832,14 +830,14 @@ const (
 	RPCPendingPerSessionMax = 1024
 	// RPCRunningMax: calls, per broker. An operator may change it. Beyond it: new calls wait, P-17.
 	RPCRunningMax = 65536
-	// RPCFamilyBytesMax: bytes of registrations, as notice_family_bytes_max, per family. An operator may change it. Beyond
+	// RPCFamilyBytesMax: bytes of registrations, as notice_family_bytes_max, per tenant. An operator may change it. Beyond
 	// it: 300: 6003.
 	RPCFamilyBytesMax = 268435456
 	// RPCMatchStepsMax: steps in the index, as match_steps_max, per call. An operator may change it. Beyond it: 6003.
 	RPCMatchStepsMax = 65536
-	// RPCDeadlinesPerTurnMax: calls, per critical section of a family. Beyond it: continue in the next batch.
+	// RPCDeadlinesPerTurnMax: calls, per critical section of a tenant. Beyond it: continue in the next batch.
 	RPCDeadlinesPerTurnMax = 256
-	// RPCRetryMs: ms, per worker without room, family without a place. Beyond it: retried (P-06).
+	// RPCRetryMs: ms, per worker without room, tenant without a place. Beyond it: retried (P-06).
 	RPCRetryMs = 10
 	// RPCWorkerWaitMs: ms after a cluster's failover or a follower's drain, per call without a worker. An operator may
 	// change it. Beyond it: the call fails because its route has no worker.
@@ -894,12 +892,12 @@ const (
 	StreamConsumerWindowBytesMax = 67108864
 	// StreamConsumerQueueBytesMax: bytes, per route of a consumer's queue. Beyond it: 2019.
 	StreamConsumerQueueBytesMax = 92
-	// StreamConsumersPerFamilyMax: consumers, per family. An operator may change it. Beyond it: 2019.
+	// StreamConsumersPerFamilyMax: consumers, per tenant. An operator may change it. Beyond it: 2019.
 	StreamConsumersPerFamilyMax = 10000
-	// StreamConsumerFamilyBytesMax: bytes of definitions incl. overhead, per family. An operator may change it. Beyond it:
+	// StreamConsumerFamilyBytesMax: bytes of definitions incl. overhead, per tenant. An operator may change it. Beyond it:
 	// 2019.
 	StreamConsumerFamilyBytesMax = 33554432
-	// StreamConsumerJobsBytesMax: bytes of jobs, per one write of a consumer; a family has about four in flight. Beyond it:
+	// StreamConsumerJobsBytesMax: bytes of jobs, per one write of a consumer; a tenant has about four in flight. Beyond it:
 	// continue with the next write.
 	StreamConsumerJobsBytesMax = 1048576
 	// StreamConsumerStreamJobsMax: unfinished jobs of one stream, per consumer with the order stream. An operator may
@@ -920,7 +918,7 @@ const (
 	StreamConsumerWatchesPerSessionMax = 10000
 	// StreamRetentionAgeSecsMax: s, per 620. Beyond it: 2010.
 	StreamRetentionAgeSecsMax = 3153600000
-	// StreamRetentionFamilyBytesMax: bytes: its route plus 128 for each stream with a retention setting, per family. An
+	// StreamRetentionFamilyBytesMax: bytes: its route plus 128 for each stream with a retention setting, per tenant. An
 	// operator may change it. Beyond it: 2014 for a stream without a setting; setting both limits of another to zero, or
 	// deleting it, makes room.
 	StreamRetentionFamilyBytesMax = 67108864
@@ -928,12 +926,12 @@ const (
 	StreamFetchWaitMsMax = 30000
 	// StreamFollowersPerSessionMax: parked FETCH requests, per session. An operator may change it. Beyond it: 2014.
 	StreamFollowersPerSessionMax = 1024
-	// StreamFollowersBytesMax: bytes of parked FETCH requests, each counted with 256 more, per family. An operator may
+	// StreamFollowersBytesMax: bytes of parked FETCH requests, each counted with 256 more, per tenant. An operator may
 	// change it. Beyond it: 2014.
 	StreamFollowersBytesMax = 134217728
 	// StreamSessionsPerSessionMax: append sessions, per session. An operator may change it. Beyond it: 2014.
 	StreamSessionsPerSessionMax = 64
-	// StreamSessionsPerFamilyMax: append sessions, per family. An operator may change it. Beyond it: 2014.
+	// StreamSessionsPerFamilyMax: append sessions, per tenant. An operator may change it. Beyond it: 2014.
 	StreamSessionsPerFamilyMax = 65536
 	// StreamSessionIdleMs: ms, per append session. An operator may change it. Beyond it: rolled back, later 2003.
 	StreamSessionIdleMs = 300000
@@ -945,13 +943,13 @@ const (
 	StreamNotifyBytesMax = 1024
 	// StreamNotifyMergeMs: ms, per resource. An operator may change it.
 	StreamNotifyMergeMs = 25
-	// StreamsPerFamilyMax: resources, per family. An operator may change it. Beyond it: 2014.
+	// StreamsPerFamilyMax: resources, per tenant. An operator may change it. Beyond it: 2014.
 	StreamsPerFamilyMax = 1000000
-	// StreamFamilyBytesMax: bytes of the routes of its resources, per family. An operator may change it. Beyond it: 2014.
+	// StreamFamilyBytesMax: bytes of the routes of its resources, per tenant. An operator may change it. Beyond it: 2014.
 	StreamFamilyBytesMax = 268435456
 	// StreamBatchTotalBytesMax: bytes incl. overhead and routes, per broker. An operator may change it. Beyond it: 2014.
 	StreamBatchTotalBytesMax = 1073741824
-	// StreamRetentionBytesPerSec: bytes removed in a second, incl. overhead, per family. An operator may change it. Beyond
+	// StreamRetentionBytesPerSec: bytes removed in a second, incl. overhead, per tenant. An operator may change it. Beyond
 	// it: retention falls behind.
 	StreamRetentionBytesPerSec = 67108864
 	// ScheduleCronBytesMax: bytes, per 700, 706, 708. Beyond it: 7002.
@@ -964,12 +962,12 @@ const (
 	ScheduleListPageMax = 1000
 	// ScheduleCursorBytesMax: bytes, per 707. Beyond it: 7004.
 	ScheduleCursorBytesMax = 4224
-	// SchedulesPerFamilyMax: definitions, per family. An operator may change it. Beyond it: 7003.
+	// SchedulesPerFamilyMax: definitions, per tenant. An operator may change it. Beyond it: 7003.
 	SchedulesPerFamilyMax = 100000
-	// ScheduleIntervalsPerFamilyMax: definitions, per family, with an interval that is no whole number of minutes. An
+	// ScheduleIntervalsPerFamilyMax: definitions, per tenant, with an interval that is no whole number of minutes. An
 	// operator may change it. Beyond it: 7003.
 	ScheduleIntervalsPerFamilyMax = 1000
-	// ScheduleFamilyBytesMax: bytes incl. overhead, per family. An operator may change it. Beyond it: 7003.
+	// ScheduleFamilyBytesMax: bytes incl. overhead, per tenant. An operator may change it. Beyond it: 7003.
 	ScheduleFamilyBytesMax = 268435456
 	// ScheduleOverhead: bytes, per accounting.
 	ScheduleOverhead = 512
@@ -1066,7 +1064,7 @@ const (
 	// further queues count only in the totals.
 	QueueMetricsSeriesMax = 1000
 	// StreamConsumerMetricsSeriesMax: consumers with a series of their own, per scrape of the metrics. An operator may
-	// change it. Beyond it: each family exports an equal share, the largest lags first.
+	// change it. Beyond it: each tenant exports an equal share, the largest lags first.
 	StreamConsumerMetricsSeriesMax = 1000
 	// AdminPageItemsMax: items, per page of an admin listing. Beyond it: treated as 1,000.
 	AdminPageItemsMax = 1000
@@ -1188,20 +1186,20 @@ var All = []Bound{
 	{Name: "sdk_list_parallel_max", Default: SDKListParallelMax, Unit: "listings of observers at a time", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "wait, first in first out", Because: "the caller is local and can wait"},
 	{Name: "sdk_peer_timeout_ms", Default: SDKPeerTimeoutMs, Least: 1, Unit: "ms", Scope: "SDK session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "conn.lost", Because: "only a new session restores a known state"},
 	{Name: "drain_grace_ms", Default: DrainGraceMs, Least: 1, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "remaining sessions closed `going away`", Because: "clients need time to finish their work and disconnect"},
-	{Name: "domain_mailbox_max", Default: DomainMailboxMax, Least: 1, Unit: "commands", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "only that request needs to fail"},
-	{Name: "domain_mailbox_bytes_max", Default: DomainMailboxBytesMax, Least: 1, Unit: "bytes of queued commands incl. 256 each", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "only that request needs to fail"},
+	{Name: "domain_mailbox_max", Default: DomainMailboxMax, Least: 1, Unit: "commands", Scope: "tenant and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "only that request needs to fail"},
+	{Name: "domain_mailbox_bytes_max", Default: DomainMailboxBytesMax, Least: 1, Unit: "bytes of queued commands incl. 256 each", Scope: "tenant and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "only that request needs to fail"},
 	{Name: "command_deadline_control_ms", Default: CommandDeadlineControlMs, Least: 1, Unit: "ms", Scope: "command of lease, notice, rpc, schedule", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "E-10, E-11", Because: "a request must not wait indefinitely in an overloaded broker"},
 	{Name: "command_deadline_kv_ms", Default: CommandDeadlineKVMs, Least: 1, Unit: "ms", Scope: "KV command", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "E-11", Because: "a request must not wait indefinitely in an overloaded broker"},
 	{Name: "command_deadline_stream_ms", Default: CommandDeadlineStreamMs, Least: 1, Unit: "ms", Scope: "Stream command", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "E-11", Because: "a request must not wait indefinitely in an overloaded broker"},
 	{Name: "command_deadline_queue_ms", Default: CommandDeadlineQueueMs, Least: 1, Unit: "ms", Scope: "Queue command, waiting not counted", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "E-11", Because: "a request must not wait indefinitely in an overloaded broker"},
 	{Name: "domain_deadline_ms", Default: DomainDeadlineMs, Least: 1, Unit: "ms", Scope: "command of a user's domain, waiting not counted", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "E-10, E-11", Because: "a request must not wait indefinitely in an overloaded broker"},
-	{Name: "domain_waiters_max", Default: DomainWaitersMax, Least: 1, Unit: "parked requests of a user's domain", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the request fails with the domain's code for not accepted", Because: "a client must not choose how much memory the broker uses"},
-	{Name: "domain_waiters_per_session_max", Default: DomainWaitersPerSessionMax, Least: 1, Unit: "parked requests of a user's domain", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the request fails with the domain's code for not accepted", Because: "one client must not use up the family's limit"},
-	{Name: "domain_timers_max", Default: DomainTimersMax, Least: 1, Unit: "timers of a user's domain", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "After returns an error", Because: "a client must not choose how much memory the broker uses"},
-	{Name: "domain_close_hooks_max", Default: DomainCloseHooksMax, Least: 1, Unit: "close hooks of a user's domain", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "OnClose returns an error", Because: "a client must not choose how much memory the broker uses"},
-	{Name: "domain_close_hooks_per_session_max", Default: DomainCloseHooksPerSessionMax, Least: 1, Unit: "close hooks of a user's domain", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "OnClose returns an error", Because: "one client must not use up the family's limit"},
-	{Name: "domain_outbox_bytes_max", Default: DomainOutboxBytesMax, Least: 1, Unit: "bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "requests are not accepted, and timers wait", Because: "a stalled disk must not fill the memory"},
-	{Name: "domain_batch_bytes_max", Default: DomainBatchBytesMax, Unit: "bytes of stored changes, each counted with 256 more", Scope: "command or callback of a user's domain", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "none of its changes is stored", Because: "one write must not delay the other families"},
+	{Name: "domain_waiters_max", Default: DomainWaitersMax, Least: 1, Unit: "parked requests of a user's domain", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the request fails with the domain's code for not accepted", Because: "a client must not choose how much memory the broker uses"},
+	{Name: "domain_waiters_per_session_max", Default: DomainWaitersPerSessionMax, Least: 1, Unit: "parked requests of a user's domain", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the request fails with the domain's code for not accepted", Because: "one client must not use up the tenant's limit"},
+	{Name: "domain_timers_max", Default: DomainTimersMax, Least: 1, Unit: "timers of a user's domain", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "After returns an error", Because: "a client must not choose how much memory the broker uses"},
+	{Name: "domain_close_hooks_max", Default: DomainCloseHooksMax, Least: 1, Unit: "close hooks of a user's domain", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "OnClose returns an error", Because: "a client must not choose how much memory the broker uses"},
+	{Name: "domain_close_hooks_per_session_max", Default: DomainCloseHooksPerSessionMax, Least: 1, Unit: "close hooks of a user's domain", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "OnClose returns an error", Because: "one client must not use up the tenant's limit"},
+	{Name: "domain_outbox_bytes_max", Default: DomainOutboxBytesMax, Least: 1, Unit: "bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "requests are not accepted, and timers wait", Because: "a stalled disk must not fill the memory"},
+	{Name: "domain_batch_bytes_max", Default: DomainBatchBytesMax, Unit: "bytes of stored changes, each counted with 256 more", Scope: "command or callback of a user's domain", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "none of its changes is stored", Because: "one write must not delay the other tenants"},
 	{Name: "domain_token_block", Default: DomainTokenBlock, Unit: "fencing tokens", Scope: "write of a user's domain", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the next block is reserved in the store", Because: "most tokens need no write, and a block leads the clock by less than a restart takes"},
 	{Name: "error_message_max", Default: ErrorMessageMax, Unit: "bytes", Scope: "error message", ChosenBy: ChooserLocal, Reaction: ReactionCut, Beyond: "the sender truncates at a character boundary; an SDK accepts up to record_value_max and keeps the first 900 bytes", Because: "a human-readable message can be truncated"},
 	{Name: "close_reason_max", Default: CloseReasonMax, Unit: "bytes", Scope: "WebSocket close text", ChosenBy: ChooserLocal, Reaction: ReactionCut, Beyond: "truncated", Because: "a human-readable message can be truncated"},
@@ -1217,18 +1215,18 @@ var All = []Bound{
 	{Name: "token_refresh_ahead_ms", Default: TokenRefreshAheadMs, Unit: "ms", Scope: "JWT of a session with recheck_access", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "TOKEN_NEEDED is sent this long before the JWT expires, or after half its remaining life if that is later", Because: "an issuer that is down for a moment must not cost a session"},
 	{Name: "token_refresh_pause_ms", Default: TokenRefreshPauseMs, Unit: "ms", Scope: "session with recheck_access", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "TOKEN_NEEDED is sent again", Because: "many token sources return a cached JWT until shortly before it expires"},
 	{Name: "token_refresh_warning_ms", Default: TokenRefreshWarningMs, Unit: "ms", Scope: "JWT of a session with recheck_access", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "with less time left, a NEW_TOKEN that repeats the JWT gets a reason", Because: "a program with a fixed JWT must be warned before it loses its leases"},
-	{Name: "revocations_max", Default: RevocationsMax, Unit: "revoked subjects and token ids", Scope: "family", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "another revocation is rejected until one has ended or is undone", Because: "all are kept in memory, and dropping one would admit a revoked client"},
+	{Name: "revocations_max", Default: RevocationsMax, Unit: "revoked subjects and token ids", Scope: "tenant", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "another revocation is rejected until one has ended or is undone", Because: "all are kept in memory, and dropping one would admit a revoked client"},
 	{Name: "revocation_value_bytes_max", Default: RevocationValueBytesMax, Unit: "bytes", Scope: "revoked subject or token id", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the revocation is rejected", Because: "all are kept in memory"},
 	{Name: "admin_tokens_file_bytes_max", Default: AdminTokensFileBytesMax, Unit: "bytes", Scope: "admin_tokens_file", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the file is rejected, and the previous tokens stay in service", Because: "the wrong file must not be read into memory"},
 	{Name: "audit_source_events_max", Default: AuditSourceEventsMax, Unit: "audit lines in a second", Scope: "kind of event, identity and address", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "further events are counted in one line that names the source; an admin's reads and changes have no limit", Because: "one client must not fill the log, or push the events of others out of it"},
 	{Name: "audit_source_routes_max", Default: AuditSourceRoutesMax, Unit: "routes in a second", Scope: "definitions or policy changes of one operation, identity and address", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "further events are counted in one line that names the source", Because: "a program that defines its schedules at once must not lose their names, and each route takes memory"},
-	{Name: "audit_sources_max", Default: AuditSourcesMax, Unit: "identities and addresses in a second", Scope: "kind of event and family", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "the events of further sources are counted in one line", Because: "peers choose their addresses, and each source takes memory"},
+	{Name: "audit_sources_max", Default: AuditSourcesMax, Unit: "identities and addresses in a second", Scope: "kind of event and tenant", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "the events of further sources are counted in one line", Because: "peers choose their addresses, and each source takes memory"},
 	{Name: "audit_value_bytes_max", Default: AuditValueBytesMax, Unit: "bytes", Scope: "value in an audit line", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "it is cut, and ends with an ellipsis", Because: "a peer must not choose the size of a log line"},
 	{Name: "token_json_depth_max", Default: TokenJSONDepthMax, Least: 1, Unit: "levels", Scope: "token", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "permissions_max", Default: PermissionsMax, Least: 1, Unit: "entries", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "permission_bytes_max", Default: PermissionBytesMax, Unit: "bytes", Scope: "permission entry (pattern + `#write`)", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
-	{Name: "families_max", Default: FamiliesMax, Least: 1, Unit: "families", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "configuration rejected", Because: "the configuration is validated at startup"},
-	{Name: "family_name_bytes_max", Default: FamilyNameBytesMax, Unit: "bytes", Scope: "name in family_names", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "configuration rejected", Because: "Every status has each family's name, and a table must have room for it."},
+	{Name: "families_max", Default: FamiliesMax, Least: 1, Unit: "tenants", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "configuration rejected", Because: "the configuration is validated at startup"},
+	{Name: "family_name_bytes_max", Default: FamilyNameBytesMax, Unit: "bytes", Scope: "name in family_names", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "configuration rejected", Because: "Every status has each tenant's name, and a table must have room for it."},
 	{Name: "jwks_keys_tried_max", Default: JwksKeysTriedMax, Unit: "keys", Scope: "JWT without a key id", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected; the issuer must name its key in kid", Because: "old and new keys overlap during a rotation, but a forged JWT must not cost a check of every key"},
 	{Name: "jwks_keys_max", Default: JwksKeysMax, Least: 1, Unit: "keys", Scope: "issuer", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "key set rejected; the old one stays in use", Because: "an issuer must not choose how much memory its key set takes"},
 	{Name: "jwks_response_bytes_max", Default: JwksResponseBytesMax, Least: 1024, Unit: "bytes", Scope: "key set response", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "key set rejected; the old one stays in use", Because: "an issuer must not choose how much memory its key set takes"},
@@ -1238,7 +1236,7 @@ var All = []Bound{
 	{Name: "containment_states_max", Default: ContainmentStatesMax, Unit: "states", Scope: "permission check", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "not contained, denied", Because: "only that request needs to fail"},
 	{Name: "wildcard_subs_per_session_max", Default: WildcardSubsPerSessionMax, Unit: "registrations", Scope: "session and domain", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the domain's subscription limit code (W-93)", Because: "only that request needs to fail"},
 	{Name: "subs_per_session_max", Default: SubsPerSessionMax, Unit: "registrations", Scope: "session and domain", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the domain's subscription limit code (W-93)", Because: "only that request needs to fail"},
-	{Name: "subs_per_family_max", Default: SubsPerFamilyMax, Least: 1, Unit: "registrations", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "only that request needs to fail"},
+	{Name: "subs_per_family_max", Default: SubsPerFamilyMax, Least: 1, Unit: "registrations", Scope: "tenant and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "only that request needs to fail"},
 	{Name: "fanout_slice_max", Default: FanoutSliceMax, Least: 1, Unit: "targets", Scope: "one event", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
 	{Name: "match_steps_max", Default: MatchStepsMax, Least: 1, Unit: "nodes entered and segments looked up in an index of flexible depth", Scope: "slice of one event", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
 	{Name: "match_patterns_max", Default: MatchPatternsMax, Unit: "different matching patterns of flexible depth that are kept at a time", Scope: "one event", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "their registrations are served before the search continues (R-35)", Because: "an unfinished event must need little memory"},
@@ -1249,7 +1247,6 @@ var All = []Bound{
 	{Name: "sdk_status_events", Default: SDKStatusEvents, Least: 1, Unit: "events per status reader", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest is dropped, and the reader gets `missed(n)`", Because: "a lagging reader wants the newest events and a count of those it missed"},
 	{Name: "sdk_events_max", Default: SDKEventsMax, Unit: "events for hooks and logger", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionDrop, Beyond: "the event is dropped", Because: "a slow logger must not delay the client"},
 	{Name: "sdk_metric_routes_max", Default: SDKMetricRoutesMax, Unit: "queue routes and selectors that metrics name", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "further ones are recorded as `_OTHER`", Because: "each route adds time series that last as long as the process"},
-	{Name: "sdk_queue_failures_max", Default: SDKQueueFailuresMax, Unit: "messages", Scope: "SDK consumer", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "Deprecated and unused: the broker counts attempts."},
 	{Name: "sdk_queue_unsettled_max", Default: SDKQueueUnsettledMax, Unit: "finished messages whose SETTLE is not answered", Scope: "SDK consumer", ChosenBy: ChooserLocal, Reaction: ReactionPause, Beyond: "the consumer takes no more messages", Because: "These jobs run again if the worker crashes."},
 	{Name: "sdk_sub_buffer_max", Default: SDKSubBufferMax, Least: 1, Unit: "notifications", Scope: "SDK subscription", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)", Because: "the caller still gets the count"},
 	{Name: "sdk_publish_window_bytes", Default: SDKPublishWindowBytes, Unit: "bytes of publishes, calls, answers and large requests behind the last answered barrier, each counted with sdk_publish_overhead", Scope: "SDK session", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "wait in the SDK queue (N-12)", Because: "renewals and heartbeats must not queue behind more data"},
@@ -1263,20 +1260,20 @@ var All = []Bound{
 	{Name: "lease_wait_secs_max", Default: LeaseWaitSecsMax, Unit: "s", Scope: "400", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "5008", Because: "only that request needs to fail"},
 	{Name: "lease_waiters_per_key_max", Default: LeaseWaitersPerKeyMax, Least: 1, Unit: "waiters", Scope: "route", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
 	{Name: "lease_waiters_per_session_max", Default: LeaseWaitersPerSessionMax, Least: 1, Unit: "waiters", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
-	{Name: "lease_waiters_per_family_max", Default: LeaseWaitersPerFamilyMax, Least: 1, Unit: "waiters", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
+	{Name: "lease_waiters_per_family_max", Default: LeaseWaitersPerFamilyMax, Least: 1, Unit: "waiters", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
 	{Name: "lease_waiter_labels_max", Default: LeaseWaiterLabelsMax, Least: 1, Unit: "correlated requests", Scope: "waiter", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5008", Because: "only that request needs to fail"},
 	{Name: "leases_per_session_max", Default: LeasesPerSessionMax, Least: 1, Unit: "leases", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
-	{Name: "leases_per_family_max", Default: LeasesPerFamilyMax, Least: 1, Unit: "leases", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
+	{Name: "leases_per_family_max", Default: LeasesPerFamilyMax, Least: 1, Unit: "leases", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
 	{Name: "lease_session_bytes_max", Default: LeaseSessionBytesMax, Least: 1024, Unit: "bytes of leases, waiters and registrations: allocated capacity + 256 each", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007; on 407 5008 with the fixed text `subscription memory limit exceeded`", Because: "only that request needs to fail"},
-	{Name: "lease_family_bytes_max", Default: LeaseFamilyBytesMax, Least: 1024, Unit: "the same", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007, also on 407", Because: "only that request needs to fail"},
-	{Name: "lease_fanout_jobs_max", Default: LeaseFanoutJobsMax, Least: 1, Unit: "unfinished fan-outs", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "the family accepts no commands until below the limit", Because: "backpressure loses no notification"},
+	{Name: "lease_family_bytes_max", Default: LeaseFamilyBytesMax, Least: 1024, Unit: "the same", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007, also on 407", Because: "only that request needs to fail"},
+	{Name: "lease_fanout_jobs_max", Default: LeaseFanoutJobsMax, Least: 1, Unit: "unfinished fan-outs", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "the tenant accepts no commands until below the limit", Because: "backpressure loses no notification"},
 	{Name: "lease_acquired_at_bytes_max", Default: LeaseAcquiredAtBytesMax, Unit: "bytes", Scope: "acquired_at received by an SDK", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "protocol.violation", Because: "a broker must not choose how much a client keeps"},
 	{Name: "lease_owner_recv_bytes_max", Default: LeaseOwnerRecvBytesMax, Unit: "bytes", Scope: "owner_id received by an SDK", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "protocol.violation", Because: "a broker must not choose how much a client keeps"},
 	{Name: "lease_expiry_lag_ms", Default: LeaseExpiryLagMs, Unit: "ms", Scope: "deadline", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "metric fitz_lease_expiry_lag_seconds", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "lease_slice_pushes_max", Default: LeaseSlicePushesMax, Least: 1, Unit: "notifications", Scope: "sweep or fan-out slice", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "a mass expiry with many observers must not delay other commands"},
 	{Name: "lease_expiry_slice_max", Default: LeaseExpirySliceMax, Least: 1, Unit: "deadlines", Scope: "sweep slice", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
 	{Name: "lease_list_page_default", Default: LeaseListPageDefault, Unit: "items", Scope: "410", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
-	{Name: "lease_recent_grants_max", Default: LeaseRecentGrantsMax, Unit: "latest grants that are in no ordered map yet", Scope: "family", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "the oldest is indexed", Because: "a listing must index them first"},
+	{Name: "lease_recent_grants_max", Default: LeaseRecentGrantsMax, Unit: "latest grants that are in no ordered map yet", Scope: "tenant", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "the oldest is indexed", Because: "a listing must index them first"},
 	{Name: "lease_list_page_max", Default: LeaseListPageMax, Unit: "items", Scope: "410", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 500", Because: "returning less than requested is valid"},
 	{Name: "lease_list_page_bytes_max", Default: LeaseListPageBytesMax, Unit: "item bytes", Scope: "410 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "page ends, has_next 1", Because: "the rest follows on the next page"},
 	{Name: "lease_list_examined_max", Default: LeaseListExaminedMax, Least: 1, Unit: "identities", Scope: "page", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_next 1, possibly empty", Because: "the rest follows on the next page"},
@@ -1297,24 +1294,24 @@ var All = []Bound{
 	{Name: "obs_reconcile_max_ms", Default: ObsReconcileMaxMs, Least: 1, Unit: "ms", Scope: "observer", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "clamp", Because: "too short an interval overloads the broker, and too long a one hides lost changes"},
 	{Name: "notice_body_max", Default: NoticeBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "500", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "only that request needs to fail"},
 	{Name: "notice_fanout_targets_max", Default: NoticeFanoutTargetsMax, Least: 1, Unit: "targets", Scope: "slice of a publish", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
-	{Name: "notice_jobs_max", Default: NoticeJobsMax, Least: 1, Unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "only that request needs to fail"},
-	{Name: "notice_turn_slices_max", Default: NoticeTurnSlicesMax, Least: 1, Unit: "slices", Scope: "critical section of a family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue after other commands have run", Because: "outbound writers need CPU time"},
+	{Name: "notice_jobs_max", Default: NoticeJobsMax, Least: 1, Unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "only that request needs to fail"},
+	{Name: "notice_turn_slices_max", Default: NoticeTurnSlicesMax, Least: 1, Unit: "slices", Scope: "critical section of a tenant", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue after other commands have run", Because: "outbound writers need CPU time"},
 	{Name: "notice_publisher_slices_max", Default: NoticePublisherSlicesMax, Least: 1, Unit: "slices", Scope: "one PUBLISH", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "the remaining batches run in the background", Because: "the publisher's next request may be a lease renewal"},
-	{Name: "notice_jobs_per_session_max", Default: NoticeJobsPerSessionMax, Least: 1, Unit: "queued publishes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "one publisher must not use all of its family's jobs"},
+	{Name: "notice_jobs_per_session_max", Default: NoticeJobsPerSessionMax, Least: 1, Unit: "queued publishes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "one publisher must not use all of its tenant's jobs"},
 	{Name: "notice_lost_retry_ms", Default: NoticeLostRetryMs, Unit: "ms", Scope: "registration with a loss that is not reported", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
-	{Name: "notice_family_bytes_max", Default: NoticeFamilyBytesMax, Least: 1, Unit: "bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "3006", Because: "only that request needs to fail"},
+	{Name: "notice_family_bytes_max", Default: NoticeFamilyBytesMax, Least: 1, Unit: "bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "3006", Because: "only that request needs to fail"},
 	{Name: "pattern_segment_overhead", Default: PatternSegmentOverhead, Unit: "bytes", Scope: "segment of a registration", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "storage_flush_ms", Default: StorageFlushMs, Least: 1, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "ST-03", Because: "The window of acknowledged but unsynced changes that a crash can lose."},
 	{Name: "storage_reserve_bytes", Default: StorageReserveBytes, Least: 1, Unit: "bytes free, at most a tenth of the file system", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "writes that add data are rejected; below half of it, writes wait for compaction (ST-06)", Because: "Compaction needs free space before it can reclaim any."},
 	{Name: "storage_memory_bytes_max", Default: StorageMemoryBytesMax, Least: 1, Unit: "bytes", Scope: "broker with storage in memory", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as a file system of that size (ST-06)", Because: "Without a disk nothing else limits the data."},
 	{Name: "storage_pending_bytes_max", Default: StoragePendingBytesMax, Least: 1, Unit: "bytes accepted and not written", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "changes are not accepted", Because: "A slow disk must not fill the memory."},
-	{Name: "storage_waiting_max", Default: StorageWaitingMax, Least: 1, Unit: "requests that wait for the store", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the broker is overloaded and did not execute the request", Because: "Such requests stay in memory until their deadline, even if their session closes."},
+	{Name: "storage_waiting_max", Default: StorageWaitingMax, Least: 1, Unit: "requests that wait for the store", Scope: "tenant and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the broker is overloaded and did not execute the request", Because: "Such requests stay in memory until their deadline, even if their session closes."},
 	{Name: "storage_cache_bytes", Default: StorageCacheBytes, Least: 1, Unit: "bytes", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "blocks are read from the disk again", Because: "In addition to the OS page cache."},
 	{Name: "kv_cache_bytes", Default: KVCacheBytes, Least: 1, Unit: "bytes of pairs that were read", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "values are read from the store again", Because: "A storage engine lookup costs almost as much as the rest of a GET."},
 	{Name: "storage_memtable_bytes", Default: StorageMemtableBytes, Least: 65536, Unit: "bytes", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "written to table files; if the previous memtable is still being written, writes wait", Because: "It also limits each of the two log files, which startup replays."},
 	{Name: "storage_open_files_max", Default: StorageOpenFilesMax, Unit: "file descriptors", Scope: "broker with a data directory", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "files are reopened; reserved in addition to descriptors_reserved", Because: "Clients must not use up the file descriptors that writes need."},
-	{Name: "storage_slice_max", Default: StorageSliceMax, Unit: "deadlines, messages, definitions or records", Scope: "critical section of a durable domain", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "The family's commands wait for at most one batch."},
-	{Name: "storage_fanout_jobs_max", Default: StorageFanoutJobsMax, Unit: "unfinished events", Scope: "family and domain", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "commands wait", Because: "Notifications are not dropped, so the writes that cause them are slowed down."},
+	{Name: "storage_slice_max", Default: StorageSliceMax, Unit: "deadlines, messages, definitions or records", Scope: "critical section of a durable domain", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "The tenant's commands wait for at most one batch."},
+	{Name: "storage_fanout_jobs_max", Default: StorageFanoutJobsMax, Unit: "unfinished events", Scope: "tenant and domain", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "commands wait", Because: "Notifications are not dropped, so the writes that cause them are slowed down."},
 	{Name: "queue_body_max", Default: QueueBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "200", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_delay_secs_max", Default: QueueDelaySecsMax, Least: 1, Unit: "s", Scope: "200", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_reservation_secs_max", Default: QueueReservationSecsMax, Least: 1, Unit: "s", Scope: "202, 203", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
@@ -1327,7 +1324,7 @@ var All = []Bound{
 	{Name: "queue_bytes_max", Default: QueueBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "Unless it is set, fitzd raises it on a machine with more memory and disk (Q-25)."},
 	{Name: "queue_message_overhead", Default: QueueMessageOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "queue_reservations_per_session_max", Default: QueueReservationsPerSessionMax, Least: 1, Unit: "reservations", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
-	{Name: "queues_per_family_max", Default: QueuesPerFamilyMax, Least: 1, Unit: "queues", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
+	{Name: "queues_per_family_max", Default: QueuesPerFamilyMax, Least: 1, Unit: "queues", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
 	{Name: "queue_loss_window_ms", Default: QueueLossWindowMs, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "—", Because: "Producers cannot request an fsync, and queues are durable."},
 	{Name: "queue_attempts_max", Default: QueueAttemptsMax, Unit: "failed attempts, 0 for no limit", Scope: "message", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "dead letter (Q-18)", Because: "Only an operator knows when to stop retrying."},
 	{Name: "queue_unconfirmed_max", Default: QueueUnconfirmedMax, Least: 1, Unit: "unconfirmed retries", Scope: "message", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "dead letter (Q-47)", Because: "A job that always finishes just after its timeout must not repeat forever."},
@@ -1338,20 +1335,20 @@ var All = []Bound{
 	{Name: "queue_suspect_losses", Default: QueueSuspectLosses, Unit: "lost reservations", Scope: "message", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the message is a suspect: it backs off, and a session holds only one", Because: "A single loss is usually the network's fault."},
 	{Name: "queue_suspect_delay_ms", Default: QueueSuspectDelayMs, Unit: "ms", Scope: "suspect that comes up for a session that holds another", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "queue_interest_bytes_max", Default: QueueInterestBytesMax, Unit: "bytes of remembered selectors of RESERVE and TAKE, incl. overhead", Scope: "session", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the least recently used one is forgotten", Because: "The broker must know a queue's busy consumers to report jobs that none of them can take."},
-	{Name: "queue_dead_logged_max", Default: QueueDeadLoggedMax, Unit: "log lines about dead letters per second", Scope: "family", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "one line counts the rest", Because: "A backlog that expires must not flood the log."},
+	{Name: "queue_dead_logged_max", Default: QueueDeadLoggedMax, Unit: "log lines about dead letters per second", Scope: "tenant", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "one line counts the rest", Because: "A backlog that expires must not flood the log."},
 	{Name: "queue_headers_max", Default: QueueHeadersMax, Unit: "headers", Scope: "message", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_header_name_bytes_max", Default: QueueHeaderNameBytesMax, Unit: "bytes", Scope: "header name", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_headers_bytes_max", Default: QueueHeadersBytesMax, Unit: "bytes, as encoded", Scope: "headers of a message", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "Headers travel with every delivery."},
 	{Name: "queue_reason_bytes_max", Default: QueueReasonBytesMax, Unit: "bytes", Scope: "reason of a retry or a dead letter", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006; the SDKs shorten a longer reason", Because: "A reason is stored and logged."},
 	{Name: "queue_trace_bytes_max", Default: QueueTraceBytesMax, Unit: "bytes", Scope: "stack trace of a failure", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006; the SDKs and the HTTP API cut the middle of a longer trace", Because: "All failures of a job fit one reply."},
 	{Name: "queue_failures_max", Default: QueueFailuresMax, Unit: "stored failures", Scope: "job", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the second oldest is replaced", Because: "The first failure often explains the later ones."},
-	{Name: "queue_failure_bytes_max", Default: QueueFailureBytesMax, Unit: "bytes of stored failures, 0 for none", Scope: "family, and at most an eighth of its quota or share of the disk", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest jobs of the queues with the most lose their failures, which are counted and logged, and keep their last errors (Q-202)", Because: "An outage that fails every job must fill no quota and no disk."},
+	{Name: "queue_failure_bytes_max", Default: QueueFailureBytesMax, Unit: "bytes of stored failures, 0 for none", Scope: "tenant, and at most an eighth of its quota or share of the disk", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest jobs of the queues with the most lose their failures, which are counted and logged, and keep their last errors (Q-202)", Because: "An outage that fails every job must fill no quota and no disk."},
 	{Name: "queue_retry_delay_ms_max", Default: QueueRetryDelayMsMax, Unit: "ms", Scope: "213", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_key_bytes_max", Default: QueueKeyBytesMax, Unit: "bytes", Scope: "idempotency key", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_key_ms", Default: QueueKeyMs, Least: 1, Unit: "ms", Scope: "idempotency key, from its last message", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the key is forgotten", Because: "It covers a restart and the retries of a producer."},
-	{Name: "queue_keys_max", Default: QueueKeysMax, Least: 1, Unit: "idempotency keys", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a new key", Because: "A key that is forgotten early would let a duplicate in."},
+	{Name: "queue_keys_max", Default: QueueKeysMax, Least: 1, Unit: "idempotency keys", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a new key", Because: "A key that is forgotten early would let a duplicate in."},
 	{Name: "queue_key_lifetime_secs_max", Default: QueueKeyLifetimeSecsMax, Least: 1, Unit: "s", Scope: "lifetime that a send names for its idempotency key", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006; the limit can only be lowered", Because: "A key occupies memory for its whole lifetime."},
-	{Name: "queue_long_keys_max", Default: QueueLongKeysMax, Least: 1, Unit: "idempotency keys with a lifetime", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a new key with a lifetime", Because: "Keys that live for days must not use up queue_keys_max."},
+	{Name: "queue_long_keys_max", Default: QueueLongKeysMax, Least: 1, Unit: "idempotency keys with a lifetime", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a new key with a lifetime", Because: "Keys that live for days must not use up queue_keys_max."},
 	{Name: "queue_priority_max", Default: QueuePriorityMax, Unit: "levels", Scope: "priority of a job, above or below 0", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "Stored priorities have this number added, so it is a part of the data format."},
 	{Name: "queue_group_bytes_max", Default: QueueGroupBytesMax, Unit: "bytes", Scope: "group of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "A route can name a group."},
 	{Name: "queue_unique_bytes_max", Default: QueueUniqueBytesMax, Unit: "bytes", Scope: "unique key of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
@@ -1365,9 +1362,9 @@ var All = []Bound{
 	{Name: "queue_wait_causes_max", Default: QueueWaitCausesMax, Unit: "causes", Scope: "record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because each cause is named once", Because: "It leaves room for the causes of later releases."},
 	{Name: "queue_waits_bytes_max", Default: QueueWaitsBytesMax, Unit: "bytes", Scope: "causes in the record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because each cause is named once", Because: "It leaves room for the causes of later releases."},
 	{Name: "queue_wait_cause_bytes_max", Default: QueueWaitCauseBytesMax, Unit: "bytes", Scope: "name of a cause in the record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because the broker chooses the names", Because: "It leaves room for the causes of later releases."},
-	{Name: "queue_records_max", Default: QueueRecordsMax, Least: 1, Unit: "records of finished jobs", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the queue with the most loses those that finished first, which are counted and logged", Because: "A job must complete whatever its history costs, and a start counts the records."},
-	{Name: "queue_endings_max", Default: QueueEndingsMax, Unit: "endings of jobs in memory", Scope: "family", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest is forgotten, so a WAIT for that job needs its record; as many jobs that were cancelled after a delivery count apart", Because: "A wait that comes a moment late needs no record, and a job costs no allocation."},
-	{Name: "queue_endings_bytes_max", Default: QueueEndingsBytesMax, Unit: "bytes", Scope: "results, groups and unique keys of a family's endings", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest are overwritten, and a WAIT for such a result gets result_dropped", Because: "Results are in memory for a moment only."},
+	{Name: "queue_records_max", Default: QueueRecordsMax, Least: 1, Unit: "records of finished jobs", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the queue with the most loses those that finished first, which are counted and logged", Because: "A job must complete whatever its history costs, and a start counts the records."},
+	{Name: "queue_endings_max", Default: QueueEndingsMax, Unit: "endings of jobs in memory", Scope: "tenant", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest is forgotten, so a WAIT for that job needs its record; as many jobs that were cancelled after a delivery count apart", Because: "A wait that comes a moment late needs no record, and a job costs no allocation."},
+	{Name: "queue_endings_bytes_max", Default: QueueEndingsBytesMax, Unit: "bytes", Scope: "results, groups and unique keys of a tenant's endings", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest are overwritten, and a WAIT for such a result gets result_dropped", Because: "Results are in memory for a moment only."},
 	{Name: "queue_rate_max", Default: QueueRateMax, Unit: "deliveries", Scope: "rate and burst of a queue", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_rate_period_ms_max", Default: QueueRatePeriodMsMax, Unit: "ms", Scope: "period of a queue's or group's rate", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "The quotas of other services rarely span more than a day."},
 	{Name: "queue_rate_unstored_ms", Default: QueueRateUnstoredMs, Unit: "ms", Scope: "time in which a rate's bucket fills", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the bucket is stored before each delivery", Because: "A bucket that is not stored is empty after a restart, which must not stop a queue for longer."},
@@ -1379,43 +1376,43 @@ var All = []Bound{
 	{Name: "queue_any_bytes_max", Default: QueueAnyBytesMax, Unit: "bytes", Scope: "names of a wait for one of several steps", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "It has room for queue_any_steps_max names of the greatest length."},
 	{Name: "queue_error_type_bytes_max", Default: QueueErrorTypeBytesMax, Unit: "bytes", Scope: "type of a step's failure", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value; the SDKs shorten a longer name", Because: "only that request needs to fail"},
 	{Name: "queue_flow_depth_max", Default: QueueFlowDepthMax, Unit: "ancestors", Scope: "job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "It stops a handler that sends itself as its own child without end."},
-	{Name: "queue_paused_groups_max", Default: QueuePausedGroupsMax, Least: 1, Unit: "paused groups", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005; from half of it on, a handler's job is delayed instead", Because: "A pause is stored and in memory, even while its group has no job."},
-	{Name: "queue_rated_groups_max", Default: QueueRatedGroupsMax, Least: 1, Unit: "groups with a delivery in their rate's period", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a send to another group with a rate, until the rate of one has recovered", Because: "A group's deliveries are remembered even while it has no job."},
-	{Name: "queue_pending_endings_max", Default: QueuePendingEndingsMax, Least: 1, Unit: "stored endings that are not yet in their stream", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the job ends, and its ending is counted as a gap (Q-123)", Because: "A job must end whatever becomes of its stream, and a start counts the pending endings."},
+	{Name: "queue_paused_groups_max", Default: QueuePausedGroupsMax, Least: 1, Unit: "paused groups", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005; from half of it on, a handler's job is delayed instead", Because: "A pause is stored and in memory, even while its group has no job."},
+	{Name: "queue_rated_groups_max", Default: QueueRatedGroupsMax, Least: 1, Unit: "groups with a delivery in their rate's period", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a send to another group with a rate, until the rate of one has recovered", Because: "A group's deliveries are remembered even while it has no job."},
+	{Name: "queue_pending_endings_max", Default: QueuePendingEndingsMax, Least: 1, Unit: "stored endings that are not yet in their stream", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the job ends, and its ending is counted as a gap (Q-123)", Because: "A job must end whatever becomes of its stream, and a start counts the pending endings."},
 	{Name: "queue_ending_wait_ms", Default: QueueEndingWaitMs, Least: 1, Unit: "ms", Scope: "wait of endings for a stream that an append session holds", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "the endings are counted as gaps (Q-123)", Because: "A forgotten append session must not withhold endings unnoticed."},
 	{Name: "queue_job_wait_ms_max", Default: QueueJobWaitMsMax, Unit: "ms", Scope: "222", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_job_waits_per_session_max", Default: QueueJobWaitsPerSessionMax, Least: 1, Unit: "parked WAIT requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
 	{Name: "queue_resume_ms", Default: QueueResumeMs, Least: 1000, Unit: "ms", Scope: "stored reservation, from its last renewal", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "KEEP grants this much; a session with the capability workers is limited only if the operator sets it", Because: "The job of a killed worker waits this long."},
 	{Name: "queue_idle_secs", Default: QueueIdleSecs, Least: 1, Unit: "s", Scope: "empty queue", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "forgotten (Q-23)", Because: "Routes that were used once must not use up queues_per_family_max."},
 	{Name: "queue_woken_run_max", Default: QueueWokenRunMax, Unit: "woken jobs that are delivered in a row", Scope: "priority of a queue", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "another ready job of that priority goes first", Because: "Flows that poll must not starve the job that they wait for."},
-	{Name: "queue_index_bytes_max", Default: QueueIndexBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "About seven million plain jobs, and over four million with keep_finished. Unless it is set, fitzd raises it to queue_index_total_bytes_max (Q-25)."},
-	{Name: "queue_index_total_bytes_max", Default: QueueIndexTotalBytesMax, Unit: "bytes incl. overhead, 0 for no limit", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "The indexes of all families must fit into memory. Unless it is set, fitzd derives it from the machine's (Q-25)."},
-	{Name: "queue_flow_excess_bytes_max", Default: QueueFlowExcessBytesMax, Unit: "bytes beyond queue_index_bytes_max, 0 for a quarter of it", Scope: "started flows of a family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005, except for queue_finishing_flows_max flows; the job waits for room (Q-146)", Because: "Only a flow that can store its next step can finish and free its room."},
-	{Name: "queue_finishing_flows_max", Default: QueueFinishingFlowsMax, Unit: "flows that continue beyond the excess", Scope: "family", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4005; the job waits until one of them has ended", Because: "A few flows that run to their end free room, where all together would only use more."},
-	{Name: "queue_finishing_bytes_max", Default: QueueFinishingBytesMax, Least: 1, Unit: "bytes that those flows add to the index, and as many of values and children", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005; the job waits for room. From half of it on, only the first of those flows continues", Because: "A flow that sends children without end must not fill the memory."},
-	{Name: "queue_value_excess_bytes_max", Default: QueueValueExcessBytesMax, Least: 1, Unit: "bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006; a step's upload is repeated. From half of it on, only the first finishing flow begins steps (Q-146)", Because: "A step begins before the size of its value is known, and its flow frees room only by finishing."},
+	{Name: "queue_index_bytes_max", Default: QueueIndexBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "About seven million plain jobs, and over four million with keep_finished. Unless it is set, fitzd raises it to queue_index_total_bytes_max (Q-25)."},
+	{Name: "queue_index_total_bytes_max", Default: QueueIndexTotalBytesMax, Unit: "bytes incl. overhead, 0 for no limit", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "The indexes of all tenants must fit into memory. Unless it is set, fitzd derives it from the machine's (Q-25)."},
+	{Name: "queue_flow_excess_bytes_max", Default: QueueFlowExcessBytesMax, Unit: "bytes beyond queue_index_bytes_max, 0 for a quarter of it", Scope: "started flows of a tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005, except for queue_finishing_flows_max flows; the job waits for room (Q-146)", Because: "Only a flow that can store its next step can finish and free its room."},
+	{Name: "queue_finishing_flows_max", Default: QueueFinishingFlowsMax, Unit: "flows that continue beyond the excess", Scope: "tenant", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4005; the job waits until one of them has ended", Because: "A few flows that run to their end free room, where all together would only use more."},
+	{Name: "queue_finishing_bytes_max", Default: QueueFinishingBytesMax, Least: 1, Unit: "bytes that those flows add to the index, and as many of values and children", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005; the job waits for room. From half of it on, only the first of those flows continues", Because: "A flow that sends children without end must not fill the memory."},
+	{Name: "queue_value_excess_bytes_max", Default: QueueValueExcessBytesMax, Least: 1, Unit: "bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006; a step's upload is repeated. From half of it on, only the first finishing flow begins steps (Q-146)", Because: "A step begins before the size of its value is known, and its flow frees room only by finishing."},
 	{Name: "queue_overhead", Default: QueueOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The index cost of an empty queue, plus four times its route length."},
 	{Name: "queue_cache_bodies_max", Default: QueueCacheBodiesMax, Unit: "bodies that were read ahead, or have just come to a short queue", Scope: "broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "they are read again", Because: "Sixteen backlogs can be read at a time."},
 	{Name: "queue_cache_body_max", Default: QueueCacheBodyMax, Unit: "bytes", Scope: "body that counts for queue_cache_bodies_max", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the body is not prefetched", Because: "A larger body fills a whole block of a table file."},
 	{Name: "queue_parked_retry_ms", Default: QueueParkedRetryMs, Unit: "ms", Scope: "session whose parked requests were skipped", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "writer_wait_ms_max", Default: WriterWaitMsMax, Unit: "ms", Scope: "113, 114, 610, 613, 800", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 300,000", Because: "returning less than requested is valid"},
 	{Name: "writers_waiting_per_session_max", Default: WritersWaitingPerSessionMax, Least: 1, Unit: "parked writes of one domain", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 or 2014", Because: "only that request needs to fail"},
-	{Name: "writers_waiting_bytes_max", Default: WritersWaitingBytesMax, Least: 1, Unit: "bytes of the parked writes of one domain, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 or 2014", Because: "only that request needs to fail"},
+	{Name: "writers_waiting_bytes_max", Default: WritersWaitingBytesMax, Least: 1, Unit: "bytes of the parked writes of one domain, each counted with 256 more", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 or 2014", Because: "only that request needs to fail"},
 	{Name: "attachment_block_bytes", Default: AttachmentBlockBytes, Unit: "bytes", Scope: "block", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10001", Because: "A block fits one record and is a whole number of disk pages."},
 	{Name: "attachment_list_max", Default: AttachmentListMax, Unit: "payloads", Scope: "message", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request is malformed", Because: "Each item has at most a large body and an attachment."},
 	{Name: "attachment_list_bytes", Default: AttachmentListBytes, Unit: "bytes", Scope: "item with an attachment", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the item's inline body must be this much shorter than its limit", Because: "The reply that returns the body must also name the attachment."},
 	{Name: "attachment_bytes_max", Default: AttachmentBytesMax, Least: 1, Unit: "bytes", Scope: "file", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10005", Because: "One upload must not take the whole disk."},
 	{Name: "attachment_body_bytes_max", Default: AttachmentBodyBytesMax, Unit: "bytes", Scope: "large body", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10001", Because: "A receiver holds a body in memory."},
-	{Name: "attachment_family_bytes_max", Default: AttachmentFamilyBytesMax, Least: 1, Unit: "bytes of files", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "One family must not take the whole disk."},
-	{Name: "attachments_per_family_max", Default: AttachmentsPerFamilyMax, Least: 1, Unit: "pipes, uploads, and files that are not packed", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "The broker keeps an entry in memory for each."},
-	{Name: "attachments_released_max", Default: AttachmentsReleasedMax, Unit: "files that are not packed, have lost their last owner and wait for the sweep", Scope: "family", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the others count for attachments_per_family_max", Because: "The broker keeps an entry in memory for each."},
+	{Name: "attachment_family_bytes_max", Default: AttachmentFamilyBytesMax, Least: 1, Unit: "bytes of files", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "One tenant must not take the whole disk."},
+	{Name: "attachments_per_family_max", Default: AttachmentsPerFamilyMax, Least: 1, Unit: "pipes, uploads, and files that are not packed", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "The broker keeps an entry in memory for each."},
+	{Name: "attachments_released_max", Default: AttachmentsReleasedMax, Unit: "files that are not packed, have lost their last owner and wait for the sweep", Scope: "tenant", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the others count for attachments_per_family_max", Because: "The broker keeps an entry in memory for each."},
 	{Name: "attachment_packed_bytes_min", Default: AttachmentPackedBytesMin, Unit: "bytes", Scope: "file", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "a larger file is packed", Because: "Packed files count only as bytes, so their size must limit their number. No SDK makes a smaller body or value a file."},
 	{Name: "attachment_packed_bytes_max", Default: AttachmentPackedBytesMax, Unit: "bytes", Scope: "packed file", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "it is a file of its own", Because: "A packed file waits in memory for its last block, and a compaction may copy it."},
 	{Name: "attachment_pack_bytes", Default: AttachmentPackBytes, Unit: "bytes", Scope: "pack", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the next file begins a new pack", Because: "A compaction needs space for most of one pack."},
 	{Name: "attachment_buffer_bytes_max", Default: AttachmentBufferBytesMax, Least: 1, Unit: "bytes of unfinished files that may be packed", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "their blocks wait on the disk, which is slower", Because: "An upload can stall."},
 	{Name: "attachment_window_max", Default: AttachmentWindowMax, Unit: "unanswered blocks", Scope: "transfer", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10001", Because: "The broker holds the blocks of a pipe until they are read."},
 	{Name: "attachment_pipe_bytes_max", Default: AttachmentPipeBytesMax, Least: 1, Unit: "bytes, of which each pipe reserves a window", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002", Because: "Pipes are held in memory."},
-	{Name: "attachment_pipe_floor_bytes", Default: AttachmentPipeFloorBytes, Least: 1, Unit: "bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002, unless attachment_pipe_bytes_max has room", Because: "A call needs two windows, for its request and its answer, and the share of one family among many is smaller."},
+	{Name: "attachment_pipe_floor_bytes", Default: AttachmentPipeFloorBytes, Least: 1, Unit: "bytes of pipes that a tenant gets even when attachment_pipe_bytes_max is reached", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002, unless attachment_pipe_bytes_max has room", Because: "A call needs two windows, for its request and its answer, and the share of one tenant among many is smaller."},
 	{Name: "attachment_open_max", Default: AttachmentOpenMax, Least: 1, Unit: "open files", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the least recently used file is closed", Because: "Connections need the file descriptors too."},
 	{Name: "attachment_loan_bytes_max", Default: AttachmentLoanBytesMax, Least: 65791, Unit: "bytes of the bodies, plus 256 each", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "bodies that have been read are dropped; if there are none, FETCH and LAST get 2014 until one is read or idle", Because: "A stream record that fits no reply with its type is held in memory until its reader has fetched the body."},
 	{Name: "attachment_idle_ms", Default: AttachmentIdleMs, Least: 1, Unit: "ms without a block", Scope: "pipe, or file that no message names", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "it is removed", Because: "Nothing else would free what a client has abandoned."},
@@ -1428,24 +1425,24 @@ var All = []Bound{
 	{Name: "sdk_outbox_messages_max", Default: SDKOutboxMessagesMax, Least: 1, Unit: "messages that are not stored", Scope: "outbox", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "the outbox blocks, fails or drops, as configured", Because: "An outage must not exhaust the memory of a producer."},
 	{Name: "sdk_outbox_bytes_max", Default: SDKOutboxBytesMax, Least: 1, Unit: "bytes of those messages", Scope: "outbox", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "as sdk_outbox_messages_max; an empty outbox takes one message of any size", Because: "An outage must not exhaust the memory of a producer."},
 	{Name: "batch_upload_bytes_max", Default: BatchUploadBytesMax, Unit: "bytes, as encoded", Scope: "upload of 210 or 800", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10001; config.invalid in an SDK", Because: "It holds 4 MiB of bodies, keys and headers with their encoding, and becomes one write."},
-	{Name: "batch_uploads_max", Default: BatchUploadsMax, Unit: "uploads of one domain that are being decoded", Scope: "family", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "the session is not read until one of them is submitted", Because: "A request of a few bytes makes the broker read batch_upload_bytes_max into memory."},
+	{Name: "batch_uploads_max", Default: BatchUploadsMax, Unit: "uploads of one domain that are being decoded", Scope: "tenant", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "the session is not read until one of them is submitted", Because: "A request of a few bytes makes the broker read batch_upload_bytes_max into memory."},
 	{Name: "commit_parts_max", Default: CommitPartsMax, Unit: "parts", Scope: "800", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "8001", Because: "A commit holds the locks of several domains."},
 	{Name: "kv_ttl_ms_max", Default: KVTTLMsMax, Unit: "ms", Scope: "113", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_wait_ms_max", Default: KVWaitMsMax, Unit: "ms", Scope: "115, 118", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 30,000", Because: "The client asks again."},
 	{Name: "kv_cursor_bytes_max", Default: KVCursorBytesMax, Unit: "bytes", Scope: "115", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "The broker never issues a longer cursor."},
 	{Name: "kv_changes_page_max", Default: KVChangesPageMax, Unit: "keys", Scope: "115 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "the reply is one of several pages if the request allows that, and otherwise a reset", Because: "A part of the changes could show half of a transaction."},
 	{Name: "kv_hold_ms_max", Default: KVHoldMsMax, Unit: "ms", Scope: "118", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "Every restart counts the duration afresh, so a dead holder must not keep its key for long."},
-	{Name: "kv_held_bytes_max", Default: KVHeldBytesMax, Least: 1, Unit: "bytes of the routes and keys of held keys, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 for a HOLD, until keys are released or expire", Because: "Held keys are kept in memory."},
+	{Name: "kv_held_bytes_max", Default: KVHeldBytesMax, Least: 1, Unit: "bytes of the routes and keys of held keys, each counted with 256 more", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 for a HOLD, until keys are released or expire", Because: "Held keys are kept in memory."},
 	{Name: "kv_parked_per_session_max", Default: KVParkedPerSessionMax, Least: 1, Unit: "parked CHANGES and HOLD requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},
-	{Name: "kv_parked_bytes_max", Default: KVParkedBytesMax, Least: 1, Unit: "bytes of parked CHANGES and HOLD requests, each counted with 256 more; separately, of large GET_MANY replies that wait for a write", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},
-	{Name: "kv_watched_bytes_max", Default: KVWatchedBytesMax, Least: 1, Unit: "bytes of the routes and prefixes that are watched, each counted with 512 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 for the CHANGES of another prefix, until one is idle for kv_watch_idle_ms", Because: "Dropping another prefix would make its watchers scan again and again."},
-	{Name: "kv_changes_bytes_max", Default: KVChangesBytesMax, Least: 1, Unit: "bytes of the remembered changes of watched prefixes, each counted with 256 more", Scope: "family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest change is forgotten, and a watcher that has not seen it gets a reset", Because: "A watcher can scan its prefix instead."},
+	{Name: "kv_parked_bytes_max", Default: KVParkedBytesMax, Least: 1, Unit: "bytes of parked CHANGES and HOLD requests, each counted with 256 more; separately, of large GET_MANY replies that wait for a write", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},
+	{Name: "kv_watched_bytes_max", Default: KVWatchedBytesMax, Least: 1, Unit: "bytes of the routes and prefixes that are watched, each counted with 512 more", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 for the CHANGES of another prefix, until one is idle for kv_watch_idle_ms", Because: "Dropping another prefix would make its watchers scan again and again."},
+	{Name: "kv_changes_bytes_max", Default: KVChangesBytesMax, Least: 1, Unit: "bytes of the remembered changes of watched prefixes, each counted with 256 more", Scope: "tenant", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest change is forgotten, and a watcher that has not seen it gets a reset", Because: "A watcher can scan its prefix instead."},
 	{Name: "kv_watch_idle_ms", Default: KVWatchIdleMs, Least: 1, Unit: "ms without a CHANGES", Scope: "watched prefix", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "its changes are forgotten, and its cursors get a reset", Because: "A watcher that has left does not say so."},
 	{Name: "kv_key_bytes_max", Default: KVKeyBytesMax, Least: 1, Unit: "bytes", Scope: "key fields", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_value_bytes_max", Default: KVValueBytesMax, Minus: []string{"route", "key"}, Unit: "bytes", Scope: "104, 105, 113", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_scan_page_max", Default: KVScanPageMax, Unit: "entries", Scope: "108 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "has_more 1", Because: "the rest follows on the next page"},
 	{Name: "kv_tx_per_session_max", Default: KVTxPerSessionMax, Least: 1, Unit: "open transactions", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},
-	{Name: "kv_tx_per_family_max", Default: KVTxPerFamilyMax, Least: 1, Unit: "open transactions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},
+	{Name: "kv_tx_per_family_max", Default: KVTxPerFamilyMax, Least: 1, Unit: "open transactions", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},
 	{Name: "kv_tx_mutations_max", Default: KVTxMutationsMax, Least: 1, Unit: "operations", Scope: "transaction", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1010, rolled back", Because: "only that request needs to fail"},
 	{Name: "kv_tx_bytes_max", Default: KVTxBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "transaction", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1010, rolled back", Because: "only that request needs to fail"},
 	{Name: "kv_mutation_overhead", Default: KVMutationOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
@@ -1457,10 +1454,10 @@ var All = []Bound{
 	{Name: "rpc_pending_per_route_max", Default: RPCPendingPerRouteMax, Least: 1, Unit: "calls", Scope: "route", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "only that request needs to fail"},
 	{Name: "rpc_pending_per_session_max", Default: RPCPendingPerSessionMax, Least: 1, Unit: "calls", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "only that request needs to fail"},
 	{Name: "rpc_running_max", Default: RPCRunningMax, Least: 1, Unit: "calls", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "new calls wait, P-17", Because: "a queued call has its own limits and deadline"},
-	{Name: "rpc_family_bytes_max", Default: RPCFamilyBytesMax, Least: 1, Unit: "bytes of registrations, as notice_family_bytes_max", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "300: 6003", Because: "only that request needs to fail"},
+	{Name: "rpc_family_bytes_max", Default: RPCFamilyBytesMax, Least: 1, Unit: "bytes of registrations, as notice_family_bytes_max", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "300: 6003", Because: "only that request needs to fail"},
 	{Name: "rpc_match_steps_max", Default: RPCMatchStepsMax, Least: 1, Unit: "steps in the index, as match_steps_max", Scope: "call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "other calls must be able to run"},
-	{Name: "rpc_deadlines_per_turn_max", Default: RPCDeadlinesPerTurnMax, Unit: "calls", Scope: "critical section of a family", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
-	{Name: "rpc_retry_ms", Default: RPCRetryMs, Unit: "ms", Scope: "worker without room, family without a place", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "retried (P-06)", Because: "a tuning or accounting value; nothing is rejected"},
+	{Name: "rpc_deadlines_per_turn_max", Default: RPCDeadlinesPerTurnMax, Unit: "calls", Scope: "critical section of a tenant", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
+	{Name: "rpc_retry_ms", Default: RPCRetryMs, Unit: "ms", Scope: "worker without room, tenant without a place", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "retried (P-06)", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "rpc_worker_wait_ms", Default: RPCWorkerWaitMs, Least: 1, Unit: "ms after a cluster's failover or a follower's drain", Scope: "call without a worker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "the call fails because its route has no worker", Because: "Workers reconnect a moment later than some of their callers."},
 	{Name: "rpc_request_body_max", Default: RPCRequestBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "302", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6010", Because: "only that request needs to fail"},
 	{Name: "rpc_headers_max", Default: RPCHeadersMax, Unit: "headers", Scope: "call", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the call is rejected", Because: "A job has the same limit, so its headers can be passed on."},
@@ -1486,9 +1483,9 @@ var All = []Bound{
 	{Name: "stream_consumer_window_max", Default: StreamConsumerWindowMax, Unit: "unfinished jobs", Scope: "consumer", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "The records wait in the stream, where they take no memory."},
 	{Name: "stream_consumer_window_bytes_max", Default: StreamConsumerWindowBytesMax, Least: 1, Unit: "bytes of unfinished jobs incl. overhead", Scope: "consumer", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "it stops reading until jobs finish", Because: "A job is a second copy of its record."},
 	{Name: "stream_consumer_queue_bytes_max", Default: StreamConsumerQueueBytesMax, Unit: "bytes", Scope: "route of a consumer's queue", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2019", Because: "The route counts for queue_body_max, and the body of every record must fit."},
-	{Name: "stream_consumers_per_family_max", Default: StreamConsumersPerFamilyMax, Least: 1, Unit: "consumers", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2019", Because: "only that request needs to fail"},
-	{Name: "stream_consumer_family_bytes_max", Default: StreamConsumerFamilyBytesMax, Least: 1, Unit: "bytes of definitions incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2019", Because: "only that request needs to fail"},
-	{Name: "stream_consumer_jobs_bytes_max", Default: StreamConsumerJobsBytesMax, Unit: "bytes of jobs", Scope: "one write of a consumer; a family has about four in flight", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "continue with the next write", Because: "Consumers must leave storage_pending_bytes_max to requests."},
+	{Name: "stream_consumers_per_family_max", Default: StreamConsumersPerFamilyMax, Least: 1, Unit: "consumers", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2019", Because: "only that request needs to fail"},
+	{Name: "stream_consumer_family_bytes_max", Default: StreamConsumerFamilyBytesMax, Least: 1, Unit: "bytes of definitions incl. overhead", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2019", Because: "only that request needs to fail"},
+	{Name: "stream_consumer_jobs_bytes_max", Default: StreamConsumerJobsBytesMax, Unit: "bytes of jobs", Scope: "one write of a consumer; a tenant has about four in flight", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "continue with the next write", Because: "Consumers must leave storage_pending_bytes_max to requests."},
 	{Name: "stream_consumer_stream_jobs_max", Default: StreamConsumerStreamJobsMax, Least: 4, Unit: "unfinished jobs of one stream", Scope: "consumer with the order stream", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "it passes the stream's records, and catches up later", Because: "One failing stream must not fill the window."},
 	{Name: "stream_consumer_passed_streams_max", Default: StreamConsumerPassedStreamsMax, Unit: "passed streams", Scope: "consumer", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "further streams fill the window, at which it stops reading", Because: "Each takes a row and memory."},
 	{Name: "stream_consumer_small_window_max", Default: StreamConsumerSmallWindowMax, Unit: "unfinished jobs that wait behind no other, and new dead letters", Scope: "consumer whose quota or queue is full", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "it stops reading until jobs finish", Because: "Workers must be able to work off stored records, but jobs beyond a limit must stay few."},
@@ -1496,29 +1493,29 @@ var All = []Bound{
 	{Name: "stream_consumer_receipt_bytes_max", Default: StreamConsumerReceiptBytesMax, Unit: "bytes", Scope: "621", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "The broker issues no longer receipt."},
 	{Name: "stream_consumer_watches_per_session_max", Default: StreamConsumerWatchesPerSessionMax, Least: 1, Unit: "parked WATCH_CONSUMER requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
 	{Name: "stream_retention_age_secs_max", Default: StreamRetentionAgeSecsMax, Unit: "s", Scope: "620", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "A hundred years fit every clock."},
-	{Name: "stream_retention_family_bytes_max", Default: StreamRetentionFamilyBytesMax, Least: 1, Unit: "bytes: its route plus 128 for each stream with a retention setting", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014 for a stream without a setting; setting both limits of another to zero, or deleting it, makes room", Because: "Every setting is kept in memory, also while its stream has no records."},
+	{Name: "stream_retention_family_bytes_max", Default: StreamRetentionFamilyBytesMax, Least: 1, Unit: "bytes: its route plus 128 for each stream with a retention setting", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014 for a stream without a setting; setting both limits of another to zero, or deleting it, makes room", Because: "Every setting is kept in memory, also while its stream has no records."},
 	{Name: "stream_fetch_wait_ms_max", Default: StreamFetchWaitMsMax, Unit: "ms", Scope: "611", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 30,000", Because: "returning less than requested is valid"},
 	{Name: "stream_followers_per_session_max", Default: StreamFollowersPerSessionMax, Least: 1, Unit: "parked FETCH requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
-	{Name: "stream_followers_bytes_max", Default: StreamFollowersBytesMax, Least: 1, Unit: "bytes of parked FETCH requests, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
+	{Name: "stream_followers_bytes_max", Default: StreamFollowersBytesMax, Least: 1, Unit: "bytes of parked FETCH requests, each counted with 256 more", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
 	{Name: "stream_sessions_per_session_max", Default: StreamSessionsPerSessionMax, Least: 1, Unit: "append sessions", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
-	{Name: "stream_sessions_per_family_max", Default: StreamSessionsPerFamilyMax, Least: 1, Unit: "append sessions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
+	{Name: "stream_sessions_per_family_max", Default: StreamSessionsPerFamilyMax, Least: 1, Unit: "append sessions", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
 	{Name: "stream_session_idle_ms", Default: StreamSessionIdleMs, Least: 1, Unit: "ms", Scope: "append session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rolled back, later 2003", Because: "only that request needs to fail"},
 	{Name: "stream_batch_events_max", Default: StreamBatchEventsMax, Least: 1, Unit: "records", Scope: "append session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2013", Because: "only that request needs to fail"},
 	{Name: "stream_batch_bytes_max", Default: StreamBatchBytesMax, Least: 1, Unit: "bytes", Scope: "append session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2013", Because: "only that request needs to fail"},
 	{Name: "stream_notify_bytes_max", Default: StreamNotifyBytesMax, Unit: "bytes", Scope: "609 json", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "never larger; received: protocol.violation", Because: "the payload has a fixed set of fields"},
 	{Name: "stream_notify_merge_ms", Default: StreamNotifyMergeMs, Least: 1, Unit: "ms", Scope: "resource", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
-	{Name: "streams_per_family_max", Default: StreamsPerFamilyMax, Least: 1, Unit: "resources", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
-	{Name: "stream_family_bytes_max", Default: StreamFamilyBytesMax, Least: 1, Unit: "bytes of the routes of its resources", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "The route of every resource is kept in memory, and streams_per_family_max alone would allow 4 GB."},
+	{Name: "streams_per_family_max", Default: StreamsPerFamilyMax, Least: 1, Unit: "resources", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
+	{Name: "stream_family_bytes_max", Default: StreamFamilyBytesMax, Least: 1, Unit: "bytes of the routes of its resources", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "The route of every resource is kept in memory, and streams_per_family_max alone would allow 4 GB."},
 	{Name: "stream_batch_total_bytes_max", Default: StreamBatchTotalBytesMax, Least: 1, Unit: "bytes incl. overhead and routes", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "The per-session limits alone would allow 256 GiB."},
-	{Name: "stream_retention_bytes_per_sec", Default: StreamRetentionBytesPerSec, Least: 1, Unit: "bytes removed in a second, incl. overhead", Scope: "family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "retention falls behind", Because: "It shares the disk with commits."},
+	{Name: "stream_retention_bytes_per_sec", Default: StreamRetentionBytesPerSec, Least: 1, Unit: "bytes removed in a second, incl. overhead", Scope: "tenant", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "retention falls behind", Because: "It shares the disk with commits."},
 	{Name: "schedule_cron_bytes_max", Default: ScheduleCronBytesMax, Unit: "bytes", Scope: "700, 706, 708", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7002", Because: "only that request needs to fail"},
 	{Name: "schedule_entry_bytes_max", Default: ScheduleEntryBytesMax, Unit: "bytes, route + cron + payload + queue + group + unique", Scope: "700, 706, 708", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},
 	{Name: "schedule_batch_max", Default: ScheduleBatchMax, Unit: "entries", Scope: "706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},
 	{Name: "schedule_list_page_max", Default: ScheduleListPageMax, Unit: "entries", Scope: "702, 707, 709", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},
 	{Name: "schedule_cursor_bytes_max", Default: ScheduleCursorBytesMax, Unit: "bytes", Scope: "707", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},
-	{Name: "schedules_per_family_max", Default: SchedulesPerFamilyMax, Least: 1, Unit: "definitions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "only that request needs to fail"},
-	{Name: "schedule_intervals_per_family_max", Default: ScheduleIntervalsPerFamilyMax, Least: 1, Unit: "definitions", Scope: "family, with an interval that is no whole number of minutes", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "The broker examines each of them every second."},
-	{Name: "schedule_family_bytes_max", Default: ScheduleFamilyBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "Definitions are kept in memory."},
+	{Name: "schedules_per_family_max", Default: SchedulesPerFamilyMax, Least: 1, Unit: "definitions", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "only that request needs to fail"},
+	{Name: "schedule_intervals_per_family_max", Default: ScheduleIntervalsPerFamilyMax, Least: 1, Unit: "definitions", Scope: "tenant, with an interval that is no whole number of minutes", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "The broker examines each of them every second."},
+	{Name: "schedule_family_bytes_max", Default: ScheduleFamilyBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "Definitions are kept in memory."},
 	{Name: "schedule_overhead", Default: ScheduleOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "A definition's memory cost in addition to its route, cron expression and payload."},
 	{Name: "schedule_list_default", Default: ScheduleListDefault, Unit: "entries", Scope: "702, 707", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The page size for a request without a limit."},
 	{Name: "schedule_burst_bytes_max", Default: ScheduleBurstBytesMax, Unit: "bytes of definitions", Scope: "occurrences that are delivered at once", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "continue with the next burst (H-08)", Because: "A sixteenth of the NOTIFY budget of a session, as storage_slice_max is of its frames."},
@@ -1556,7 +1553,7 @@ var All = []Bound{
 	{Name: "vault_request_ms", Default: VaultRequestMs, Least: 100, Unit: "ms", Scope: "request to the secret store", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the request is cancelled and retried with exponential backoff", Because: "A store that hangs must not stop the renewals."},
 	{Name: "vault_refresh_ms", Default: VaultRefreshMs, Least: 1000, Unit: "ms", Scope: "source in the secret store", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "the secret or trust anchor is read again", Because: "The store does not announce changes."},
 	{Name: "queue_metrics_series_max", Default: QueueMetricsSeriesMax, Unit: "series of selected queues", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "further queues count only in the totals", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
-	{Name: "stream_consumer_metrics_series_max", Default: StreamConsumerMetricsSeriesMax, Unit: "consumers with a series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "each family exports an equal share, the largest lags first", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
+	{Name: "stream_consumer_metrics_series_max", Default: StreamConsumerMetricsSeriesMax, Unit: "consumers with a series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "each tenant exports an equal share, the largest lags first", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
 	{Name: "admin_page_items_max", Default: AdminPageItemsMax, Unit: "items", Scope: "page of an admin listing", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},
 	{Name: "admin_body_bytes_max", Default: AdminBodyBytesMax, Unit: "bytes", Scope: "body of an admin request, except an import", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "400 with body.invalid, and nothing changes", Because: "The IDs are read into memory. It holds about 200,000 of the longest."},
 	{Name: "admin_history_samples_max", Default: AdminHistorySamplesMax, Unit: "samples", Scope: "history of the admin interface", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "the oldest is dropped", Because: "Longer histories belong in a monitoring system."},

@@ -63,7 +63,7 @@ type Limits struct {
 	TokenBytesMax                      int64 // bytes
 	TokenJSONDepthMax                  int64 // levels
 	PermissionsMax                     int64 // entries
-	FamiliesMax                        int64 // families
+	FamiliesMax                        int64 // tenants
 	JwksKeysMax                        int64 // keys
 	JwksResponseBytesMax               int64 // bytes
 	SubsPerFamilyMax                   int64 // registrations
@@ -159,7 +159,7 @@ type Limits struct {
 	AttachmentsPerFamilyMax            int64 // pipes, uploads, and files that are not packed
 	AttachmentBufferBytesMax           int64 // bytes of unfinished files that may be packed
 	AttachmentPipeBytesMax             int64 // bytes, of which each pipe reserves a window
-	AttachmentPipeFloorBytes           int64 // bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached
+	AttachmentPipeFloorBytes           int64 // bytes of pipes that a tenant gets even when attachment_pipe_bytes_max is reached
 	AttachmentOpenMax                  int64 // open files
 	AttachmentLoanBytesMax             int64 // bytes of the bodies, plus 256 each
 	AttachmentIdleMs                   int64 // ms without a block

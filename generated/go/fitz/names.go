@@ -115,13 +115,13 @@ const (
 	CodeTokenExpired                       Code = "token.expired"                         // the JWT has a valid signature but has expired
 	CodeTokenNotYetValid                   Code = "token.not_yet_valid"                   // the JWT has a valid signature but is not valid yet; it will be accepted later
 	CodeTokenKeyUnknown                    Code = "token.key_unknown"                     // the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later
-	CodeTokenFamilyUnknown                 Code = "token.family_unknown"                  // the JWT has a valid signature, but its identity maps to no family
+	CodeTokenFamilyUnknown                 Code = "token.family_unknown"                  // the JWT has a valid signature, but its identity maps to no tenant
 	CodeAttachmentBadRequest               Code = "attachment.bad_request"                // malformed request, invalid route, a block out of order, or a payload that its message cannot have
 	CodeAttachmentBusy                     Code = "attachment.busy"                       // the broker is overloaded, or too many transfers are open
-	CodeAttachmentNotFound                 Code = "attachment.not_found"                  // the payload is unknown in this family, unfinished, removed, or was cut by a restart
+	CodeAttachmentNotFound                 Code = "attachment.not_found"                  // the payload is unknown in this tenant, unfinished, removed, or was cut by a restart
 	CodeAttachmentCorrupt                  Code = "attachment.corrupt"                    // a block does not match its checksum, or the stored file is damaged or missing
 	CodeAttachmentTooLarge                 Code = "attachment.too_large"                  // the payload exceeds its size limit
-	CodeAttachmentFull                     Code = "attachment.full"                       // the disk, the family's quota or its limit on attachments is full
+	CodeAttachmentFull                     Code = "attachment.full"                       // the disk, the tenant's quota or its limit on attachments is full
 	CodeAttachmentAborted                  Code = "attachment.aborted"                    // the other end cancelled the pipe, disconnected or stayed idle
 	CodeAttachmentBackendError             Code = "attachment.backend_error"              // the broker could not store, read or replicate the file
 	CodeAttachmentUnauthorized             Code = "attachment.unauthorized"               // no write permission on the route

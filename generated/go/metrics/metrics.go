@@ -26,26 +26,26 @@ type Broker struct {
 	// AddressRefusalsTotal is fitz_address_refusals_total: connections reset because their address had reached
 	// connections_per_address_max.
 	AddressRefusalsTotal prometheus.Counter
-	// FamilyConnections is fitz_family_connections: connections and retained sessions of a family, which count for its
+	// FamilyConnections is fitz_family_connections: connections and retained sessions of a tenant, which count for its
 	// share of connections_max; labels: family.
 	FamilyConnections *prometheus.GaugeVec
-	// FamilyJobs is fitz_family_jobs: a family's jobs in all its queues, by state waiting (ready, delayed or blocked),
+	// FamilyJobs is fitz_family_jobs: a tenant's jobs in all its queues, by state waiting (ready, delayed or blocked),
 	// running or dead; labels: family, state.
 	FamilyJobs *prometheus.GaugeVec
-	// FamilyStorageBytes is fitz_family_storage_bytes: space that a family's data takes. On disk this is an estimate;
+	// FamilyStorageBytes is fitz_family_storage_bytes: space that a tenant's data takes. On disk this is an estimate;
 	// labels: family.
 	FamilyStorageBytes *prometheus.GaugeVec
-	// FamilyStorageQuotaBytes is fitz_family_storage_quota_bytes: a family's storage_quota, or 0 if it has none; labels:
+	// FamilyStorageQuotaBytes is fitz_family_storage_quota_bytes: a tenant's storage_quota, or 0 if it has none; labels:
 	// family.
 	FamilyStorageQuotaBytes *prometheus.GaugeVec
-	// FamilyFrozen is fitz_family_frozen: 1 while a family turns its clients away, because it is frozen or being imported;
+	// FamilyFrozen is fitz_family_frozen: 1 while a tenant turns its clients away, because it is frozen or being imported;
 	// labels: family.
 	FamilyFrozen *prometheus.GaugeVec
-	// FamilyFrozenWithData is fitz_family_frozen_with_data: 1 while a family is being imported, or is frozen and has data.
-	// A family that has moved away and is dropped has 0; labels: family.
+	// FamilyFrozenWithData is fitz_family_frozen_with_data: 1 while a tenant is being imported, or is frozen and has data.
+	// A tenant that has moved away and is dropped has 0; labels: family.
 	FamilyFrozenWithData *prometheus.GaugeVec
-	// FamilyStorageFull is fitz_family_storage_full: 1 while a family cannot add data because of its quota, or because the
-	// remaining space is reserved for other families; labels: family.
+	// FamilyStorageFull is fitz_family_storage_full: 1 while a tenant cannot add data because of its quota, or because the
+	// remaining space is reserved for other tenants; labels: family.
 	FamilyStorageFull *prometheus.GaugeVec
 	// AcceptFailuresTotal is fitz_accept_failures_total: failed accept calls, for example when file descriptors run out;
 	// labels: listener.
@@ -80,13 +80,13 @@ func NewBroker(reg prometheus.Registerer) *Broker {
 		ConnectionsLimit:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_connections_limit", Help: "The setting connections_max, or less if the OS allows too few file descriptors. At the limit, new connections wait in the listen backlog."}),
 		AcceptPausesTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_accept_pauses_total", Help: "Times that connections_max was reached and accepting paused."}),
 		AddressRefusalsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_address_refusals_total", Help: "Connections reset because their address had reached connections_per_address_max."}),
-		FamilyConnections:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_connections", Help: "Connections and retained sessions of a family, which count for its share of connections_max."}, []string{"family"}),
-		FamilyJobs:              factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_jobs", Help: "A family's jobs in all its queues, by state waiting (ready, delayed or blocked), running or dead."}, []string{"family", "state"}),
-		FamilyStorageBytes:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_bytes", Help: "Space that a family's data takes. On disk this is an estimate."}, []string{"family"}),
-		FamilyStorageQuotaBytes: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_quota_bytes", Help: "A family's storage_quota, or 0 if it has none."}, []string{"family"}),
-		FamilyFrozen:            factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_frozen", Help: "1 while a family turns its clients away, because it is frozen or being imported."}, []string{"family"}),
-		FamilyFrozenWithData:    factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_frozen_with_data", Help: "1 while a family is being imported, or is frozen and has data. A family that has moved away and is dropped has 0."}, []string{"family"}),
-		FamilyStorageFull:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_full", Help: "1 while a family cannot add data because of its quota, or because the remaining space is reserved for other families."}, []string{"family"}),
+		FamilyConnections:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_connections", Help: "Connections and retained sessions of a tenant, which count for its share of connections_max."}, []string{"family"}),
+		FamilyJobs:              factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_jobs", Help: "A tenant's jobs in all its queues, by state waiting (ready, delayed or blocked), running or dead."}, []string{"family", "state"}),
+		FamilyStorageBytes:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_bytes", Help: "Space that a tenant's data takes. On disk this is an estimate."}, []string{"family"}),
+		FamilyStorageQuotaBytes: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_quota_bytes", Help: "A tenant's storage_quota, or 0 if it has none."}, []string{"family"}),
+		FamilyFrozen:            factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_frozen", Help: "1 while a tenant turns its clients away, because it is frozen or being imported."}, []string{"family"}),
+		FamilyFrozenWithData:    factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_frozen_with_data", Help: "1 while a tenant is being imported, or is frozen and has data. A tenant that has moved away and is dropped has 0."}, []string{"family"}),
+		FamilyStorageFull:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_full", Help: "1 while a tenant cannot add data because of its quota, or because the remaining space is reserved for other tenants."}, []string{"family"}),
 		AcceptFailuresTotal:     factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_accept_failures_total", Help: "Failed accept calls, for example when file descriptors run out."}, []string{"listener"}),
 		PreauthEvictionsTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_preauth_evictions_total", Help: "Connections evicted before their first complete record, by the limit reached."}, []string{"bound"}),
 		UnreadResetsTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_unread_resets_total", Help: "Closed connections that were reset because the peer did not read or close."}),
@@ -126,7 +126,7 @@ type Lease struct {
 	// IndexBuildsTotal is fitz_lease_index_builds_total: index builds that wildcard listings started.
 	IndexBuildsTotal prometheus.Counter
 	// IndexLeasesSortedTotal is fitz_lease_index_leases_sorted_total: leases sorted to build indexes. A build sorts its
-	// whole family.
+	// whole tenant.
 	IndexLeasesSortedTotal prometheus.Counter
 	// NotifySentTotal is fitz_lease_notify_sent_total: NOTIFY and CHANGED frames enqueued.
 	NotifySentTotal prometheus.Counter
@@ -162,13 +162,13 @@ type Lease struct {
 	FenceRejectsTotal prometheus.Counter
 	// CancelledTotal is fitz_lease_cancelled_total: waiting requests that were cancelled.
 	CancelledTotal prometheus.Counter
-	// Families is fitz_lease_families: families that have been used since the start.
+	// Families is fitz_lease_families: tenants that have been used since the start.
 	Families prometheus.Gauge
-	// ChargedBytes is fitz_lease_charged_bytes: bytes charged to families for leases, waiters and registrations.
+	// ChargedBytes is fitz_lease_charged_bytes: bytes charged to tenants for leases, waiters and registrations.
 	ChargedBytes prometheus.Gauge
-	// MailboxCommands is fitz_lease_mailbox_commands: requests waiting for the family lock.
+	// MailboxCommands is fitz_lease_mailbox_commands: requests waiting for the tenant lock.
 	MailboxCommands prometheus.Gauge
-	// MailboxBytes is fitz_lease_mailbox_bytes: bytes charged for requests waiting for the family lock.
+	// MailboxBytes is fitz_lease_mailbox_bytes: bytes charged for requests waiting for the tenant lock.
 	MailboxBytes prometheus.Gauge
 	// FanoutJobs is fitz_lease_fanout_jobs: changes whose notifications are not all enqueued yet.
 	FanoutJobs prometheus.Gauge
@@ -190,7 +190,7 @@ func NewLease(reg prometheus.Registerer) *Lease {
 		ListIdentitiesExaminedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_identities_examined_total", Help: "Leases examined for LIST pages."}),
 		ListItemsTotal:              factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_items_total", Help: "Items returned on pages."}),
 		IndexBuildsTotal:            factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_index_builds_total", Help: "Index builds that wildcard listings started."}),
-		IndexLeasesSortedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_index_leases_sorted_total", Help: "Leases sorted to build indexes. A build sorts its whole family."}),
+		IndexLeasesSortedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_index_leases_sorted_total", Help: "Leases sorted to build indexes. A build sorts its whole tenant."}),
 		NotifySentTotal:             factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_notify_sent_total", Help: "NOTIFY and CHANGED frames enqueued."}),
 		NotifyDroppedTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_notify_dropped_total", Help: "NOTIFY and CHANGED frames dropped because an outbound queue was full."}),
 		SubEndedTotal:               factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_sub_ended_total", Help: "Registrations that the broker ended."}),
@@ -206,10 +206,10 @@ func NewLease(reg prometheus.Registerer) *Lease {
 		WaiterTimeoutsTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_waiter_timeouts_total", Help: "Queued acquires that timed out."}),
 		FenceRejectsTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_fence_rejects_total", Help: "Requests with a wrong fencing token."}),
 		CancelledTotal:              factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_cancelled_total", Help: "Waiting requests that were cancelled."}),
-		Families:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_families", Help: "Families that have been used since the start."}),
-		ChargedBytes:                factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_charged_bytes", Help: "Bytes charged to families for leases, waiters and registrations."}),
-		MailboxCommands:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_mailbox_commands", Help: "Requests waiting for the family lock."}),
-		MailboxBytes:                factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_mailbox_bytes", Help: "Bytes charged for requests waiting for the family lock."}),
+		Families:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_families", Help: "Tenants that have been used since the start."}),
+		ChargedBytes:                factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_charged_bytes", Help: "Bytes charged to tenants for leases, waiters and registrations."}),
+		MailboxCommands:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_mailbox_commands", Help: "Requests waiting for the tenant lock."}),
+		MailboxBytes:                factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_mailbox_bytes", Help: "Bytes charged for requests waiting for the tenant lock."}),
 		FanoutJobs:                  factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_fanout_jobs", Help: "Changes whose notifications are not all enqueued yet."}),
 	}
 }
@@ -222,7 +222,7 @@ type Notice struct {
 	// frame; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
 	// LatencySeconds is fitz_notice_latency_seconds: time from the start of a request in the domain until it releases the
-	// family lock; labels: operation.
+	// tenant lock; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_notice_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
@@ -234,9 +234,9 @@ type Notice struct {
 	NotifyDroppedTotal prometheus.Counter
 	// SubEndedTotal is fitz_notice_sub_ended_total: registrations that the broker ended.
 	SubEndedTotal prometheus.Counter
-	// ChargedBytes is fitz_notice_charged_bytes: bytes charged to families for registrations.
+	// ChargedBytes is fitz_notice_charged_bytes: bytes charged to tenants for registrations.
 	ChargedBytes prometheus.Gauge
-	// MailboxCommands is fitz_notice_mailbox_commands: requests waiting for the family lock.
+	// MailboxCommands is fitz_notice_mailbox_commands: requests waiting for the tenant lock.
 	MailboxCommands prometheus.Gauge
 	// MailboxBytes is fitz_notice_mailbox_bytes: bytes charged for requests that wait and for unfinished publishes.
 	MailboxBytes prometheus.Gauge
@@ -251,14 +251,14 @@ func NewNotice(reg prometheus.Registerer) *Notice {
 	return &Notice{
 		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_notice_requests_total", Help: "Notice requests, including rejected ones."}, []string{"operation"}),
 		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_notice_failures_total", Help: "Rejected requests by error code, including publishes that get no error frame."}, []string{"operation", "code"}),
-		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_notice_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock.", Buckets: []float64{2e-06, 5e-06, 1e-05, 2e-05, 5e-05, 0.0001, 0.0002, 0.0005, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_notice_latency_seconds", Help: "Time from the start of a request in the domain until it releases the tenant lock.", Buckets: []float64{2e-06, 5e-06, 1e-05, 2e-05, 5e-05, 0.0001, 0.0002, 0.0005, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_notice_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		MatchStepsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_match_steps_total", Help: "Index nodes and segments examined for publishes."}),
 		NotifySentTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_notify_sent_total", Help: "NOTIFY frames enqueued."}),
 		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_sub_ended_total", Help: "Registrations that the broker ended."}),
-		ChargedBytes:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_charged_bytes", Help: "Bytes charged to families for registrations."}),
-		MailboxCommands:    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_mailbox_commands", Help: "Requests waiting for the family lock."}),
+		ChargedBytes:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_charged_bytes", Help: "Bytes charged to tenants for registrations."}),
+		MailboxCommands:    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_mailbox_commands", Help: "Requests waiting for the tenant lock."}),
 		MailboxBytes:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_mailbox_bytes", Help: "Bytes charged for requests that wait and for unfinished publishes."}),
 		FanoutJobs:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_fanout_jobs", Help: "Publishes whose NOTIFY frames are not all enqueued yet."}),
 	}
@@ -339,7 +339,7 @@ type Storage struct {
 	KVCacheMissesTotal prometheus.Counter
 	// WriteStallsTotal is fitz_storage_write_stalls_total: times that the engine made writes wait for its background work.
 	WriteStallsTotal prometheus.Counter
-	// ExportsWaiting is fitz_storage_exports_waiting: exports of a family that wait for a running backup or export.
+	// ExportsWaiting is fitz_storage_exports_waiting: exports of a tenant that wait for a running backup or export.
 	ExportsWaiting prometheus.Gauge
 	// CorruptionsTotal is fitz_storage_corruptions_total: times that a request, retention, a backup or a compaction found
 	// corrupt data. The log names the file.
@@ -367,7 +367,7 @@ func NewStorage(reg prometheus.Registerer) *Storage {
 		KVCacheHitsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_hits_total", Help: "Reads of a KV key that were answered from the cache."}),
 		KVCacheMissesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_misses_total", Help: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}),
 		WriteStallsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_write_stalls_total", Help: "Times that the engine made writes wait for its background work."}),
-		ExportsWaiting:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_exports_waiting", Help: "Exports of a family that wait for a running backup or export."}),
+		ExportsWaiting:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_exports_waiting", Help: "Exports of a tenant that wait for a running backup or export."}),
 		CorruptionsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_corruptions_total", Help: "Times that a request, retention, a backup or a compaction found corrupt data. The log names the file."}),
 		OldestSnapshotSeconds: factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_oldest_snapshot_seconds", Help: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}),
 	}
@@ -380,7 +380,7 @@ type KV struct {
 	// FailuresTotal is fitz_kv_failures_total: rejected requests, by error code; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
 	// LatencySeconds is fitz_kv_latency_seconds: time from the start of a request in the domain until it releases the
-	// family lock, excluding the fsync; labels: operation.
+	// tenant lock, excluding the fsync; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_kv_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
@@ -418,7 +418,7 @@ func NewKV(reg prometheus.Registerer) *KV {
 	return &KV{
 		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_kv_requests_total", Help: "KV requests, including rejected ones."}, []string{"operation"}),
 		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_kv_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
-		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_kv_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_kv_latency_seconds", Help: "Time from the start of a request in the domain until it releases the tenant lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_kv_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_sub_ended_total", Help: "Registrations that the broker ended."}),
@@ -441,7 +441,7 @@ type Queue struct {
 	// FailuresTotal is fitz_queue_failures_total: rejected requests, by error code; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
 	// LatencySeconds is fitz_queue_latency_seconds: time from the start of a request in the domain until it releases the
-	// family lock, excluding the fsync; labels: operation.
+	// tenant lock, excluding the fsync; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_queue_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
@@ -480,7 +480,7 @@ type Queue struct {
 	// cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate,
 	// group_rate, priority or backlog; labels: cause.
 	Stalled *prometheus.GaugeVec
-	// IndexBytes is fitz_queue_index_bytes: what the indexes of all families count for queue_index_total_bytes_max.
+	// IndexBytes is fitz_queue_index_bytes: what the indexes of all tenants count for queue_index_total_bytes_max.
 	IndexBytes prometheus.Gauge
 	// IndexLimitBytes is fitz_queue_index_limit_bytes: the value of queue_index_total_bytes_max, in a cluster the least of
 	// its nodes, or 0 without a limit.
@@ -553,7 +553,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 	return &Queue{
 		RequestsTotal:           factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_requests_total", Help: "Queue requests, including rejected ones."}, []string{"operation"}),
 		FailuresTotal:           factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
-		LatencySeconds:          factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_queue_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		LatencySeconds:          factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_queue_latency_seconds", Help: "Time from the start of a request in the domain until it releases the tenant lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:           factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		NotifyDroppedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_sub_ended_total", Help: "Registrations that the broker ended."}),
@@ -569,7 +569,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		DeadLettersTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt, unconfirmed, undecodable, operator, dependency or storage."}, []string{"cause"}),
 		Failing:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_failing", Help: "Queues whose last five attempts or more have all failed."}),
 		Stalled:                 factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_stalled", Help: "Queues with jobs that have waited for queue_stall_ms, by cause room, paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority or backlog."}, []string{"cause"}),
-		IndexBytes:              factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_bytes", Help: "What the indexes of all families count for queue_index_total_bytes_max."}),
+		IndexBytes:              factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_bytes", Help: "What the indexes of all tenants count for queue_index_total_bytes_max."}),
 		IndexLimitBytes:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_limit_bytes", Help: "The value of queue_index_total_bytes_max, in a cluster the least of its nodes, or 0 without a limit."}),
 		WaitingForRoom:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_waiting_for_room", Help: "Delayed jobs that wait until there is room for their next step."}),
 		DuplicatesTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_duplicates_total", Help: "Requests that stored nothing because their idempotency key and sequence were already used."}),
@@ -604,7 +604,7 @@ type Stream struct {
 	// FailuresTotal is fitz_stream_failures_total: rejected requests, by error code; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
 	// LatencySeconds is fitz_stream_latency_seconds: time from the start of a request in the domain until it releases the
-	// family lock, excluding the fsync; labels: operation.
+	// tenant lock, excluding the fsync; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_stream_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
@@ -638,13 +638,13 @@ type Stream struct {
 	FollowersWaiting prometheus.Gauge
 	// Consumers is fitz_stream_consumers: consumers by state reading, window_full, queue_full or corrupt; labels: state.
 	Consumers *prometheus.GaugeVec
-	// ConsumerLag is fitz_stream_consumer_lag: the largest lag of a family's consumers: unread offsets plus unfinished
+	// ConsumerLag is fitz_stream_consumer_lag: the largest lag of a tenant's consumers: unread offsets plus unfinished
 	// jobs; labels: family.
 	ConsumerLag *prometheus.GaugeVec
 	// ConsumerRouteLag is fitz_stream_consumer_route_lag: the lag of a consumer whose queue queue_metrics selects; labels:
 	// family, route.
 	ConsumerRouteLag *prometheus.GaugeVec
-	// ConsumerStoppedSeconds is fitz_stream_consumer_stopped_seconds: the longest time for which a family's consumer with
+	// ConsumerStoppedSeconds is fitz_stream_consumer_stopped_seconds: the longest time for which a tenant's consumer with
 	// unread records has made no job. The full window of a paused queue does not count; labels: family.
 	ConsumerStoppedSeconds *prometheus.GaugeVec
 	// ConsumerRetentionRatio is fitz_stream_consumer_retention_ratio: the largest part of a stream's age or size limit that
@@ -664,7 +664,7 @@ func NewStream(reg prometheus.Registerer) *Stream {
 	return &Stream{
 		RequestsTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_requests_total", Help: "Stream requests, including rejected ones."}, []string{"operation"}),
 		FailuresTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
-		LatencySeconds:         factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_stream_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		LatencySeconds:         factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_stream_latency_seconds", Help: "Time from the start of a request in the domain until it releases the tenant lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:          factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		NotifyDroppedTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_sub_ended_total", Help: "Registrations that the broker ended."}),
@@ -681,9 +681,9 @@ func NewStream(reg prometheus.Registerer) *Stream {
 		WritersWaiting:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_writers_waiting", Help: "Appends that wait for an append session to end."}),
 		FollowersWaiting:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_followers_waiting", Help: "FETCH requests that wait for a record."}),
 		Consumers:              factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumers", Help: "Consumers by state reading, window_full, queue_full or corrupt."}, []string{"state"}),
-		ConsumerLag:            factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumer_lag", Help: "The largest lag of a family's consumers: unread offsets plus unfinished jobs."}, []string{"family"}),
+		ConsumerLag:            factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumer_lag", Help: "The largest lag of a tenant's consumers: unread offsets plus unfinished jobs."}, []string{"family"}),
 		ConsumerRouteLag:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumer_route_lag", Help: "The lag of a consumer whose queue queue_metrics selects."}, []string{"family", "route"}),
-		ConsumerStoppedSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumer_stopped_seconds", Help: "The longest time for which a family's consumer with unread records has made no job. The full window of a paused queue does not count."}, []string{"family"}),
+		ConsumerStoppedSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumer_stopped_seconds", Help: "The longest time for which a tenant's consumer with unread records has made no job. The full window of a paused queue does not count."}, []string{"family"}),
 		ConsumerRetentionRatio: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumer_retention_ratio", Help: "The largest part of a stream's age or size limit that records take which a consumer has not read. At 1 they are removed."}, []string{"family"}),
 		ConsumerJobsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_consumer_jobs_total", Help: "Jobs that consumers have made of records."}),
 		ConsumerRemovedTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_consumer_removed_total", Help: "Offsets that retention or deletion removed before a consumer read them."}),
@@ -764,7 +764,7 @@ type Schedule struct {
 	// FailuresTotal is fitz_schedule_failures_total: rejected requests, by error code; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
 	// LatencySeconds is fitz_schedule_latency_seconds: time from the start of a request in the domain until it releases the
-	// family lock, excluding the fsync; labels: operation.
+	// tenant lock, excluding the fsync; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_schedule_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
@@ -778,7 +778,7 @@ type Schedule struct {
 	OccurrencesTotal prometheus.Counter
 	// MissedTotal is fitz_schedule_missed_total: occurrences that got no job in their queue, or that no subscriber took.
 	MissedTotal prometheus.Counter
-	// LagSeconds is fitz_schedule_lag_seconds: time from their due time until a family's live occurrences are delivered.
+	// LagSeconds is fitz_schedule_lag_seconds: time from their due time until a tenant's live occurrences are delivered.
 	LagSeconds prometheus.Histogram
 }
 
@@ -789,14 +789,14 @@ func NewSchedule(reg prometheus.Registerer) *Schedule {
 	return &Schedule{
 		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_schedule_requests_total", Help: "Schedule requests, including rejected ones."}, []string{"operation"}),
 		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_schedule_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
-		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_schedule_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_schedule_latency_seconds", Help: "Time from the start of a request in the domain until it releases the tenant lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_schedule_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_sub_ended_total", Help: "Registrations that the broker ended."}),
 		Definitions:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_schedule_definitions", Help: "Definitions."}),
 		OccurrencesTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_occurrences_total", Help: "Occurrences that became a job or that a subscriber took."}),
 		MissedTotal:        factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_missed_total", Help: "Occurrences that got no job in their queue, or that no subscriber took."}),
-		LagSeconds:         factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_schedule_lag_seconds", Help: "Time from their due time until a family's live occurrences are delivered.", Buckets: []float64{0.01, 0.1, 0.5, 1.0, 5.0, 30.0}}),
+		LagSeconds:         factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_schedule_lag_seconds", Help: "Time from their due time until a tenant's live occurrences are delivered.", Buckets: []float64{0.01, 0.1, 0.5, 1.0, 5.0, 30.0}}),
 	}
 }
 
@@ -818,7 +818,7 @@ type Session struct {
 	SentBytesTotal *prometheus.CounterVec
 	// RecordsReceivedTotal is fitz_records_received_total: records received from sessions.
 	RecordsReceivedTotal prometheus.Counter
-	// FamilyRequestsTotal is fitz_family_requests_total: requests of a family's clients to all domains, including rejected
+	// FamilyRequestsTotal is fitz_family_requests_total: requests of a tenant's clients to all domains, including rejected
 	// ones and those of the HTTP API; labels: family.
 	FamilyRequestsTotal *prometheus.CounterVec
 	// FramesSentTotal is fitz_frames_sent_total: transport messages handed to sockets.
@@ -857,7 +857,7 @@ func NewSession(reg prometheus.Registerer) *Session {
 		ReceivedBytesTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_received_bytes_total", Help: "Bytes of complete transport messages from sessions, their headers included."}, []string{"transport"}),
 		SentBytesTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_sent_bytes_total", Help: "Bytes written to session sockets."}, []string{"transport"}),
 		RecordsReceivedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_records_received_total", Help: "Records received from sessions."}),
-		FamilyRequestsTotal:       factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_family_requests_total", Help: "Requests of a family's clients to all domains, including rejected ones and those of the HTTP API."}, []string{"family"}),
+		FamilyRequestsTotal:       factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_family_requests_total", Help: "Requests of a tenant's clients to all domains, including rejected ones and those of the HTTP API."}, []string{"family"}),
 		FramesSentTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_frames_sent_total", Help: "Transport messages handed to sockets."}),
 		MalformedRequestsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_malformed_requests_total", Help: "Requests answered as malformed."}),
 		DroppedRecordsTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_dropped_records_total", Help: "Records that the protocol requires the broker to drop silently."}),

@@ -118,13 +118,13 @@ const (
 	CodeTokenExpired                       = "token.expired"                         // the JWT has a valid signature but has expired
 	CodeTokenNotYetValid                   = "token.not_yet_valid"                   // the JWT has a valid signature but is not valid yet; it will be accepted later
 	CodeTokenKeyUnknown                    = "token.key_unknown"                     // the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later
-	CodeTokenFamilyUnknown                 = "token.family_unknown"                  // the JWT has a valid signature, but its identity maps to no family
+	CodeTokenFamilyUnknown                 = "token.family_unknown"                  // the JWT has a valid signature, but its identity maps to no tenant
 	CodeAttachmentBadRequest               = "attachment.bad_request"                // malformed request, invalid route, a block out of order, or a payload that its message cannot have
 	CodeAttachmentBusy                     = "attachment.busy"                       // the broker is overloaded, or too many transfers are open
-	CodeAttachmentNotFound                 = "attachment.not_found"                  // the payload is unknown in this family, unfinished, removed, or was cut by a restart
+	CodeAttachmentNotFound                 = "attachment.not_found"                  // the payload is unknown in this tenant, unfinished, removed, or was cut by a restart
 	CodeAttachmentCorrupt                  = "attachment.corrupt"                    // a block does not match its checksum, or the stored file is damaged or missing
 	CodeAttachmentTooLarge                 = "attachment.too_large"                  // the payload exceeds its size limit
-	CodeAttachmentFull                     = "attachment.full"                       // the disk, the family's quota or its limit on attachments is full
+	CodeAttachmentFull                     = "attachment.full"                       // the disk, the tenant's quota or its limit on attachments is full
 	CodeAttachmentAborted                  = "attachment.aborted"                    // the other end cancelled the pipe, disconnected or stayed idle
 	CodeAttachmentBackendError             = "attachment.backend_error"              // the broker could not store, read or replicate the file
 	CodeAttachmentUnauthorized             = "attachment.unauthorized"               // no write permission on the route

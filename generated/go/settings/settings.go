@@ -39,11 +39,11 @@ const (
 	AdminPathStartupz            = "/startupz"                 // 503 until the broker has been ready once, then 200, also while it drains
 	AdminPathMetrics             = "/metrics"                  // metrics in the Prometheus text format
 	AdminPathStatus              = "/v1/status"                // the broker's identity, state and use of its limits, as JSON
-	AdminPathLeases              = "/v1/leases"                // a snapshot of a family's held leases that match a selector, as JSON. One listing runs at a time; others wait for it
-	AdminPathNoticeSubscriptions = "/v1/notice/subscriptions"  // notice subscriptions in a family, as JSON. One listing runs at a time; others wait for it
-	AdminPathRPCWorkers          = "/v1/rpc/workers"           // RPC worker registrations in a family, as JSON. One listing runs at a time; others wait for it
-	AdminPathRPCRoutes           = "/v1/rpc/routes"            // the patterns that workers serve in a family, with their load, and the routes on which calls wait without any worker
-	AdminPathConnectors          = "/v1/connectors"            // the connectors of a family, as fitz-connect reports them in KV. The broker does not verify these reports
+	AdminPathLeases              = "/v1/leases"                // a snapshot of a tenant's held leases that match a selector, as JSON. One listing runs at a time; others wait for it
+	AdminPathNoticeSubscriptions = "/v1/notice/subscriptions"  // notice subscriptions in a tenant, as JSON. One listing runs at a time; others wait for it
+	AdminPathRPCWorkers          = "/v1/rpc/workers"           // RPC worker registrations in a tenant, as JSON. One listing runs at a time; others wait for it
+	AdminPathRPCRoutes           = "/v1/rpc/routes"            // the patterns that workers serve in a tenant, with their load, and the routes on which calls wait without any worker
+	AdminPathConnectors          = "/v1/connectors"            // the connectors of a tenant, as fitz-connect reports them in KV. The broker does not verify these reports
 	AdminPathSessions            = "/v1/sessions"              // client sessions, with their SDK, identity and address, and counts of what they hold
 	AdminPathSessionHoldings     = "/v1/sessions/holdings"     // one session, and the first admin_page_items_max of the things that it holds or waits for
 	AdminPathOverview            = "/v1/overview"              // what needs an operator's attention, and the limits that are closest to full
@@ -72,24 +72,24 @@ const (
 	AdminPathDeadSearch          = "/v1/queues/dead/search"    // is /v1/queues/search for dead letters, with an ID as its cursor. One listing runs at a time; others wait for it
 	AdminPathStreamRecords       = "/v1/streams/records"       // the records of a stream that are synced to disk
 	AdminPathBackup              = "/v1/backup"                // one consistent copy of all durable data, for fitzd restore
-	AdminPathFamilyFreeze        = "/v1/family/freeze"         // sends a family's clients away, turns new ones away, and stops its schedules, consumers and expiry. It waits until no client can still trust a lease. Paths that use the family's data then answer 503 with family.frozen
-	AdminPathFamilyThaw          = "/v1/family/thaw"           // loads a frozen family and admits its clients again
-	AdminPathFamilyExport        = "/v1/family/export"         // one consistent copy of a family's durable data, in the format of a backup
-	AdminPathFamilyImport        = "/v1/family/import"         // fills an empty family, whole or not at all. A frozen family stays frozen, and any other is frozen meanwhile
-	AdminPathFamilyDrop          = "/v1/family/drop"           // removes all data of a frozen family but its revocations. It stays frozen
-	AdminPathKVRoutes            = "/v1/kv/routes"             // a family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it
-	AdminPathQueues              = "/v1/queues"                // queues of a family with their backlog. One listing runs at a time; others wait for it
+	AdminPathFamilyFreeze        = "/v1/family/freeze"         // sends a tenant's clients away, turns new ones away, and stops its schedules, consumers and expiry. It waits until no client can still trust a lease. Paths that use the tenant's data then answer 503 with family.frozen
+	AdminPathFamilyThaw          = "/v1/family/thaw"           // loads a frozen tenant and admits its clients again
+	AdminPathFamilyExport        = "/v1/family/export"         // one consistent copy of a tenant's durable data, in the format of a backup
+	AdminPathFamilyImport        = "/v1/family/import"         // fills an empty tenant, whole or not at all. A frozen tenant stays frozen, and any other is frozen meanwhile
+	AdminPathFamilyDrop          = "/v1/family/drop"           // removes all data of a frozen tenant but its revocations. It stays frozen
+	AdminPathKVRoutes            = "/v1/kv/routes"             // a tenant's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it
+	AdminPathQueues              = "/v1/queues"                // queues of a tenant with their backlog. One listing runs at a time; others wait for it
 	AdminPathQueueDemand         = "/v1/queues/demand"         // how many jobs of the selected queues need a worker now, for an autoscaler. It waits for its turn like a listing
 	AdminPathDeadLetters         = "/v1/queues/dead"           // dead letters with their bodies. One listing runs at a time; others wait for it
 	AdminPathDeadRetry           = "/v1/queues/dead/retry"     // requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken or whose replacement is unfinished or dead, and for all also one that a completed job has superseded
 	AdminPathDeadDrop            = "/v1/queues/dead/drop"      // removes dead letters
 	AdminPathQueuePurge          = "/v1/queues/purge"          // removes every message of a queue, reserved ones too, and the records of its finished jobs
-	AdminPathStreams             = "/v1/streams"               // streams of a family with their offsets. One listing runs at a time; others wait for it
-	AdminPathStreamRetention     = "/v1/streams/retention"     // the retention that clients have set for streams of a family, also for those without records. One listing runs at a time; others wait for it
+	AdminPathStreams             = "/v1/streams"               // streams of a tenant with their offsets. One listing runs at a time; others wait for it
+	AdminPathStreamRetention     = "/v1/streams/retention"     // the retention that clients have set for streams of a tenant, also for those without records. One listing runs at a time; others wait for it
 	AdminPathStreamDrop          = "/v1/streams/drop"          // removes records from the front of streams
-	AdminPathStreamConsumers     = "/v1/streams/consumers"     // a family's stream consumers with their state and lag. One listing runs at a time; others wait for it
-	AdminPathSchedules           = "/v1/schedules"             // a family's schedules with their next and last run times. One listing runs at a time; others wait for it
-	AdminPathRevocations         = "/v1/revocations"           // the revoked subjects and token ids of a family
+	AdminPathStreamConsumers     = "/v1/streams/consumers"     // a tenant's stream consumers with their state and lag. One listing runs at a time; others wait for it
+	AdminPathSchedules           = "/v1/schedules"             // a tenant's schedules with their next and last run times. One listing runs at a time; others wait for it
+	AdminPathRevocations         = "/v1/revocations"           // the revoked subjects and token ids of a tenant
 	AdminPathRevocationAdd       = "/v1/revocations/add"       // revokes a subject or a token id: closes its sessions and rejects new ones. It can extend a revocation, but never shortens one
 	AdminPathRevocationRemove    = "/v1/revocations/remove"    // undoes a revocation
 	AdminPathCluster             = "/v1/cluster"               // the cluster as this node sees it. The node answers itself, also without a leader
@@ -327,7 +327,7 @@ var (
 		Type: "path",
 		Flag: "principals-file",
 		Env:  "FITZ_PRINCIPALS_FILE",
-		Doc:  "Table that grants a family and permissions by uid, gid, SID, client key, or JWT issuer and subject. Reloaded when it changes.",
+		Doc:  "Table that grants a tenant and permissions by uid, gid, SID, client key, or JWT issuer and subject. Reloaded when it changes.",
 	}
 	SettingHmacSecret = Setting{
 		Name: "hmac_secret",
@@ -379,7 +379,7 @@ var (
 		Default: "1",
 		Flag:    "families",
 		Env:     "FITZ_FAMILIES",
-		Doc:     "Number of families. FITZ_ROUTE_FAMILIES may also list them, such as 1,2,3; the highest is the number.",
+		Doc:     "Number of tenants. FITZ_ROUTE_FAMILIES may also list them, such as 1,2,3; the highest is the number.",
 		Aliases: []string{"FITZ_ROUTE_FAMILIES"},
 	}
 	SettingFamilyNames = Setting{
@@ -387,14 +387,14 @@ var (
 		Type: "text_map",
 		Flag: "family-name",
 		Env:  "FITZ_FAMILY_NAMES",
-		Doc:  "Names by family (tenant) number, such as 2=Acme. The console and fitz status show them; they grant no access.",
+		Doc:  "Names by tenant number, such as 2=Acme. The console and fitz status show them; they grant no access.",
 	}
 	SettingFamilyMap = Setting{
 		Name:    "family_map",
 		Type:    "number_map",
 		Flag:    "family",
 		Env:     "FITZ_FAMILY_MAP",
-		Doc:     "Maps each value of the family claim to a family (tenant) number.",
+		Doc:     "Maps each value of the tenant claim to a tenant number.",
 		Aliases: []string{"FITZ_ROUTE_FAMILY_MAP"},
 	}
 	SettingFamilyClaim = Setting{
@@ -403,7 +403,7 @@ var (
 		Default: "tid",
 		Flag:    "family-claim",
 		Env:     "FITZ_FAMILY_CLAIM",
-		Doc:     "Claim that names the family.",
+		Doc:     "Claim that names the tenant.",
 		Aliases: []string{"FITZ_ROUTE_FAMILY_CLAIM"},
 	}
 	SettingOrganisationClaim = Setting{
@@ -411,7 +411,7 @@ var (
 		Type:    "text",
 		Flag:    "organisation-claim",
 		Env:     "FITZ_ORGANISATION_CLAIM",
-		Doc:     "Claim that overrides the family claim when a JWT has it.",
+		Doc:     "Claim that overrides the tenant claim when a JWT has it.",
 		Aliases: []string{"FITZ_AUTH_ORG_CLAIM"},
 	}
 	SettingCustomClaim = Setting{
@@ -621,7 +621,7 @@ var (
 		Type: "text_map",
 		Flag: "storage-quota",
 		Env:  "FITZ_STORAGE_QUOTA",
-		Doc:  "Storage quota by family number, such as 2=10GiB. The name default applies to all other families, and the value off means no quota.",
+		Doc:  "Storage quota by tenant number, such as 2=10GiB. The name default applies to all other tenants, and the value off means no quota.",
 	}
 	SettingStreamRetention = Setting{
 		Name: "stream_retention",

@@ -124,13 +124,13 @@ const (
 	CodeTokenExpired                       Code = 9204  // the JWT has a valid signature but has expired
 	CodeTokenNotYetValid                   Code = 9205  // the JWT has a valid signature but is not valid yet; it will be accepted later
 	CodeTokenKeyUnknown                    Code = 9206  // the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later
-	CodeTokenFamilyUnknown                 Code = 9207  // the JWT has a valid signature, but its identity maps to no family
+	CodeTokenFamilyUnknown                 Code = 9207  // the JWT has a valid signature, but its identity maps to no tenant
 	CodeAttachmentBadRequest               Code = 10001 // malformed request, invalid route, a block out of order, or a payload that its message cannot have
 	CodeAttachmentBusy                     Code = 10002 // the broker is overloaded, or too many transfers are open
-	CodeAttachmentNotFound                 Code = 10003 // the payload is unknown in this family, unfinished, removed, or was cut by a restart
+	CodeAttachmentNotFound                 Code = 10003 // the payload is unknown in this tenant, unfinished, removed, or was cut by a restart
 	CodeAttachmentCorrupt                  Code = 10004 // a block does not match its checksum, or the stored file is damaged or missing
 	CodeAttachmentTooLarge                 Code = 10005 // the payload exceeds its size limit
-	CodeAttachmentFull                     Code = 10006 // the disk, the family's quota or its limit on attachments is full
+	CodeAttachmentFull                     Code = 10006 // the disk, the tenant's quota or its limit on attachments is full
 	CodeAttachmentAborted                  Code = 10007 // the other end cancelled the pipe, disconnected or stayed idle
 	CodeAttachmentBackendError             Code = 10008 // the broker could not store, read or replicate the file
 	CodeAttachmentUnauthorized             Code = 10009 // no write permission on the route
@@ -283,13 +283,13 @@ var Codes = []CodeInfo{
 	{Code: CodeTokenExpired, Name: "TOKEN_EXPIRED", Text: "token.expired", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT has a valid signature but has expired"},
 	{Code: CodeTokenNotYetValid, Name: "TOKEN_NOT_YET_VALID", Text: "token.not_yet_valid", Domain: "session", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT has a valid signature but is not valid yet; it will be accepted later"},
 	{Code: CodeTokenKeyUnknown, Name: "TOKEN_KEY_UNKNOWN", Text: "token.key_unknown", Domain: "session", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later"},
-	{Code: CodeTokenFamilyUnknown, Name: "TOKEN_FAMILY_UNKNOWN", Text: "token.family_unknown", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT has a valid signature, but its identity maps to no family"},
+	{Code: CodeTokenFamilyUnknown, Name: "TOKEN_FAMILY_UNKNOWN", Text: "token.family_unknown", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT has a valid signature, but its identity maps to no tenant"},
 	{Code: CodeAttachmentBadRequest, Name: "ATTACHMENT_BAD_REQUEST", Text: "attachment.bad_request", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "malformed request, invalid route, a block out of order, or a payload that its message cannot have"},
 	{Code: CodeAttachmentBusy, Name: "ATTACHMENT_BUSY", Text: "attachment.busy", Domain: "attachment", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "the broker is overloaded, or too many transfers are open"},
-	{Code: CodeAttachmentNotFound, Name: "ATTACHMENT_NOT_FOUND", Text: "attachment.not_found", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the payload is unknown in this family, unfinished, removed, or was cut by a restart"},
+	{Code: CodeAttachmentNotFound, Name: "ATTACHMENT_NOT_FOUND", Text: "attachment.not_found", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the payload is unknown in this tenant, unfinished, removed, or was cut by a restart"},
 	{Code: CodeAttachmentCorrupt, Name: "ATTACHMENT_CORRUPT", Text: "attachment.corrupt", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "a block does not match its checksum, or the stored file is damaged or missing"},
 	{Code: CodeAttachmentTooLarge, Name: "ATTACHMENT_TOO_LARGE", Text: "attachment.too_large", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the payload exceeds its size limit"},
-	{Code: CodeAttachmentFull, Name: "ATTACHMENT_FULL", Text: "attachment.full", Domain: "attachment", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the disk, the family's quota or its limit on attachments is full"},
+	{Code: CodeAttachmentFull, Name: "ATTACHMENT_FULL", Text: "attachment.full", Domain: "attachment", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the disk, the tenant's quota or its limit on attachments is full"},
 	{Code: CodeAttachmentAborted, Name: "ATTACHMENT_ABORTED", Text: "attachment.aborted", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the other end cancelled the pipe, disconnected or stayed idle"},
 	{Code: CodeAttachmentBackendError, Name: "ATTACHMENT_BACKEND_ERROR", Text: "attachment.backend_error", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the broker could not store, read or replicate the file"},
 	{Code: CodeAttachmentUnauthorized, Name: "ATTACHMENT_UNAUTHORIZED", Text: "attachment.unauthorized", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "no write permission on the route"},

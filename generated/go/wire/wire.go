@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0x277bce285d8a9302
+	SpecFingerprint uint64 = 0xe9ff3a7bdb8fb483
 	HelloVersion           = 1
 )
 

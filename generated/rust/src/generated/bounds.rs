@@ -202,10 +202,10 @@ pub const SDK_PEER_TIMEOUT_MS: u64 = 25000;
 /// Ms, per broker.
 pub const DRAIN_GRACE_MS: u64 = 25000;
 
-/// Commands, per family and domain.
+/// Commands, per tenant and domain.
 pub const DOMAIN_MAILBOX_MAX: u64 = 16384;
 
-/// Bytes of queued commands incl. 256 each, per family and domain.
+/// Bytes of queued commands incl. 256 each, per tenant and domain.
 pub const DOMAIN_MAILBOX_BYTES_MAX: u64 = 67108864;
 
 /// Ms, per command of lease, notice, rpc, schedule.
@@ -223,22 +223,22 @@ pub const COMMAND_DEADLINE_QUEUE_MS: u64 = 60000;
 /// Ms, per command of a user's domain, waiting not counted.
 pub const DOMAIN_DEADLINE_MS: u64 = 4000;
 
-/// Parked requests of a user's domain, per family.
+/// Parked requests of a user's domain, per tenant.
 pub const DOMAIN_WAITERS_MAX: u64 = 65536;
 
 /// Parked requests of a user's domain, per session.
 pub const DOMAIN_WAITERS_PER_SESSION_MAX: u64 = 1024;
 
-/// Timers of a user's domain, per family.
+/// Timers of a user's domain, per tenant.
 pub const DOMAIN_TIMERS_MAX: u64 = 262144;
 
-/// Close hooks of a user's domain, per family.
+/// Close hooks of a user's domain, per tenant.
 pub const DOMAIN_CLOSE_HOOKS_MAX: u64 = 262144;
 
 /// Close hooks of a user's domain, per session.
 pub const DOMAIN_CLOSE_HOOKS_PER_SESSION_MAX: u64 = 16384;
 
-/// Bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more, per family.
+/// Bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more, per tenant.
 pub const DOMAIN_OUTBOX_BYTES_MAX: u64 = 33554432;
 
 /// Bytes of stored changes, each counted with 256 more, per command or callback of a user's domain.
@@ -289,7 +289,7 @@ pub const TOKEN_REFRESH_PAUSE_MS: u64 = 2000;
 /// Ms, per JWT of a session with recheck_access.
 pub const TOKEN_REFRESH_WARNING_MS: u64 = 10000;
 
-/// Revoked subjects and token ids, per family.
+/// Revoked subjects and token ids, per tenant.
 pub const REVOCATIONS_MAX: u64 = 10000;
 
 /// Bytes, per revoked subject or token id.
@@ -304,7 +304,7 @@ pub const AUDIT_SOURCE_EVENTS_MAX: u64 = 50;
 /// Routes in a second, per definitions or policy changes of one operation, identity and address.
 pub const AUDIT_SOURCE_ROUTES_MAX: u64 = 1024;
 
-/// Identities and addresses in a second, per kind of event and family.
+/// Identities and addresses in a second, per kind of event and tenant.
 pub const AUDIT_SOURCES_MAX: u64 = 1024;
 
 /// Bytes, per value in an audit line.
@@ -319,7 +319,7 @@ pub const PERMISSIONS_MAX: u64 = 1024;
 /// Bytes, per permission entry (pattern + \`#write\`).
 pub const PERMISSION_BYTES_MAX: u64 = 4102;
 
-/// Families, per broker.
+/// Tenants, per broker.
 pub const FAMILIES_MAX: u64 = 1024;
 
 /// Bytes, per name in family_names.
@@ -352,7 +352,7 @@ pub const WILDCARD_SUBS_PER_SESSION_MAX: u64 = 128;
 /// Registrations, per session and domain.
 pub const SUBS_PER_SESSION_MAX: u64 = 1024;
 
-/// Registrations, per family and domain.
+/// Registrations, per tenant and domain.
 pub const SUBS_PER_FAMILY_MAX: u64 = 1000000;
 
 /// Targets, per one event.
@@ -384,9 +384,6 @@ pub const SDK_EVENTS_MAX: u64 = 1024;
 
 /// Queue routes and selectors that metrics name, per SDK client.
 pub const SDK_METRIC_ROUTES_MAX: u64 = 100;
-
-/// Messages, per SDK consumer.
-pub const SDK_QUEUE_FAILURES_MAX: u64 = 4096;
 
 /// Finished messages whose SETTLE is not answered, per SDK consumer.
 pub const SDK_QUEUE_UNSETTLED_MAX: u64 = 1024;
@@ -428,7 +425,7 @@ pub const LEASE_WAITERS_PER_KEY_MAX: u64 = 100;
 /// Waiters, per session.
 pub const LEASE_WAITERS_PER_SESSION_MAX: u64 = 4096;
 
-/// Waiters, per family.
+/// Waiters, per tenant.
 pub const LEASE_WAITERS_PER_FAMILY_MAX: u64 = 100000;
 
 /// Correlated requests, per waiter.
@@ -437,16 +434,16 @@ pub const LEASE_WAITER_LABELS_MAX: u64 = 8;
 /// Leases, per session.
 pub const LEASES_PER_SESSION_MAX: u64 = 65536;
 
-/// Leases, per family.
+/// Leases, per tenant.
 pub const LEASES_PER_FAMILY_MAX: u64 = 1000000;
 
 /// Bytes of leases, waiters and registrations: allocated capacity + 256 each, per session.
 pub const LEASE_SESSION_BYTES_MAX: u64 = 33554432;
 
-/// The same, per family.
+/// The same, per tenant.
 pub const LEASE_FAMILY_BYTES_MAX: u64 = 1073741824;
 
-/// Unfinished fan-outs, per family.
+/// Unfinished fan-outs, per tenant.
 pub const LEASE_FANOUT_JOBS_MAX: u64 = 1024;
 
 /// Bytes, per acquired_at received by an SDK.
@@ -467,7 +464,7 @@ pub const LEASE_EXPIRY_SLICE_MAX: u64 = 1024;
 /// Items, per 410.
 pub const LEASE_LIST_PAGE_DEFAULT: u64 = 100;
 
-/// Latest grants that are in no ordered map yet, per family.
+/// Latest grants that are in no ordered map yet, per tenant.
 pub const LEASE_RECENT_GRANTS_MAX: u64 = 16384;
 
 /// Items, per 410.
@@ -530,10 +527,10 @@ pub const NOTICE_BODY_MAX: u64 = 65519;
 /// Targets, per slice of a publish.
 pub const NOTICE_FANOUT_TARGETS_MAX: u64 = 64;
 
-/// Queued publishes, their bytes count for domain_mailbox_bytes_max, per family.
+/// Queued publishes, their bytes count for domain_mailbox_bytes_max, per tenant.
 pub const NOTICE_JOBS_MAX: u64 = 4096;
 
-/// Slices, per critical section of a family.
+/// Slices, per critical section of a tenant.
 pub const NOTICE_TURN_SLICES_MAX: u64 = 128;
 
 /// Slices, per one PUBLISH.
@@ -545,7 +542,7 @@ pub const NOTICE_JOBS_PER_SESSION_MAX: u64 = 2048;
 /// Ms, per registration with a loss that is not reported.
 pub const NOTICE_LOST_RETRY_MS: u64 = 1000;
 
-/// Bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each, per family.
+/// Bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each, per tenant.
 pub const NOTICE_FAMILY_BYTES_MAX: u64 = 2147483648;
 
 /// Bytes, per segment of a registration.
@@ -563,7 +560,7 @@ pub const STORAGE_MEMORY_BYTES_MAX: u64 = 1073741824;
 /// Bytes accepted and not written, per broker.
 pub const STORAGE_PENDING_BYTES_MAX: u64 = 268435456;
 
-/// Requests that wait for the store, per family and domain.
+/// Requests that wait for the store, per tenant and domain.
 pub const STORAGE_WAITING_MAX: u64 = 65536;
 
 /// Bytes, per broker.
@@ -581,7 +578,7 @@ pub const STORAGE_OPEN_FILES_MAX: u64 = 256;
 /// Deadlines, messages, definitions or records, per critical section of a durable domain.
 pub const STORAGE_SLICE_MAX: u64 = 1024;
 
-/// Unfinished events, per family and domain.
+/// Unfinished events, per tenant and domain.
 pub const STORAGE_FANOUT_JOBS_MAX: u64 = 4096;
 
 /// Bytes, per 200.
@@ -620,7 +617,7 @@ pub const QUEUE_MESSAGE_OVERHEAD: u64 = 256;
 /// Reservations, per session.
 pub const QUEUE_RESERVATIONS_PER_SESSION_MAX: u64 = 65536;
 
-/// Queues, per family.
+/// Queues, per tenant.
 pub const QUEUES_PER_FAMILY_MAX: u64 = 100000;
 
 /// Ms, per broker.
@@ -653,7 +650,7 @@ pub const QUEUE_SUSPECT_DELAY_MS: u64 = 1000;
 /// Bytes of remembered selectors of RESERVE and TAKE, incl. overhead, per session.
 pub const QUEUE_INTEREST_BYTES_MAX: u64 = 65536;
 
-/// Log lines about dead letters per second, per family.
+/// Log lines about dead letters per second, per tenant.
 pub const QUEUE_DEAD_LOGGED_MAX: u64 = 20;
 
 /// Headers, per message.
@@ -674,7 +671,7 @@ pub const QUEUE_TRACE_BYTES_MAX: u64 = 8192;
 /// Stored failures, per job.
 pub const QUEUE_FAILURES_MAX: u64 = 5;
 
-/// Bytes of stored failures, 0 for none, per family, and at most an eighth of its quota or share of the disk.
+/// Bytes of stored failures, 0 for none, per tenant, and at most an eighth of its quota or share of the disk.
 pub const QUEUE_FAILURE_BYTES_MAX: u64 = 67108864;
 
 /// Ms, per 213.
@@ -686,13 +683,13 @@ pub const QUEUE_KEY_BYTES_MAX: u64 = 128;
 /// Ms, per idempotency key, from its last message.
 pub const QUEUE_KEY_MS: u64 = 120000;
 
-/// Idempotency keys, per family.
+/// Idempotency keys, per tenant.
 pub const QUEUE_KEYS_MAX: u64 = 1100000;
 
 /// S, per lifetime that a send names for its idempotency key.
 pub const QUEUE_KEY_LIFETIME_SECS_MAX: u64 = 2592000;
 
-/// Idempotency keys with a lifetime, per family.
+/// Idempotency keys with a lifetime, per tenant.
 pub const QUEUE_LONG_KEYS_MAX: u64 = 1100000;
 
 /// Levels, per priority of a job, above or below 0.
@@ -734,13 +731,13 @@ pub const QUEUE_WAITS_BYTES_MAX: u64 = 2048;
 /// Bytes, per name of a cause in the record of a job.
 pub const QUEUE_WAIT_CAUSE_BYTES_MAX: u64 = 32;
 
-/// Records of finished jobs, per family.
+/// Records of finished jobs, per tenant.
 pub const QUEUE_RECORDS_MAX: u64 = 1000000;
 
-/// Endings of jobs in memory, per family.
+/// Endings of jobs in memory, per tenant.
 pub const QUEUE_ENDINGS_MAX: u64 = 8192;
 
-/// Bytes, per results, groups and unique keys of a family's endings.
+/// Bytes, per results, groups and unique keys of a tenant's endings.
 pub const QUEUE_ENDINGS_BYTES_MAX: u64 = 1048576;
 
 /// Deliveries, per rate and burst of a queue.
@@ -776,13 +773,13 @@ pub const QUEUE_ERROR_TYPE_BYTES_MAX: u64 = 128;
 /// Ancestors, per job.
 pub const QUEUE_FLOW_DEPTH_MAX: u64 = 16;
 
-/// Paused groups, per family.
+/// Paused groups, per tenant.
 pub const QUEUE_PAUSED_GROUPS_MAX: u64 = 100000;
 
-/// Groups with a delivery in their rate's period, per family.
+/// Groups with a delivery in their rate's period, per tenant.
 pub const QUEUE_RATED_GROUPS_MAX: u64 = 1000000;
 
-/// Stored endings that are not yet in their stream, per family.
+/// Stored endings that are not yet in their stream, per tenant.
 pub const QUEUE_PENDING_ENDINGS_MAX: u64 = 1000000;
 
 /// Ms, per wait of endings for a stream that an append session holds.
@@ -803,22 +800,22 @@ pub const QUEUE_IDLE_SECS: u64 = 3600;
 /// Woken jobs that are delivered in a row, per priority of a queue.
 pub const QUEUE_WOKEN_RUN_MAX: u64 = 3;
 
-/// Bytes incl. overhead, per family.
+/// Bytes incl. overhead, per tenant.
 pub const QUEUE_INDEX_BYTES_MAX: u64 = 1879048192;
 
 /// Bytes incl. overhead, 0 for no limit, per broker.
 pub const QUEUE_INDEX_TOTAL_BYTES_MAX: u64 = 0;
 
-/// Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a family.
+/// Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a tenant.
 pub const QUEUE_FLOW_EXCESS_BYTES_MAX: u64 = 0;
 
-/// Flows that continue beyond the excess, per family.
+/// Flows that continue beyond the excess, per tenant.
 pub const QUEUE_FINISHING_FLOWS_MAX: u64 = 16;
 
-/// Bytes that those flows add to the index, and as many of values and children, per family.
+/// Bytes that those flows add to the index, and as many of values and children, per tenant.
 pub const QUEUE_FINISHING_BYTES_MAX: u64 = 16777216;
 
-/// Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per family.
+/// Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per tenant.
 pub const QUEUE_VALUE_EXCESS_BYTES_MAX: u64 = 1073741824;
 
 /// Bytes, per accounting.
@@ -839,7 +836,7 @@ pub const WRITER_WAIT_MS_MAX: u64 = 300000;
 /// Parked writes of one domain, per session.
 pub const WRITERS_WAITING_PER_SESSION_MAX: u64 = 2048;
 
-/// Bytes of the parked writes of one domain, each counted with 256 more, per family.
+/// Bytes of the parked writes of one domain, each counted with 256 more, per tenant.
 pub const WRITERS_WAITING_BYTES_MAX: u64 = 134217728;
 
 /// Bytes, per block.
@@ -857,13 +854,13 @@ pub const ATTACHMENT_BYTES_MAX: u64 = 68719476736;
 /// Bytes, per large body.
 pub const ATTACHMENT_BODY_BYTES_MAX: u64 = 1073741824;
 
-/// Bytes of files, per family.
+/// Bytes of files, per tenant.
 pub const ATTACHMENT_FAMILY_BYTES_MAX: u64 = 274877906944;
 
-/// Pipes, uploads, and files that are not packed, per family.
+/// Pipes, uploads, and files that are not packed, per tenant.
 pub const ATTACHMENTS_PER_FAMILY_MAX: u64 = 100000;
 
-/// Files that are not packed, have lost their last owner and wait for the sweep, per family.
+/// Files that are not packed, have lost their last owner and wait for the sweep, per tenant.
 pub const ATTACHMENTS_RELEASED_MAX: u64 = 1000000;
 
 /// Bytes, per file.
@@ -884,7 +881,7 @@ pub const ATTACHMENT_WINDOW_MAX: u64 = 64;
 /// Bytes, of which each pipe reserves a window, per broker.
 pub const ATTACHMENT_PIPE_BYTES_MAX: u64 = 268435456;
 
-/// Bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached, per family.
+/// Bytes of pipes that a tenant gets even when attachment_pipe_bytes_max is reached, per tenant.
 pub const ATTACHMENT_PIPE_FLOOR_BYTES: u64 = 7864320;
 
 /// Open files, per broker.
@@ -923,7 +920,7 @@ pub const SDK_OUTBOX_BYTES_MAX: u64 = 8388608;
 /// Bytes, as encoded, per upload of 210 or 800.
 pub const BATCH_UPLOAD_BYTES_MAX: u64 = 5242880;
 
-/// Uploads of one domain that are being decoded, per family.
+/// Uploads of one domain that are being decoded, per tenant.
 pub const BATCH_UPLOADS_MAX: u64 = 4;
 
 /// Parts, per 800.
@@ -944,20 +941,20 @@ pub const KV_CHANGES_PAGE_MAX: u64 = 4096;
 /// Ms, per 118.
 pub const KV_HOLD_MS_MAX: u64 = 3600000;
 
-/// Bytes of the routes and keys of held keys, each counted with 256 more, per family.
+/// Bytes of the routes and keys of held keys, each counted with 256 more, per tenant.
 pub const KV_HELD_BYTES_MAX: u64 = 67108864;
 
 /// Parked CHANGES and HOLD requests, per session.
 pub const KV_PARKED_PER_SESSION_MAX: u64 = 1024;
 
 /// Bytes of parked CHANGES and HOLD requests, each counted with 256 more; separately, of large GET_MANY replies that
-/// wait for a write, per family.
+/// wait for a write, per tenant.
 pub const KV_PARKED_BYTES_MAX: u64 = 67108864;
 
-/// Bytes of the routes and prefixes that are watched, each counted with 512 more, per family.
+/// Bytes of the routes and prefixes that are watched, each counted with 512 more, per tenant.
 pub const KV_WATCHED_BYTES_MAX: u64 = 67108864;
 
-/// Bytes of the remembered changes of watched prefixes, each counted with 256 more, per family.
+/// Bytes of the remembered changes of watched prefixes, each counted with 256 more, per tenant.
 pub const KV_CHANGES_BYTES_MAX: u64 = 67108864;
 
 /// Ms without a CHANGES, per watched prefix.
@@ -975,7 +972,7 @@ pub const KV_SCAN_PAGE_MAX: u64 = 1024;
 /// Open transactions, per session.
 pub const KV_TX_PER_SESSION_MAX: u64 = 256;
 
-/// Open transactions, per family.
+/// Open transactions, per tenant.
 pub const KV_TX_PER_FAMILY_MAX: u64 = 65536;
 
 /// Operations, per transaction.
@@ -1011,16 +1008,16 @@ pub const RPC_PENDING_PER_SESSION_MAX: u64 = 1024;
 /// Calls, per broker.
 pub const RPC_RUNNING_MAX: u64 = 65536;
 
-/// Bytes of registrations, as notice_family_bytes_max, per family.
+/// Bytes of registrations, as notice_family_bytes_max, per tenant.
 pub const RPC_FAMILY_BYTES_MAX: u64 = 268435456;
 
 /// Steps in the index, as match_steps_max, per call.
 pub const RPC_MATCH_STEPS_MAX: u64 = 65536;
 
-/// Calls, per critical section of a family.
+/// Calls, per critical section of a tenant.
 pub const RPC_DEADLINES_PER_TURN_MAX: u64 = 256;
 
-/// Ms, per worker without room, family without a place.
+/// Ms, per worker without room, tenant without a place.
 pub const RPC_RETRY_MS: u64 = 10;
 
 /// Ms after a cluster's failover or a follower's drain, per call without a worker.
@@ -1098,13 +1095,13 @@ pub const STREAM_CONSUMER_WINDOW_BYTES_MAX: u64 = 67108864;
 /// Bytes, per route of a consumer's queue.
 pub const STREAM_CONSUMER_QUEUE_BYTES_MAX: u64 = 92;
 
-/// Consumers, per family.
+/// Consumers, per tenant.
 pub const STREAM_CONSUMERS_PER_FAMILY_MAX: u64 = 10000;
 
-/// Bytes of definitions incl. overhead, per family.
+/// Bytes of definitions incl. overhead, per tenant.
 pub const STREAM_CONSUMER_FAMILY_BYTES_MAX: u64 = 33554432;
 
-/// Bytes of jobs, per one write of a consumer; a family has about four in flight.
+/// Bytes of jobs, per one write of a consumer; a tenant has about four in flight.
 pub const STREAM_CONSUMER_JOBS_BYTES_MAX: u64 = 1048576;
 
 /// Unfinished jobs of one stream, per consumer with the order stream.
@@ -1128,7 +1125,7 @@ pub const STREAM_CONSUMER_WATCHES_PER_SESSION_MAX: u64 = 10000;
 /// S, per 620.
 pub const STREAM_RETENTION_AGE_SECS_MAX: u64 = 3153600000;
 
-/// Bytes: its route plus 128 for each stream with a retention setting, per family.
+/// Bytes: its route plus 128 for each stream with a retention setting, per tenant.
 pub const STREAM_RETENTION_FAMILY_BYTES_MAX: u64 = 67108864;
 
 /// Ms, per 611.
@@ -1137,13 +1134,13 @@ pub const STREAM_FETCH_WAIT_MS_MAX: u64 = 30000;
 /// Parked FETCH requests, per session.
 pub const STREAM_FOLLOWERS_PER_SESSION_MAX: u64 = 1024;
 
-/// Bytes of parked FETCH requests, each counted with 256 more, per family.
+/// Bytes of parked FETCH requests, each counted with 256 more, per tenant.
 pub const STREAM_FOLLOWERS_BYTES_MAX: u64 = 134217728;
 
 /// Append sessions, per session.
 pub const STREAM_SESSIONS_PER_SESSION_MAX: u64 = 64;
 
-/// Append sessions, per family.
+/// Append sessions, per tenant.
 pub const STREAM_SESSIONS_PER_FAMILY_MAX: u64 = 65536;
 
 /// Ms, per append session.
@@ -1161,16 +1158,16 @@ pub const STREAM_NOTIFY_BYTES_MAX: u64 = 1024;
 /// Ms, per resource.
 pub const STREAM_NOTIFY_MERGE_MS: u64 = 25;
 
-/// Resources, per family.
+/// Resources, per tenant.
 pub const STREAMS_PER_FAMILY_MAX: u64 = 1000000;
 
-/// Bytes of the routes of its resources, per family.
+/// Bytes of the routes of its resources, per tenant.
 pub const STREAM_FAMILY_BYTES_MAX: u64 = 268435456;
 
 /// Bytes incl. overhead and routes, per broker.
 pub const STREAM_BATCH_TOTAL_BYTES_MAX: u64 = 1073741824;
 
-/// Bytes removed in a second, incl. overhead, per family.
+/// Bytes removed in a second, incl. overhead, per tenant.
 pub const STREAM_RETENTION_BYTES_PER_SEC: u64 = 67108864;
 
 /// Bytes, per 700, 706, 708.
@@ -1188,13 +1185,13 @@ pub const SCHEDULE_LIST_PAGE_MAX: u64 = 1000;
 /// Bytes, per 707.
 pub const SCHEDULE_CURSOR_BYTES_MAX: u64 = 4224;
 
-/// Definitions, per family.
+/// Definitions, per tenant.
 pub const SCHEDULES_PER_FAMILY_MAX: u64 = 100000;
 
-/// Definitions, per family, with an interval that is no whole number of minutes.
+/// Definitions, per tenant, with an interval that is no whole number of minutes.
 pub const SCHEDULE_INTERVALS_PER_FAMILY_MAX: u64 = 1000;
 
-/// Bytes incl. overhead, per family.
+/// Bytes incl. overhead, per tenant.
 pub const SCHEDULE_FAMILY_BYTES_MAX: u64 = 268435456;
 
 /// Bytes, per accounting.

@@ -201,10 +201,10 @@ export const sdkPeerTimeoutMs = 25000;
 /** Ms, per broker. */
 export const drainGraceMs = 25000;
 
-/** Commands, per family and domain. */
+/** Commands, per tenant and domain. */
 export const domainMailboxMax = 16384;
 
-/** Bytes of queued commands incl. 256 each, per family and domain. */
+/** Bytes of queued commands incl. 256 each, per tenant and domain. */
 export const domainMailboxBytesMax = 67108864;
 
 /** Ms, per command of lease, notice, rpc, schedule. */
@@ -222,22 +222,22 @@ export const commandDeadlineQueueMs = 60000;
 /** Ms, per command of a user's domain, waiting not counted. */
 export const domainDeadlineMs = 4000;
 
-/** Parked requests of a user's domain, per family. */
+/** Parked requests of a user's domain, per tenant. */
 export const domainWaitersMax = 65536;
 
 /** Parked requests of a user's domain, per session. */
 export const domainWaitersPerSessionMax = 1024;
 
-/** Timers of a user's domain, per family. */
+/** Timers of a user's domain, per tenant. */
 export const domainTimersMax = 262144;
 
-/** Close hooks of a user's domain, per family. */
+/** Close hooks of a user's domain, per tenant. */
 export const domainCloseHooksMax = 262144;
 
 /** Close hooks of a user's domain, per session. */
 export const domainCloseHooksPerSessionMax = 16384;
 
-/** Bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more, per family. */
+/** Bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more, per tenant. */
 export const domainOutboxBytesMax = 33554432;
 
 /** Bytes of stored changes, each counted with 256 more, per command or callback of a user's domain. */
@@ -288,7 +288,7 @@ export const tokenRefreshPauseMs = 2000;
 /** Ms, per JWT of a session with recheck_access. */
 export const tokenRefreshWarningMs = 10000;
 
-/** Revoked subjects and token ids, per family. */
+/** Revoked subjects and token ids, per tenant. */
 export const revocationsMax = 10000;
 
 /** Bytes, per revoked subject or token id. */
@@ -303,7 +303,7 @@ export const auditSourceEventsMax = 50;
 /** Routes in a second, per definitions or policy changes of one operation, identity and address. */
 export const auditSourceRoutesMax = 1024;
 
-/** Identities and addresses in a second, per kind of event and family. */
+/** Identities and addresses in a second, per kind of event and tenant. */
 export const auditSourcesMax = 1024;
 
 /** Bytes, per value in an audit line. */
@@ -318,7 +318,7 @@ export const permissionsMax = 1024;
 /** Bytes, per permission entry (pattern + `#write`). */
 export const permissionBytesMax = 4102;
 
-/** Families, per broker. */
+/** Tenants, per broker. */
 export const familiesMax = 1024;
 
 /** Bytes, per name in family_names. */
@@ -351,7 +351,7 @@ export const wildcardSubsPerSessionMax = 128;
 /** Registrations, per session and domain. */
 export const subsPerSessionMax = 1024;
 
-/** Registrations, per family and domain. */
+/** Registrations, per tenant and domain. */
 export const subsPerFamilyMax = 1000000;
 
 /** Targets, per one event. */
@@ -383,9 +383,6 @@ export const sdkEventsMax = 1024;
 
 /** Queue routes and selectors that metrics name, per SDK client. */
 export const sdkMetricRoutesMax = 100;
-
-/** Messages, per SDK consumer. */
-export const sdkQueueFailuresMax = 4096;
 
 /** Finished messages whose SETTLE is not answered, per SDK consumer. */
 export const sdkQueueUnsettledMax = 1024;
@@ -429,7 +426,7 @@ export const leaseWaitersPerKeyMax = 100;
 /** Waiters, per session. */
 export const leaseWaitersPerSessionMax = 4096;
 
-/** Waiters, per family. */
+/** Waiters, per tenant. */
 export const leaseWaitersPerFamilyMax = 100000;
 
 /** Correlated requests, per waiter. */
@@ -438,16 +435,16 @@ export const leaseWaiterLabelsMax = 8;
 /** Leases, per session. */
 export const leasesPerSessionMax = 65536;
 
-/** Leases, per family. */
+/** Leases, per tenant. */
 export const leasesPerFamilyMax = 1000000;
 
 /** Bytes of leases, waiters and registrations: allocated capacity + 256 each, per session. */
 export const leaseSessionBytesMax = 33554432;
 
-/** The same, per family. */
+/** The same, per tenant. */
 export const leaseFamilyBytesMax = 1073741824;
 
-/** Unfinished fan-outs, per family. */
+/** Unfinished fan-outs, per tenant. */
 export const leaseFanoutJobsMax = 1024;
 
 /** Bytes, per acquired_at received by an SDK. */
@@ -468,7 +465,7 @@ export const leaseExpirySliceMax = 1024;
 /** Items, per 410. */
 export const leaseListPageDefault = 100;
 
-/** Latest grants that are in no ordered map yet, per family. */
+/** Latest grants that are in no ordered map yet, per tenant. */
 export const leaseRecentGrantsMax = 16384;
 
 /** Items, per 410. */
@@ -531,10 +528,10 @@ export const noticeBodyMax = 65519;
 /** Targets, per slice of a publish. */
 export const noticeFanoutTargetsMax = 64;
 
-/** Queued publishes, their bytes count for domain_mailbox_bytes_max, per family. */
+/** Queued publishes, their bytes count for domain_mailbox_bytes_max, per tenant. */
 export const noticeJobsMax = 4096;
 
-/** Slices, per critical section of a family. */
+/** Slices, per critical section of a tenant. */
 export const noticeTurnSlicesMax = 128;
 
 /** Slices, per one PUBLISH. */
@@ -546,7 +543,7 @@ export const noticeJobsPerSessionMax = 2048;
 /** Ms, per registration with a loss that is not reported. */
 export const noticeLostRetryMs = 1000;
 
-/** Bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each, per family. */
+/** Bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each, per tenant. */
 export const noticeFamilyBytesMax = 2147483648;
 
 /** Bytes, per segment of a registration. */
@@ -564,7 +561,7 @@ export const storageMemoryBytesMax = 1073741824;
 /** Bytes accepted and not written, per broker. */
 export const storagePendingBytesMax = 268435456;
 
-/** Requests that wait for the store, per family and domain. */
+/** Requests that wait for the store, per tenant and domain. */
 export const storageWaitingMax = 65536;
 
 /** Bytes, per broker. */
@@ -582,7 +579,7 @@ export const storageOpenFilesMax = 256;
 /** Deadlines, messages, definitions or records, per critical section of a durable domain. */
 export const storageSliceMax = 1024;
 
-/** Unfinished events, per family and domain. */
+/** Unfinished events, per tenant and domain. */
 export const storageFanoutJobsMax = 4096;
 
 /** Bytes, per 200. */
@@ -621,7 +618,7 @@ export const queueMessageOverhead = 256;
 /** Reservations, per session. */
 export const queueReservationsPerSessionMax = 65536;
 
-/** Queues, per family. */
+/** Queues, per tenant. */
 export const queuesPerFamilyMax = 100000;
 
 /** Ms, per broker. */
@@ -654,7 +651,7 @@ export const queueSuspectDelayMs = 1000;
 /** Bytes of remembered selectors of RESERVE and TAKE, incl. overhead, per session. */
 export const queueInterestBytesMax = 65536;
 
-/** Log lines about dead letters per second, per family. */
+/** Log lines about dead letters per second, per tenant. */
 export const queueDeadLoggedMax = 20;
 
 /** Headers, per message. */
@@ -675,7 +672,7 @@ export const queueTraceBytesMax = 8192;
 /** Stored failures, per job. */
 export const queueFailuresMax = 5;
 
-/** Bytes of stored failures, 0 for none, per family, and at most an eighth of its quota or share of the disk. */
+/** Bytes of stored failures, 0 for none, per tenant, and at most an eighth of its quota or share of the disk. */
 export const queueFailureBytesMax = 67108864;
 
 /** Ms, per 213. */
@@ -687,13 +684,13 @@ export const queueKeyBytesMax = 128;
 /** Ms, per idempotency key, from its last message. */
 export const queueKeyMs = 120000;
 
-/** Idempotency keys, per family. */
+/** Idempotency keys, per tenant. */
 export const queueKeysMax = 1100000;
 
 /** S, per lifetime that a send names for its idempotency key. */
 export const queueKeyLifetimeSecsMax = 2592000;
 
-/** Idempotency keys with a lifetime, per family. */
+/** Idempotency keys with a lifetime, per tenant. */
 export const queueLongKeysMax = 1100000;
 
 /** Levels, per priority of a job, above or below 0. */
@@ -735,13 +732,13 @@ export const queueWaitsBytesMax = 2048;
 /** Bytes, per name of a cause in the record of a job. */
 export const queueWaitCauseBytesMax = 32;
 
-/** Records of finished jobs, per family. */
+/** Records of finished jobs, per tenant. */
 export const queueRecordsMax = 1000000;
 
-/** Endings of jobs in memory, per family. */
+/** Endings of jobs in memory, per tenant. */
 export const queueEndingsMax = 8192;
 
-/** Bytes, per results, groups and unique keys of a family's endings. */
+/** Bytes, per results, groups and unique keys of a tenant's endings. */
 export const queueEndingsBytesMax = 1048576;
 
 /** Deliveries, per rate and burst of a queue. */
@@ -777,13 +774,13 @@ export const queueErrorTypeBytesMax = 128;
 /** Ancestors, per job. */
 export const queueFlowDepthMax = 16;
 
-/** Paused groups, per family. */
+/** Paused groups, per tenant. */
 export const queuePausedGroupsMax = 100000;
 
-/** Groups with a delivery in their rate's period, per family. */
+/** Groups with a delivery in their rate's period, per tenant. */
 export const queueRatedGroupsMax = 1000000;
 
-/** Stored endings that are not yet in their stream, per family. */
+/** Stored endings that are not yet in their stream, per tenant. */
 export const queuePendingEndingsMax = 1000000;
 
 /** Ms, per wait of endings for a stream that an append session holds. */
@@ -804,22 +801,22 @@ export const queueIdleSecs = 3600;
 /** Woken jobs that are delivered in a row, per priority of a queue. */
 export const queueWokenRunMax = 3;
 
-/** Bytes incl. overhead, per family. */
+/** Bytes incl. overhead, per tenant. */
 export const queueIndexBytesMax = 1879048192;
 
 /** Bytes incl. overhead, 0 for no limit, per broker. */
 export const queueIndexTotalBytesMax = 0;
 
-/** Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a family. */
+/** Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a tenant. */
 export const queueFlowExcessBytesMax = 0;
 
-/** Flows that continue beyond the excess, per family. */
+/** Flows that continue beyond the excess, per tenant. */
 export const queueFinishingFlowsMax = 16;
 
-/** Bytes that those flows add to the index, and as many of values and children, per family. */
+/** Bytes that those flows add to the index, and as many of values and children, per tenant. */
 export const queueFinishingBytesMax = 16777216;
 
-/** Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per family. */
+/** Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per tenant. */
 export const queueValueExcessBytesMax = 1073741824;
 
 /** Bytes, per accounting. */
@@ -840,7 +837,7 @@ export const writerWaitMsMax = 300000;
 /** Parked writes of one domain, per session. */
 export const writersWaitingPerSessionMax = 2048;
 
-/** Bytes of the parked writes of one domain, each counted with 256 more, per family. */
+/** Bytes of the parked writes of one domain, each counted with 256 more, per tenant. */
 export const writersWaitingBytesMax = 134217728;
 
 /** Bytes, per block. */
@@ -858,13 +855,13 @@ export const attachmentBytesMax = 68719476736;
 /** Bytes, per large body. */
 export const attachmentBodyBytesMax = 1073741824;
 
-/** Bytes of files, per family. */
+/** Bytes of files, per tenant. */
 export const attachmentFamilyBytesMax = 274877906944;
 
-/** Pipes, uploads, and files that are not packed, per family. */
+/** Pipes, uploads, and files that are not packed, per tenant. */
 export const attachmentsPerFamilyMax = 100000;
 
-/** Files that are not packed, have lost their last owner and wait for the sweep, per family. */
+/** Files that are not packed, have lost their last owner and wait for the sweep, per tenant. */
 export const attachmentsReleasedMax = 1000000;
 
 /** Bytes, per file. */
@@ -885,7 +882,7 @@ export const attachmentWindowMax = 64;
 /** Bytes, of which each pipe reserves a window, per broker. */
 export const attachmentPipeBytesMax = 268435456;
 
-/** Bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached, per family. */
+/** Bytes of pipes that a tenant gets even when attachment_pipe_bytes_max is reached, per tenant. */
 export const attachmentPipeFloorBytes = 7864320;
 
 /** Open files, per broker. */
@@ -924,7 +921,7 @@ export const sdkOutboxBytesMax = 8388608;
 /** Bytes, as encoded, per upload of 210 or 800. */
 export const batchUploadBytesMax = 5242880;
 
-/** Uploads of one domain that are being decoded, per family. */
+/** Uploads of one domain that are being decoded, per tenant. */
 export const batchUploadsMax = 4;
 
 /** Parts, per 800. */
@@ -945,7 +942,7 @@ export const kvChangesPageMax = 4096;
 /** Ms, per 118. */
 export const kvHoldMsMax = 3600000;
 
-/** Bytes of the routes and keys of held keys, each counted with 256 more, per family. */
+/** Bytes of the routes and keys of held keys, each counted with 256 more, per tenant. */
 export const kvHeldBytesMax = 67108864;
 
 /** Parked CHANGES and HOLD requests, per session. */
@@ -953,14 +950,14 @@ export const kvParkedPerSessionMax = 1024;
 
 /**
  * Bytes of parked CHANGES and HOLD requests, each counted with 256 more; separately, of large GET_MANY replies that
- * wait for a write, per family.
+ * wait for a write, per tenant.
  */
 export const kvParkedBytesMax = 67108864;
 
-/** Bytes of the routes and prefixes that are watched, each counted with 512 more, per family. */
+/** Bytes of the routes and prefixes that are watched, each counted with 512 more, per tenant. */
 export const kvWatchedBytesMax = 67108864;
 
-/** Bytes of the remembered changes of watched prefixes, each counted with 256 more, per family. */
+/** Bytes of the remembered changes of watched prefixes, each counted with 256 more, per tenant. */
 export const kvChangesBytesMax = 67108864;
 
 /** Ms without a CHANGES, per watched prefix. */
@@ -978,7 +975,7 @@ export const kvScanPageMax = 1024;
 /** Open transactions, per session. */
 export const kvTxPerSessionMax = 256;
 
-/** Open transactions, per family. */
+/** Open transactions, per tenant. */
 export const kvTxPerFamilyMax = 65536;
 
 /** Operations, per transaction. */
@@ -1014,16 +1011,16 @@ export const rpcPendingPerSessionMax = 1024;
 /** Calls, per broker. */
 export const rpcRunningMax = 65536;
 
-/** Bytes of registrations, as notice_family_bytes_max, per family. */
+/** Bytes of registrations, as notice_family_bytes_max, per tenant. */
 export const rpcFamilyBytesMax = 268435456;
 
 /** Steps in the index, as match_steps_max, per call. */
 export const rpcMatchStepsMax = 65536;
 
-/** Calls, per critical section of a family. */
+/** Calls, per critical section of a tenant. */
 export const rpcDeadlinesPerTurnMax = 256;
 
-/** Ms, per worker without room, family without a place. */
+/** Ms, per worker without room, tenant without a place. */
 export const rpcRetryMs = 10;
 
 /** Ms after a cluster's failover or a follower's drain, per call without a worker. */
@@ -1101,13 +1098,13 @@ export const streamConsumerWindowBytesMax = 67108864;
 /** Bytes, per route of a consumer's queue. */
 export const streamConsumerQueueBytesMax = 92;
 
-/** Consumers, per family. */
+/** Consumers, per tenant. */
 export const streamConsumersPerFamilyMax = 10000;
 
-/** Bytes of definitions incl. overhead, per family. */
+/** Bytes of definitions incl. overhead, per tenant. */
 export const streamConsumerFamilyBytesMax = 33554432;
 
-/** Bytes of jobs, per one write of a consumer; a family has about four in flight. */
+/** Bytes of jobs, per one write of a consumer; a tenant has about four in flight. */
 export const streamConsumerJobsBytesMax = 1048576;
 
 /** Unfinished jobs of one stream, per consumer with the order stream. */
@@ -1131,7 +1128,7 @@ export const streamConsumerWatchesPerSessionMax = 10000;
 /** S, per 620. */
 export const streamRetentionAgeSecsMax = 3153600000;
 
-/** Bytes: its route plus 128 for each stream with a retention setting, per family. */
+/** Bytes: its route plus 128 for each stream with a retention setting, per tenant. */
 export const streamRetentionFamilyBytesMax = 67108864;
 
 /** Ms, per 611. */
@@ -1140,13 +1137,13 @@ export const streamFetchWaitMsMax = 30000;
 /** Parked FETCH requests, per session. */
 export const streamFollowersPerSessionMax = 1024;
 
-/** Bytes of parked FETCH requests, each counted with 256 more, per family. */
+/** Bytes of parked FETCH requests, each counted with 256 more, per tenant. */
 export const streamFollowersBytesMax = 134217728;
 
 /** Append sessions, per session. */
 export const streamSessionsPerSessionMax = 64;
 
-/** Append sessions, per family. */
+/** Append sessions, per tenant. */
 export const streamSessionsPerFamilyMax = 65536;
 
 /** Ms, per append session. */
@@ -1164,16 +1161,16 @@ export const streamNotifyBytesMax = 1024;
 /** Ms, per resource. */
 export const streamNotifyMergeMs = 25;
 
-/** Resources, per family. */
+/** Resources, per tenant. */
 export const streamsPerFamilyMax = 1000000;
 
-/** Bytes of the routes of its resources, per family. */
+/** Bytes of the routes of its resources, per tenant. */
 export const streamFamilyBytesMax = 268435456;
 
 /** Bytes incl. overhead and routes, per broker. */
 export const streamBatchTotalBytesMax = 1073741824;
 
-/** Bytes removed in a second, incl. overhead, per family. */
+/** Bytes removed in a second, incl. overhead, per tenant. */
 export const streamRetentionBytesPerSec = 67108864;
 
 /** Bytes, per 700, 706, 708. */
@@ -1191,13 +1188,13 @@ export const scheduleListPageMax = 1000;
 /** Bytes, per 707. */
 export const scheduleCursorBytesMax = 4224;
 
-/** Definitions, per family. */
+/** Definitions, per tenant. */
 export const schedulesPerFamilyMax = 100000;
 
-/** Definitions, per family, with an interval that is no whole number of minutes. */
+/** Definitions, per tenant, with an interval that is no whole number of minutes. */
 export const scheduleIntervalsPerFamilyMax = 1000;
 
-/** Bytes incl. overhead, per family. */
+/** Bytes incl. overhead, per tenant. */
 export const scheduleFamilyBytesMax = 268435456;
 
 /** Bytes, per accounting. */

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x277bce285d8a9302n;
+export const specFingerprint = 0xe9ff3a7bdb8fb483n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

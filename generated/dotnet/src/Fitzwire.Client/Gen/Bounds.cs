@@ -208,10 +208,10 @@ internal static class Bounds
     /// <summary>Ms, per broker.</summary>
     public const int DrainGraceMs = 25000;
 
-    /// <summary>Commands, per family and domain.</summary>
+    /// <summary>Commands, per tenant and domain.</summary>
     public const int DomainMailboxMax = 16384;
 
-    /// <summary>Bytes of queued commands incl. 256 each, per family and domain.</summary>
+    /// <summary>Bytes of queued commands incl. 256 each, per tenant and domain.</summary>
     public const int DomainMailboxBytesMax = 67108864;
 
     /// <summary>Ms, per command of lease, notice, rpc, schedule.</summary>
@@ -229,23 +229,23 @@ internal static class Bounds
     /// <summary>Ms, per command of a user's domain, waiting not counted.</summary>
     public const int DomainDeadlineMs = 4000;
 
-    /// <summary>Parked requests of a user's domain, per family.</summary>
+    /// <summary>Parked requests of a user's domain, per tenant.</summary>
     public const int DomainWaitersMax = 65536;
 
     /// <summary>Parked requests of a user's domain, per session.</summary>
     public const int DomainWaitersPerSessionMax = 1024;
 
-    /// <summary>Timers of a user's domain, per family.</summary>
+    /// <summary>Timers of a user's domain, per tenant.</summary>
     public const int DomainTimersMax = 262144;
 
-    /// <summary>Close hooks of a user's domain, per family.</summary>
+    /// <summary>Close hooks of a user's domain, per tenant.</summary>
     public const int DomainCloseHooksMax = 262144;
 
     /// <summary>Close hooks of a user's domain, per session.</summary>
     public const int DomainCloseHooksPerSessionMax = 16384;
 
     /// <summary>
-    /// Bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more, per family.
+    /// Bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more, per tenant.
     /// </summary>
     public const int DomainOutboxBytesMax = 33554432;
 
@@ -299,7 +299,7 @@ internal static class Bounds
     /// <summary>Ms, per JWT of a session with recheck_access.</summary>
     public const int TokenRefreshWarningMs = 10000;
 
-    /// <summary>Revoked subjects and token ids, per family.</summary>
+    /// <summary>Revoked subjects and token ids, per tenant.</summary>
     public const int RevocationsMax = 10000;
 
     /// <summary>Bytes, per revoked subject or token id.</summary>
@@ -314,7 +314,7 @@ internal static class Bounds
     /// <summary>Routes in a second, per definitions or policy changes of one operation, identity and address.</summary>
     public const int AuditSourceRoutesMax = 1024;
 
-    /// <summary>Identities and addresses in a second, per kind of event and family.</summary>
+    /// <summary>Identities and addresses in a second, per kind of event and tenant.</summary>
     public const int AuditSourcesMax = 1024;
 
     /// <summary>Bytes, per value in an audit line.</summary>
@@ -329,7 +329,7 @@ internal static class Bounds
     /// <summary>Bytes, per permission entry (pattern + `#write`).</summary>
     public const int PermissionBytesMax = 4102;
 
-    /// <summary>Families, per broker.</summary>
+    /// <summary>Tenants, per broker.</summary>
     public const int FamiliesMax = 1024;
 
     /// <summary>Bytes, per name in family_names.</summary>
@@ -362,7 +362,7 @@ internal static class Bounds
     /// <summary>Registrations, per session and domain.</summary>
     public const int SubsPerSessionMax = 1024;
 
-    /// <summary>Registrations, per family and domain.</summary>
+    /// <summary>Registrations, per tenant and domain.</summary>
     public const int SubsPerFamilyMax = 1000000;
 
     /// <summary>Targets, per one event.</summary>
@@ -394,9 +394,6 @@ internal static class Bounds
 
     /// <summary>Queue routes and selectors that metrics name, per SDK client.</summary>
     public const int SdkMetricRoutesMax = 100;
-
-    /// <summary>Messages, per SDK consumer.</summary>
-    public const int SdkQueueFailuresMax = 4096;
 
     /// <summary>Finished messages whose SETTLE is not answered, per SDK consumer.</summary>
     public const int SdkQueueUnsettledMax = 1024;
@@ -440,7 +437,7 @@ internal static class Bounds
     /// <summary>Waiters, per session.</summary>
     public const int LeaseWaitersPerSessionMax = 4096;
 
-    /// <summary>Waiters, per family.</summary>
+    /// <summary>Waiters, per tenant.</summary>
     public const int LeaseWaitersPerFamilyMax = 100000;
 
     /// <summary>Correlated requests, per waiter.</summary>
@@ -449,16 +446,16 @@ internal static class Bounds
     /// <summary>Leases, per session.</summary>
     public const int LeasesPerSessionMax = 65536;
 
-    /// <summary>Leases, per family.</summary>
+    /// <summary>Leases, per tenant.</summary>
     public const int LeasesPerFamilyMax = 1000000;
 
     /// <summary>Bytes of leases, waiters and registrations: allocated capacity + 256 each, per session.</summary>
     public const int LeaseSessionBytesMax = 33554432;
 
-    /// <summary>The same, per family.</summary>
+    /// <summary>The same, per tenant.</summary>
     public const int LeaseFamilyBytesMax = 1073741824;
 
-    /// <summary>Unfinished fan-outs, per family.</summary>
+    /// <summary>Unfinished fan-outs, per tenant.</summary>
     public const int LeaseFanoutJobsMax = 1024;
 
     /// <summary>Bytes, per acquired_at received by an SDK.</summary>
@@ -479,7 +476,7 @@ internal static class Bounds
     /// <summary>Items, per 410.</summary>
     public const int LeaseListPageDefault = 100;
 
-    /// <summary>Latest grants that are in no ordered map yet, per family.</summary>
+    /// <summary>Latest grants that are in no ordered map yet, per tenant.</summary>
     public const int LeaseRecentGrantsMax = 16384;
 
     /// <summary>Items, per 410.</summary>
@@ -542,10 +539,10 @@ internal static class Bounds
     /// <summary>Targets, per slice of a publish.</summary>
     public const int NoticeFanoutTargetsMax = 64;
 
-    /// <summary>Queued publishes, their bytes count for domain_mailbox_bytes_max, per family.</summary>
+    /// <summary>Queued publishes, their bytes count for domain_mailbox_bytes_max, per tenant.</summary>
     public const int NoticeJobsMax = 4096;
 
-    /// <summary>Slices, per critical section of a family.</summary>
+    /// <summary>Slices, per critical section of a tenant.</summary>
     public const int NoticeTurnSlicesMax = 128;
 
     /// <summary>Slices, per one PUBLISH.</summary>
@@ -558,7 +555,7 @@ internal static class Bounds
     public const int NoticeLostRetryMs = 1000;
 
     /// <summary>
-    /// Bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each, per family.
+    /// Bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each, per tenant.
     /// </summary>
     public const long NoticeFamilyBytesMax = 2147483648;
 
@@ -577,7 +574,7 @@ internal static class Bounds
     /// <summary>Bytes accepted and not written, per broker.</summary>
     public const int StoragePendingBytesMax = 268435456;
 
-    /// <summary>Requests that wait for the store, per family and domain.</summary>
+    /// <summary>Requests that wait for the store, per tenant and domain.</summary>
     public const int StorageWaitingMax = 65536;
 
     /// <summary>Bytes, per broker.</summary>
@@ -595,7 +592,7 @@ internal static class Bounds
     /// <summary>Deadlines, messages, definitions or records, per critical section of a durable domain.</summary>
     public const int StorageSliceMax = 1024;
 
-    /// <summary>Unfinished events, per family and domain.</summary>
+    /// <summary>Unfinished events, per tenant and domain.</summary>
     public const int StorageFanoutJobsMax = 4096;
 
     /// <summary>Bytes, per 200.</summary>
@@ -634,7 +631,7 @@ internal static class Bounds
     /// <summary>Reservations, per session.</summary>
     public const int QueueReservationsPerSessionMax = 65536;
 
-    /// <summary>Queues, per family.</summary>
+    /// <summary>Queues, per tenant.</summary>
     public const int QueuesPerFamilyMax = 100000;
 
     /// <summary>Ms, per broker.</summary>
@@ -667,7 +664,7 @@ internal static class Bounds
     /// <summary>Bytes of remembered selectors of RESERVE and TAKE, incl. overhead, per session.</summary>
     public const int QueueInterestBytesMax = 65536;
 
-    /// <summary>Log lines about dead letters per second, per family.</summary>
+    /// <summary>Log lines about dead letters per second, per tenant.</summary>
     public const int QueueDeadLoggedMax = 20;
 
     /// <summary>Headers, per message.</summary>
@@ -689,7 +686,7 @@ internal static class Bounds
     public const int QueueFailuresMax = 5;
 
     /// <summary>
-    /// Bytes of stored failures, 0 for none, per family, and at most an eighth of its quota or share of the disk.
+    /// Bytes of stored failures, 0 for none, per tenant, and at most an eighth of its quota or share of the disk.
     /// </summary>
     public const int QueueFailureBytesMax = 67108864;
 
@@ -702,13 +699,13 @@ internal static class Bounds
     /// <summary>Ms, per idempotency key, from its last message.</summary>
     public const int QueueKeyMs = 120000;
 
-    /// <summary>Idempotency keys, per family.</summary>
+    /// <summary>Idempotency keys, per tenant.</summary>
     public const int QueueKeysMax = 1100000;
 
     /// <summary>S, per lifetime that a send names for its idempotency key.</summary>
     public const int QueueKeyLifetimeSecsMax = 2592000;
 
-    /// <summary>Idempotency keys with a lifetime, per family.</summary>
+    /// <summary>Idempotency keys with a lifetime, per tenant.</summary>
     public const int QueueLongKeysMax = 1100000;
 
     /// <summary>Levels, per priority of a job, above or below 0.</summary>
@@ -752,13 +749,13 @@ internal static class Bounds
     /// <summary>Bytes, per name of a cause in the record of a job.</summary>
     public const int QueueWaitCauseBytesMax = 32;
 
-    /// <summary>Records of finished jobs, per family.</summary>
+    /// <summary>Records of finished jobs, per tenant.</summary>
     public const int QueueRecordsMax = 1000000;
 
-    /// <summary>Endings of jobs in memory, per family.</summary>
+    /// <summary>Endings of jobs in memory, per tenant.</summary>
     public const int QueueEndingsMax = 8192;
 
-    /// <summary>Bytes, per results, groups and unique keys of a family's endings.</summary>
+    /// <summary>Bytes, per results, groups and unique keys of a tenant's endings.</summary>
     public const int QueueEndingsBytesMax = 1048576;
 
     /// <summary>Deliveries, per rate and burst of a queue.</summary>
@@ -794,13 +791,13 @@ internal static class Bounds
     /// <summary>Ancestors, per job.</summary>
     public const int QueueFlowDepthMax = 16;
 
-    /// <summary>Paused groups, per family.</summary>
+    /// <summary>Paused groups, per tenant.</summary>
     public const int QueuePausedGroupsMax = 100000;
 
-    /// <summary>Groups with a delivery in their rate's period, per family.</summary>
+    /// <summary>Groups with a delivery in their rate's period, per tenant.</summary>
     public const int QueueRatedGroupsMax = 1000000;
 
-    /// <summary>Stored endings that are not yet in their stream, per family.</summary>
+    /// <summary>Stored endings that are not yet in their stream, per tenant.</summary>
     public const int QueuePendingEndingsMax = 1000000;
 
     /// <summary>Ms, per wait of endings for a stream that an append session holds.</summary>
@@ -821,24 +818,24 @@ internal static class Bounds
     /// <summary>Woken jobs that are delivered in a row, per priority of a queue.</summary>
     public const int QueueWokenRunMax = 3;
 
-    /// <summary>Bytes incl. overhead, per family.</summary>
+    /// <summary>Bytes incl. overhead, per tenant.</summary>
     public const int QueueIndexBytesMax = 1879048192;
 
     /// <summary>Bytes incl. overhead, 0 for no limit, per broker.</summary>
     public const int QueueIndexTotalBytesMax = 0;
 
-    /// <summary>Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a family.</summary>
+    /// <summary>Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a tenant.</summary>
     public const int QueueFlowExcessBytesMax = 0;
 
-    /// <summary>Flows that continue beyond the excess, per family.</summary>
+    /// <summary>Flows that continue beyond the excess, per tenant.</summary>
     public const int QueueFinishingFlowsMax = 16;
 
-    /// <summary>Bytes that those flows add to the index, and as many of values and children, per family.</summary>
+    /// <summary>Bytes that those flows add to the index, and as many of values and children, per tenant.</summary>
     public const int QueueFinishingBytesMax = 16777216;
 
     /// <summary>
     /// Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per
-    /// family.
+    /// tenant.
     /// </summary>
     public const int QueueValueExcessBytesMax = 1073741824;
 
@@ -860,7 +857,7 @@ internal static class Bounds
     /// <summary>Parked writes of one domain, per session.</summary>
     public const int WritersWaitingPerSessionMax = 2048;
 
-    /// <summary>Bytes of the parked writes of one domain, each counted with 256 more, per family.</summary>
+    /// <summary>Bytes of the parked writes of one domain, each counted with 256 more, per tenant.</summary>
     public const int WritersWaitingBytesMax = 134217728;
 
     /// <summary>Bytes, per block.</summary>
@@ -878,13 +875,13 @@ internal static class Bounds
     /// <summary>Bytes, per large body.</summary>
     public const int AttachmentBodyBytesMax = 1073741824;
 
-    /// <summary>Bytes of files, per family.</summary>
+    /// <summary>Bytes of files, per tenant.</summary>
     public const long AttachmentFamilyBytesMax = 274877906944;
 
-    /// <summary>Pipes, uploads, and files that are not packed, per family.</summary>
+    /// <summary>Pipes, uploads, and files that are not packed, per tenant.</summary>
     public const int AttachmentsPerFamilyMax = 100000;
 
-    /// <summary>Files that are not packed, have lost their last owner and wait for the sweep, per family.</summary>
+    /// <summary>Files that are not packed, have lost their last owner and wait for the sweep, per tenant.</summary>
     public const int AttachmentsReleasedMax = 1000000;
 
     /// <summary>Bytes, per file.</summary>
@@ -905,7 +902,7 @@ internal static class Bounds
     /// <summary>Bytes, of which each pipe reserves a window, per broker.</summary>
     public const int AttachmentPipeBytesMax = 268435456;
 
-    /// <summary>Bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached, per family.</summary>
+    /// <summary>Bytes of pipes that a tenant gets even when attachment_pipe_bytes_max is reached, per tenant.</summary>
     public const int AttachmentPipeFloorBytes = 7864320;
 
     /// <summary>Open files, per broker.</summary>
@@ -944,7 +941,7 @@ internal static class Bounds
     /// <summary>Bytes, as encoded, per upload of 210 or 800.</summary>
     public const int BatchUploadBytesMax = 5242880;
 
-    /// <summary>Uploads of one domain that are being decoded, per family.</summary>
+    /// <summary>Uploads of one domain that are being decoded, per tenant.</summary>
     public const int BatchUploadsMax = 4;
 
     /// <summary>Parts, per 800.</summary>
@@ -965,7 +962,7 @@ internal static class Bounds
     /// <summary>Ms, per 118.</summary>
     public const int KvHoldMsMax = 3600000;
 
-    /// <summary>Bytes of the routes and keys of held keys, each counted with 256 more, per family.</summary>
+    /// <summary>Bytes of the routes and keys of held keys, each counted with 256 more, per tenant.</summary>
     public const int KvHeldBytesMax = 67108864;
 
     /// <summary>Parked CHANGES and HOLD requests, per session.</summary>
@@ -973,14 +970,14 @@ internal static class Bounds
 
     /// <summary>
     /// Bytes of parked CHANGES and HOLD requests, each counted with 256 more; separately, of large GET_MANY replies
-    /// that wait for a write, per family.
+    /// that wait for a write, per tenant.
     /// </summary>
     public const int KvParkedBytesMax = 67108864;
 
-    /// <summary>Bytes of the routes and prefixes that are watched, each counted with 512 more, per family.</summary>
+    /// <summary>Bytes of the routes and prefixes that are watched, each counted with 512 more, per tenant.</summary>
     public const int KvWatchedBytesMax = 67108864;
 
-    /// <summary>Bytes of the remembered changes of watched prefixes, each counted with 256 more, per family.</summary>
+    /// <summary>Bytes of the remembered changes of watched prefixes, each counted with 256 more, per tenant.</summary>
     public const int KvChangesBytesMax = 67108864;
 
     /// <summary>Ms without a CHANGES, per watched prefix.</summary>
@@ -998,7 +995,7 @@ internal static class Bounds
     /// <summary>Open transactions, per session.</summary>
     public const int KvTxPerSessionMax = 256;
 
-    /// <summary>Open transactions, per family.</summary>
+    /// <summary>Open transactions, per tenant.</summary>
     public const int KvTxPerFamilyMax = 65536;
 
     /// <summary>Operations, per transaction.</summary>
@@ -1034,16 +1031,16 @@ internal static class Bounds
     /// <summary>Calls, per broker.</summary>
     public const int RpcRunningMax = 65536;
 
-    /// <summary>Bytes of registrations, as notice_family_bytes_max, per family.</summary>
+    /// <summary>Bytes of registrations, as notice_family_bytes_max, per tenant.</summary>
     public const int RpcFamilyBytesMax = 268435456;
 
     /// <summary>Steps in the index, as match_steps_max, per call.</summary>
     public const int RpcMatchStepsMax = 65536;
 
-    /// <summary>Calls, per critical section of a family.</summary>
+    /// <summary>Calls, per critical section of a tenant.</summary>
     public const int RpcDeadlinesPerTurnMax = 256;
 
-    /// <summary>Ms, per worker without room, family without a place.</summary>
+    /// <summary>Ms, per worker without room, tenant without a place.</summary>
     public const int RpcRetryMs = 10;
 
     /// <summary>Ms after a cluster's failover or a follower's drain, per call without a worker.</summary>
@@ -1121,13 +1118,13 @@ internal static class Bounds
     /// <summary>Bytes, per route of a consumer's queue.</summary>
     public const int StreamConsumerQueueBytesMax = 92;
 
-    /// <summary>Consumers, per family.</summary>
+    /// <summary>Consumers, per tenant.</summary>
     public const int StreamConsumersPerFamilyMax = 10000;
 
-    /// <summary>Bytes of definitions incl. overhead, per family.</summary>
+    /// <summary>Bytes of definitions incl. overhead, per tenant.</summary>
     public const int StreamConsumerFamilyBytesMax = 33554432;
 
-    /// <summary>Bytes of jobs, per one write of a consumer; a family has about four in flight.</summary>
+    /// <summary>Bytes of jobs, per one write of a consumer; a tenant has about four in flight.</summary>
     public const int StreamConsumerJobsBytesMax = 1048576;
 
     /// <summary>Unfinished jobs of one stream, per consumer with the order stream.</summary>
@@ -1153,7 +1150,7 @@ internal static class Bounds
     /// <summary>S, per 620.</summary>
     public const long StreamRetentionAgeSecsMax = 3153600000;
 
-    /// <summary>Bytes: its route plus 128 for each stream with a retention setting, per family.</summary>
+    /// <summary>Bytes: its route plus 128 for each stream with a retention setting, per tenant.</summary>
     public const int StreamRetentionFamilyBytesMax = 67108864;
 
     /// <summary>Ms, per 611.</summary>
@@ -1162,13 +1159,13 @@ internal static class Bounds
     /// <summary>Parked FETCH requests, per session.</summary>
     public const int StreamFollowersPerSessionMax = 1024;
 
-    /// <summary>Bytes of parked FETCH requests, each counted with 256 more, per family.</summary>
+    /// <summary>Bytes of parked FETCH requests, each counted with 256 more, per tenant.</summary>
     public const int StreamFollowersBytesMax = 134217728;
 
     /// <summary>Append sessions, per session.</summary>
     public const int StreamSessionsPerSessionMax = 64;
 
-    /// <summary>Append sessions, per family.</summary>
+    /// <summary>Append sessions, per tenant.</summary>
     public const int StreamSessionsPerFamilyMax = 65536;
 
     /// <summary>Ms, per append session.</summary>
@@ -1186,16 +1183,16 @@ internal static class Bounds
     /// <summary>Ms, per resource.</summary>
     public const int StreamNotifyMergeMs = 25;
 
-    /// <summary>Resources, per family.</summary>
+    /// <summary>Resources, per tenant.</summary>
     public const int StreamsPerFamilyMax = 1000000;
 
-    /// <summary>Bytes of the routes of its resources, per family.</summary>
+    /// <summary>Bytes of the routes of its resources, per tenant.</summary>
     public const int StreamFamilyBytesMax = 268435456;
 
     /// <summary>Bytes incl. overhead and routes, per broker.</summary>
     public const int StreamBatchTotalBytesMax = 1073741824;
 
-    /// <summary>Bytes removed in a second, incl. overhead, per family.</summary>
+    /// <summary>Bytes removed in a second, incl. overhead, per tenant.</summary>
     public const int StreamRetentionBytesPerSec = 67108864;
 
     /// <summary>Bytes, per 700, 706, 708.</summary>
@@ -1213,13 +1210,13 @@ internal static class Bounds
     /// <summary>Bytes, per 707.</summary>
     public const int ScheduleCursorBytesMax = 4224;
 
-    /// <summary>Definitions, per family.</summary>
+    /// <summary>Definitions, per tenant.</summary>
     public const int SchedulesPerFamilyMax = 100000;
 
-    /// <summary>Definitions, per family, with an interval that is no whole number of minutes.</summary>
+    /// <summary>Definitions, per tenant, with an interval that is no whole number of minutes.</summary>
     public const int ScheduleIntervalsPerFamilyMax = 1000;
 
-    /// <summary>Bytes incl. overhead, per family.</summary>
+    /// <summary>Bytes incl. overhead, per tenant.</summary>
     public const int ScheduleFamilyBytesMax = 268435456;
 
     /// <summary>Bytes, per accounting.</summary>

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x277bce285d8a9302;
+    public const ulong SpecFingerprint = 0xe9ff3a7bdb8fb483;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

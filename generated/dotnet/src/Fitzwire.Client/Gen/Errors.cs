@@ -350,7 +350,7 @@ public static class ErrorCodes
     /// </summary>
     public const string TokenKeyUnknown = "token.key_unknown";
 
-    /// <summary>The JWT has a valid signature, but its identity maps to no family.</summary>
+    /// <summary>The JWT has a valid signature, but its identity maps to no tenant.</summary>
     public const string TokenFamilyUnknown = "token.family_unknown";
 
     /// <summary>
@@ -361,7 +361,7 @@ public static class ErrorCodes
     /// <summary>The broker is overloaded, or too many transfers are open.</summary>
     public const string AttachmentBusy = "attachment.busy";
 
-    /// <summary>The payload is unknown in this family, unfinished, removed, or was cut by a restart.</summary>
+    /// <summary>The payload is unknown in this tenant, unfinished, removed, or was cut by a restart.</summary>
     public const string AttachmentNotFound = "attachment.not_found";
 
     /// <summary>A block does not match its checksum, or the stored file is damaged or missing.</summary>
@@ -370,7 +370,7 @@ public static class ErrorCodes
     /// <summary>The payload exceeds its size limit.</summary>
     public const string AttachmentTooLarge = "attachment.too_large";
 
-    /// <summary>The disk, the family's quota or its limit on attachments is full.</summary>
+    /// <summary>The disk, the tenant's quota or its limit on attachments is full.</summary>
     public const string AttachmentFull = "attachment.full";
 
     /// <summary>The other end cancelled the pipe, disconnected or stayed idle.</summary>

@@ -207,10 +207,10 @@ DRAIN_GRACE_MS: Final = 25000
 """Ms, per broker."""
 
 DOMAIN_MAILBOX_MAX: Final = 16384
-"""Commands, per family and domain."""
+"""Commands, per tenant and domain."""
 
 DOMAIN_MAILBOX_BYTES_MAX: Final = 67108864
-"""Bytes of queued commands incl. 256 each, per family and domain."""
+"""Bytes of queued commands incl. 256 each, per tenant and domain."""
 
 COMMAND_DEADLINE_CONTROL_MS: Final = 1000
 """Ms, per command of lease, notice, rpc, schedule."""
@@ -228,22 +228,22 @@ DOMAIN_DEADLINE_MS: Final = 4000
 """Ms, per command of a user's domain, waiting not counted."""
 
 DOMAIN_WAITERS_MAX: Final = 65536
-"""Parked requests of a user's domain, per family."""
+"""Parked requests of a user's domain, per tenant."""
 
 DOMAIN_WAITERS_PER_SESSION_MAX: Final = 1024
 """Parked requests of a user's domain, per session."""
 
 DOMAIN_TIMERS_MAX: Final = 262144
-"""Timers of a user's domain, per family."""
+"""Timers of a user's domain, per tenant."""
 
 DOMAIN_CLOSE_HOOKS_MAX: Final = 262144
-"""Close hooks of a user's domain, per family."""
+"""Close hooks of a user's domain, per tenant."""
 
 DOMAIN_CLOSE_HOOKS_PER_SESSION_MAX: Final = 16384
 """Close hooks of a user's domain, per session."""
 
 DOMAIN_OUTBOX_BYTES_MAX: Final = 33554432
-"""Bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more, per family."""
+"""Bytes of a user's domain's replies and pushes that wait for the store, each counted with 256 more, per tenant."""
 
 DOMAIN_BATCH_BYTES_MAX: Final = 1048576
 """Bytes of stored changes, each counted with 256 more, per command or callback of a user's domain."""
@@ -294,7 +294,7 @@ TOKEN_REFRESH_WARNING_MS: Final = 10000
 """Ms, per JWT of a session with recheck_access."""
 
 REVOCATIONS_MAX: Final = 10000
-"""Revoked subjects and token ids, per family."""
+"""Revoked subjects and token ids, per tenant."""
 
 REVOCATION_VALUE_BYTES_MAX: Final = 1024
 """Bytes, per revoked subject or token id."""
@@ -309,7 +309,7 @@ AUDIT_SOURCE_ROUTES_MAX: Final = 1024
 """Routes in a second, per definitions or policy changes of one operation, identity and address."""
 
 AUDIT_SOURCES_MAX: Final = 1024
-"""Identities and addresses in a second, per kind of event and family."""
+"""Identities and addresses in a second, per kind of event and tenant."""
 
 AUDIT_VALUE_BYTES_MAX: Final = 1024
 """Bytes, per value in an audit line."""
@@ -324,7 +324,7 @@ PERMISSION_BYTES_MAX: Final = 4102
 """Bytes, per permission entry (pattern + `#write`)."""
 
 FAMILIES_MAX: Final = 1024
-"""Families, per broker."""
+"""Tenants, per broker."""
 
 FAMILY_NAME_BYTES_MAX: Final = 64
 """Bytes, per name in family_names."""
@@ -357,7 +357,7 @@ SUBS_PER_SESSION_MAX: Final = 1024
 """Registrations, per session and domain."""
 
 SUBS_PER_FAMILY_MAX: Final = 1000000
-"""Registrations, per family and domain."""
+"""Registrations, per tenant and domain."""
 
 FANOUT_SLICE_MAX: Final = 1024
 """Targets, per one event."""
@@ -388,9 +388,6 @@ SDK_EVENTS_MAX: Final = 1024
 
 SDK_METRIC_ROUTES_MAX: Final = 100
 """Queue routes and selectors that metrics name, per SDK client."""
-
-SDK_QUEUE_FAILURES_MAX: Final = 4096
-"""Messages, per SDK consumer."""
 
 SDK_QUEUE_UNSETTLED_MAX: Final = 1024
 """Finished messages whose SETTLE is not answered, per SDK consumer."""
@@ -434,7 +431,7 @@ LEASE_WAITERS_PER_SESSION_MAX: Final = 4096
 """Waiters, per session."""
 
 LEASE_WAITERS_PER_FAMILY_MAX: Final = 100000
-"""Waiters, per family."""
+"""Waiters, per tenant."""
 
 LEASE_WAITER_LABELS_MAX: Final = 8
 """Correlated requests, per waiter."""
@@ -443,16 +440,16 @@ LEASES_PER_SESSION_MAX: Final = 65536
 """Leases, per session."""
 
 LEASES_PER_FAMILY_MAX: Final = 1000000
-"""Leases, per family."""
+"""Leases, per tenant."""
 
 LEASE_SESSION_BYTES_MAX: Final = 33554432
 """Bytes of leases, waiters and registrations: allocated capacity + 256 each, per session."""
 
 LEASE_FAMILY_BYTES_MAX: Final = 1073741824
-"""The same, per family."""
+"""The same, per tenant."""
 
 LEASE_FANOUT_JOBS_MAX: Final = 1024
-"""Unfinished fan-outs, per family."""
+"""Unfinished fan-outs, per tenant."""
 
 LEASE_ACQUIRED_AT_BYTES_MAX: Final = 64
 """Bytes, per acquired_at received by an SDK."""
@@ -473,7 +470,7 @@ LEASE_LIST_PAGE_DEFAULT: Final = 100
 """Items, per 410."""
 
 LEASE_RECENT_GRANTS_MAX: Final = 16384
-"""Latest grants that are in no ordered map yet, per family."""
+"""Latest grants that are in no ordered map yet, per tenant."""
 
 LEASE_LIST_PAGE_MAX: Final = 500
 """Items, per 410."""
@@ -536,10 +533,10 @@ NOTICE_FANOUT_TARGETS_MAX: Final = 64
 """Targets, per slice of a publish."""
 
 NOTICE_JOBS_MAX: Final = 4096
-"""Queued publishes, their bytes count for domain_mailbox_bytes_max, per family."""
+"""Queued publishes, their bytes count for domain_mailbox_bytes_max, per tenant."""
 
 NOTICE_TURN_SLICES_MAX: Final = 128
-"""Slices, per critical section of a family."""
+"""Slices, per critical section of a tenant."""
 
 NOTICE_PUBLISHER_SLICES_MAX: Final = 32
 """Slices, per one PUBLISH."""
@@ -551,7 +548,7 @@ NOTICE_LOST_RETRY_MS: Final = 1000
 """Ms, per registration with a loss that is not reported."""
 
 NOTICE_FAMILY_BYTES_MAX: Final = 2147483648
-"""Bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each, per family."""
+"""Bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each, per tenant."""
 
 PATTERN_SEGMENT_OVERHEAD: Final = 256
 """Bytes, per segment of a registration."""
@@ -569,7 +566,7 @@ STORAGE_PENDING_BYTES_MAX: Final = 268435456
 """Bytes accepted and not written, per broker."""
 
 STORAGE_WAITING_MAX: Final = 65536
-"""Requests that wait for the store, per family and domain."""
+"""Requests that wait for the store, per tenant and domain."""
 
 STORAGE_CACHE_BYTES: Final = 67108864
 """Bytes, per broker."""
@@ -587,7 +584,7 @@ STORAGE_SLICE_MAX: Final = 1024
 """Deadlines, messages, definitions or records, per critical section of a durable domain."""
 
 STORAGE_FANOUT_JOBS_MAX: Final = 4096
-"""Unfinished events, per family and domain."""
+"""Unfinished events, per tenant and domain."""
 
 QUEUE_BODY_MAX: Final = 65495
 """Bytes, per 200."""
@@ -626,7 +623,7 @@ QUEUE_RESERVATIONS_PER_SESSION_MAX: Final = 65536
 """Reservations, per session."""
 
 QUEUES_PER_FAMILY_MAX: Final = 100000
-"""Queues, per family."""
+"""Queues, per tenant."""
 
 QUEUE_LOSS_WINDOW_MS: Final = 0
 """Ms, per broker."""
@@ -659,7 +656,7 @@ QUEUE_INTEREST_BYTES_MAX: Final = 65536
 """Bytes of remembered selectors of RESERVE and TAKE, incl. overhead, per session."""
 
 QUEUE_DEAD_LOGGED_MAX: Final = 20
-"""Log lines about dead letters per second, per family."""
+"""Log lines about dead letters per second, per tenant."""
 
 QUEUE_HEADERS_MAX: Final = 32
 """Headers, per message."""
@@ -680,7 +677,7 @@ QUEUE_FAILURES_MAX: Final = 5
 """Stored failures, per job."""
 
 QUEUE_FAILURE_BYTES_MAX: Final = 67108864
-"""Bytes of stored failures, 0 for none, per family, and at most an eighth of its quota or share of the disk."""
+"""Bytes of stored failures, 0 for none, per tenant, and at most an eighth of its quota or share of the disk."""
 
 QUEUE_RETRY_DELAY_MS_MAX: Final = 31536000000
 """Ms, per 213."""
@@ -692,13 +689,13 @@ QUEUE_KEY_MS: Final = 120000
 """Ms, per idempotency key, from its last message."""
 
 QUEUE_KEYS_MAX: Final = 1100000
-"""Idempotency keys, per family."""
+"""Idempotency keys, per tenant."""
 
 QUEUE_KEY_LIFETIME_SECS_MAX: Final = 2592000
 """S, per lifetime that a send names for its idempotency key."""
 
 QUEUE_LONG_KEYS_MAX: Final = 1100000
-"""Idempotency keys with a lifetime, per family."""
+"""Idempotency keys with a lifetime, per tenant."""
 
 QUEUE_PRIORITY_MAX: Final = 100
 """Levels, per priority of a job, above or below 0."""
@@ -740,13 +737,13 @@ QUEUE_WAIT_CAUSE_BYTES_MAX: Final = 32
 """Bytes, per name of a cause in the record of a job."""
 
 QUEUE_RECORDS_MAX: Final = 1000000
-"""Records of finished jobs, per family."""
+"""Records of finished jobs, per tenant."""
 
 QUEUE_ENDINGS_MAX: Final = 8192
-"""Endings of jobs in memory, per family."""
+"""Endings of jobs in memory, per tenant."""
 
 QUEUE_ENDINGS_BYTES_MAX: Final = 1048576
-"""Bytes, per results, groups and unique keys of a family's endings."""
+"""Bytes, per results, groups and unique keys of a tenant's endings."""
 
 QUEUE_RATE_MAX: Final = 1000000
 """Deliveries, per rate and burst of a queue."""
@@ -782,13 +779,13 @@ QUEUE_FLOW_DEPTH_MAX: Final = 16
 """Ancestors, per job."""
 
 QUEUE_PAUSED_GROUPS_MAX: Final = 100000
-"""Paused groups, per family."""
+"""Paused groups, per tenant."""
 
 QUEUE_RATED_GROUPS_MAX: Final = 1000000
-"""Groups with a delivery in their rate's period, per family."""
+"""Groups with a delivery in their rate's period, per tenant."""
 
 QUEUE_PENDING_ENDINGS_MAX: Final = 1000000
-"""Stored endings that are not yet in their stream, per family."""
+"""Stored endings that are not yet in their stream, per tenant."""
 
 QUEUE_ENDING_WAIT_MS: Final = 300000
 """Ms, per wait of endings for a stream that an append session holds."""
@@ -809,22 +806,22 @@ QUEUE_WOKEN_RUN_MAX: Final = 3
 """Woken jobs that are delivered in a row, per priority of a queue."""
 
 QUEUE_INDEX_BYTES_MAX: Final = 1879048192
-"""Bytes incl. overhead, per family."""
+"""Bytes incl. overhead, per tenant."""
 
 QUEUE_INDEX_TOTAL_BYTES_MAX: Final = 0
 """Bytes incl. overhead, 0 for no limit, per broker."""
 
 QUEUE_FLOW_EXCESS_BYTES_MAX: Final = 0
-"""Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a family."""
+"""Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a tenant."""
 
 QUEUE_FINISHING_FLOWS_MAX: Final = 16
-"""Flows that continue beyond the excess, per family."""
+"""Flows that continue beyond the excess, per tenant."""
 
 QUEUE_FINISHING_BYTES_MAX: Final = 16777216
-"""Bytes that those flows add to the index, and as many of values and children, per family."""
+"""Bytes that those flows add to the index, and as many of values and children, per tenant."""
 
 QUEUE_VALUE_EXCESS_BYTES_MAX: Final = 1073741824
-"""Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per family."""
+"""Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per tenant."""
 
 QUEUE_OVERHEAD: Final = 4096
 """Bytes, per accounting."""
@@ -845,7 +842,7 @@ WRITERS_WAITING_PER_SESSION_MAX: Final = 2048
 """Parked writes of one domain, per session."""
 
 WRITERS_WAITING_BYTES_MAX: Final = 134217728
-"""Bytes of the parked writes of one domain, each counted with 256 more, per family."""
+"""Bytes of the parked writes of one domain, each counted with 256 more, per tenant."""
 
 ATTACHMENT_BLOCK_BYTES: Final = 61440
 """Bytes, per block."""
@@ -863,13 +860,13 @@ ATTACHMENT_BODY_BYTES_MAX: Final = 1073741824
 """Bytes, per large body."""
 
 ATTACHMENT_FAMILY_BYTES_MAX: Final = 274877906944
-"""Bytes of files, per family."""
+"""Bytes of files, per tenant."""
 
 ATTACHMENTS_PER_FAMILY_MAX: Final = 100000
-"""Pipes, uploads, and files that are not packed, per family."""
+"""Pipes, uploads, and files that are not packed, per tenant."""
 
 ATTACHMENTS_RELEASED_MAX: Final = 1000000
-"""Files that are not packed, have lost their last owner and wait for the sweep, per family."""
+"""Files that are not packed, have lost their last owner and wait for the sweep, per tenant."""
 
 ATTACHMENT_PACKED_BYTES_MIN: Final = 16384
 """Bytes, per file."""
@@ -890,7 +887,7 @@ ATTACHMENT_PIPE_BYTES_MAX: Final = 268435456
 """Bytes, of which each pipe reserves a window, per broker."""
 
 ATTACHMENT_PIPE_FLOOR_BYTES: Final = 7864320
-"""Bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached, per family."""
+"""Bytes of pipes that a tenant gets even when attachment_pipe_bytes_max is reached, per tenant."""
 
 ATTACHMENT_OPEN_MAX: Final = 256
 """Open files, per broker."""
@@ -929,7 +926,7 @@ BATCH_UPLOAD_BYTES_MAX: Final = 5242880
 """Bytes, as encoded, per upload of 210 or 800."""
 
 BATCH_UPLOADS_MAX: Final = 4
-"""Uploads of one domain that are being decoded, per family."""
+"""Uploads of one domain that are being decoded, per tenant."""
 
 COMMIT_PARTS_MAX: Final = 256
 """Parts, per 800."""
@@ -950,21 +947,21 @@ KV_HOLD_MS_MAX: Final = 3600000
 """Ms, per 118."""
 
 KV_HELD_BYTES_MAX: Final = 67108864
-"""Bytes of the routes and keys of held keys, each counted with 256 more, per family."""
+"""Bytes of the routes and keys of held keys, each counted with 256 more, per tenant."""
 
 KV_PARKED_PER_SESSION_MAX: Final = 1024
 """Parked CHANGES and HOLD requests, per session."""
 
 KV_PARKED_BYTES_MAX: Final = 67108864
 """Bytes of parked CHANGES and HOLD requests, each counted with 256 more; separately, of large GET_MANY replies that
-wait for a write, per family.
+wait for a write, per tenant.
 """
 
 KV_WATCHED_BYTES_MAX: Final = 67108864
-"""Bytes of the routes and prefixes that are watched, each counted with 512 more, per family."""
+"""Bytes of the routes and prefixes that are watched, each counted with 512 more, per tenant."""
 
 KV_CHANGES_BYTES_MAX: Final = 67108864
-"""Bytes of the remembered changes of watched prefixes, each counted with 256 more, per family."""
+"""Bytes of the remembered changes of watched prefixes, each counted with 256 more, per tenant."""
 
 KV_WATCH_IDLE_MS: Final = 120000
 """Ms without a CHANGES, per watched prefix."""
@@ -982,7 +979,7 @@ KV_TX_PER_SESSION_MAX: Final = 256
 """Open transactions, per session."""
 
 KV_TX_PER_FAMILY_MAX: Final = 65536
-"""Open transactions, per family."""
+"""Open transactions, per tenant."""
 
 KV_TX_MUTATIONS_MAX: Final = 65536
 """Operations, per transaction."""
@@ -1018,16 +1015,16 @@ RPC_RUNNING_MAX: Final = 65536
 """Calls, per broker."""
 
 RPC_FAMILY_BYTES_MAX: Final = 268435456
-"""Bytes of registrations, as notice_family_bytes_max, per family."""
+"""Bytes of registrations, as notice_family_bytes_max, per tenant."""
 
 RPC_MATCH_STEPS_MAX: Final = 65536
 """Steps in the index, as match_steps_max, per call."""
 
 RPC_DEADLINES_PER_TURN_MAX: Final = 256
-"""Calls, per critical section of a family."""
+"""Calls, per critical section of a tenant."""
 
 RPC_RETRY_MS: Final = 10
-"""Ms, per worker without room, family without a place."""
+"""Ms, per worker without room, tenant without a place."""
 
 RPC_WORKER_WAIT_MS: Final = 3000
 """Ms after a cluster's failover or a follower's drain, per call without a worker."""
@@ -1105,13 +1102,13 @@ STREAM_CONSUMER_QUEUE_BYTES_MAX: Final = 92
 """Bytes, per route of a consumer's queue."""
 
 STREAM_CONSUMERS_PER_FAMILY_MAX: Final = 10000
-"""Consumers, per family."""
+"""Consumers, per tenant."""
 
 STREAM_CONSUMER_FAMILY_BYTES_MAX: Final = 33554432
-"""Bytes of definitions incl. overhead, per family."""
+"""Bytes of definitions incl. overhead, per tenant."""
 
 STREAM_CONSUMER_JOBS_BYTES_MAX: Final = 1048576
-"""Bytes of jobs, per one write of a consumer; a family has about four in flight."""
+"""Bytes of jobs, per one write of a consumer; a tenant has about four in flight."""
 
 STREAM_CONSUMER_STREAM_JOBS_MAX: Final = 100
 """Unfinished jobs of one stream, per consumer with the order stream."""
@@ -1135,7 +1132,7 @@ STREAM_RETENTION_AGE_SECS_MAX: Final = 3153600000
 """S, per 620."""
 
 STREAM_RETENTION_FAMILY_BYTES_MAX: Final = 67108864
-"""Bytes: its route plus 128 for each stream with a retention setting, per family."""
+"""Bytes: its route plus 128 for each stream with a retention setting, per tenant."""
 
 STREAM_FETCH_WAIT_MS_MAX: Final = 30000
 """Ms, per 611."""
@@ -1144,13 +1141,13 @@ STREAM_FOLLOWERS_PER_SESSION_MAX: Final = 1024
 """Parked FETCH requests, per session."""
 
 STREAM_FOLLOWERS_BYTES_MAX: Final = 134217728
-"""Bytes of parked FETCH requests, each counted with 256 more, per family."""
+"""Bytes of parked FETCH requests, each counted with 256 more, per tenant."""
 
 STREAM_SESSIONS_PER_SESSION_MAX: Final = 64
 """Append sessions, per session."""
 
 STREAM_SESSIONS_PER_FAMILY_MAX: Final = 65536
-"""Append sessions, per family."""
+"""Append sessions, per tenant."""
 
 STREAM_SESSION_IDLE_MS: Final = 300000
 """Ms, per append session."""
@@ -1168,16 +1165,16 @@ STREAM_NOTIFY_MERGE_MS: Final = 25
 """Ms, per resource."""
 
 STREAMS_PER_FAMILY_MAX: Final = 1000000
-"""Resources, per family."""
+"""Resources, per tenant."""
 
 STREAM_FAMILY_BYTES_MAX: Final = 268435456
-"""Bytes of the routes of its resources, per family."""
+"""Bytes of the routes of its resources, per tenant."""
 
 STREAM_BATCH_TOTAL_BYTES_MAX: Final = 1073741824
 """Bytes incl. overhead and routes, per broker."""
 
 STREAM_RETENTION_BYTES_PER_SEC: Final = 67108864
-"""Bytes removed in a second, incl. overhead, per family."""
+"""Bytes removed in a second, incl. overhead, per tenant."""
 
 SCHEDULE_CRON_BYTES_MAX: Final = 256
 """Bytes, per 700, 706, 708."""
@@ -1195,13 +1192,13 @@ SCHEDULE_CURSOR_BYTES_MAX: Final = 4224
 """Bytes, per 707."""
 
 SCHEDULES_PER_FAMILY_MAX: Final = 100000
-"""Definitions, per family."""
+"""Definitions, per tenant."""
 
 SCHEDULE_INTERVALS_PER_FAMILY_MAX: Final = 1000
-"""Definitions, per family, with an interval that is no whole number of minutes."""
+"""Definitions, per tenant, with an interval that is no whole number of minutes."""
 
 SCHEDULE_FAMILY_BYTES_MAX: Final = 268435456
-"""Bytes incl. overhead, per family."""
+"""Bytes incl. overhead, per tenant."""
 
 SCHEDULE_OVERHEAD: Final = 512
 """Bytes, per accounting."""
