@@ -200,17 +200,3 @@ func ReadyJobs(x *Mirror) (n uint64) {
 	}
 	return n
 }
-
-// MarkedJobs returns how many jobs have a field that only data format 14 can store.
-func MarkedJobs(d *Domain) (n int) {
-	for _, b := range d.All {
-		for _, q := range b.Family.Jobs.Queues().All {
-			for _, j := range q.Jobs().Scan {
-				if j.Extras().HasStored() {
-					n++
-				}
-			}
-		}
-	}
-	return n
-}
