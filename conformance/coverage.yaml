@@ -152,8 +152,6 @@ inside:
     reason: "how this broker counts files against its settings; a test in the broker fills a stream with them"
   - clauses: [S-83]
     reason: "how this broker fits the largest records into a reply; tests in the broker try each size, and fill its limit"
-  - clauses: [S-84]
-    reason: "needs a cluster with nodes of an earlier release, and no message shows a peer that there are nodes"
   - clauses: [S-71]
     lacks: [rejecting]
     reason: "shows only while an fsync is in flight, and no peer can choose that moment"

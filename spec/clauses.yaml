@@ -850,7 +850,6 @@ clauses:
   S-81: {proof: [{scenario: stream/STREAM-HEADERS}, {test: broker/stream TestHeadersAreCheckedAndCounted}]}
   S-82: {proof: [{scenario: stream/STREAM-SET-RETENTION}, {scenario: stream/STREAM-DENIED}, {test: broker/stream TestOperatorsRulesLimitOwnRetention}, {test: broker/stream TestOwnRetentionOutlastsRecordsCrashesAndBackups}]}
   S-83: {proof: [{test: broker/stream TestLargestRecordsKeepTheirTypes}, {test: broker/stream TestTypeThatFitsNoReplyIsMarked}, {test: broker/stream TestLentBodiesAreLimitedAndMakeRoom}]}
-  S-84: {proof: [{test: broker/cluster TestOwnRetentionOutlastsAFailover}]}
   S-40: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestLastAndMetadata}]}
   S-41: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestLastAndMetadata}, {test: broker/internal/e2e TestStreamPermissions}]}
   S-42: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestLastAndMetadata}]}

@@ -52,7 +52,7 @@ func TestTokenAliases(t *testing.T) {
 	if address(c, "tcp") != "0.0.0.0:4191" || c.InsecureAnonymous {
 		t.Errorf("%+v", c.Listeners)
 	}
-	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "white space (20)") || c.AuthFrom != "FITZ_JWT_HMAC_SECRET" {
+	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "white space") || c.AuthFrom != "FITZ_JWT_HMAC_SECRET" {
 		t.Errorf("%q, keys of %s", c.Warnings, c.AuthFrom)
 	}
 	c = load(t, nil, map[string]string{"FITZ_AUTH_REQUIRED": "TRUE", "FITZ_JWT_JWKS_MAP": "https://a.example/=/keys/a.json,https://b.example/=https://b.example/keys?x=1",

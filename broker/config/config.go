@@ -250,14 +250,14 @@ func (b *builder) find(typ, flag, env string, aliases []string, key string) (giv
 		for _, text := range v {
 			text = cleaned(typ, text)
 			texts = append(texts, text)
-			list = append(list, cleanedItems(typ, text)...)
+			list = append(list, b.items(typ, text, "--"+flag)...)
 		}
 		return given{text: strings.Join(texts, ","), list: list, from: "--" + flag}, true
 	}
 	for _, name := range append([]string{env}, aliases...) {
 		if v := b.env(name); v != "" {
 			v = cleaned(typ, v)
-			return given{text: v, list: cleanedItems(typ, v), from: name}, true
+			return given{text: v, list: b.items(typ, v, name), from: name}, true
 		}
 	}
 	v, ok := b.file.values[key]

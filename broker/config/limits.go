@@ -70,9 +70,9 @@ func (b *builder) limits() {
 		apply(aliasIdleSeconds, value, from)
 	}
 	s := settings.SettingLimits
-	b.pairs(cleanedItems(s.Type, input.Clean(b.env(s.Env))), s.Env, apply)
+	b.pairs(b.items(s.Type, input.Clean(b.env(s.Env)), s.Env), s.Env, apply)
 	for _, text := range b.flags.values[s.Flag] {
-		b.pairs(cleanedItems(s.Type, input.Clean(text)), "--"+s.Flag, apply)
+		b.pairs(b.items(s.Type, input.Clean(text), "--"+s.Flag), "--"+s.Flag, apply)
 	}
 	if _, own := set["rpc_deadline_ms"]; !own && set["rpc_timeout_ms"] != "" {
 		// An operator who sets rpc_timeout_ms limits all calls, also those with a timeout of their own (P-21).

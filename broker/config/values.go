@@ -27,12 +27,19 @@ func cleaned(typ, text string) string {
 	return cmp.Or(input.Clean(text), text)
 }
 
-// cleanedItems splits the value of a flag or variable into its items, each of which may have its own quotes.
-func cleanedItems(typ, text string) []string {
+// items splits the value of the flag or variable from into its items, each of which may have its own quotes. It reports
+// a list that could be a single name.
+func (b *builder) items(typ, text, from string) []string {
 	var items []string
-	for _, item := range splitValue(typ, text) {
+	for _, item := range splitList(text) {
 		if item = input.Clean(item); item != "" {
 			items = append(items, item)
+		}
+	}
+	if err := input.CheckNames(items); err != nil && typ == typeList {
+		problem := Problem{from, err.Error() + ": list the names in the configuration file"}
+		if !slices.Contains(b.problems, problem) { // a setting may be looked up more than once
+			b.problems = append(b.problems, problem)
 		}
 	}
 	return items

@@ -125,7 +125,7 @@ func TestAmbiguousValuesNameTheCause(t *testing.T) {
 
 func TestSecretOfAVariableKeepsItsBytes(t *testing.T) {
 	c := load(t, []string{"--auth=token", "--family=a=1"}, map[string]string{"FITZ_JWT_HMAC_SECRET": "hush\r"})
-	if string(c.Auth.HMACSecret) != "hush\r" || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "(0D)") {
+	if string(c.Auth.HMACSecret) != "hush\r" || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "white space") {
 		t.Errorf("%q, warnings %q", c.Auth.HMACSecret, c.Warnings)
 	}
 }
@@ -147,5 +147,21 @@ func TestBlankAuthRequiredDoesNotMeanAnonymous(t *testing.T) {
 		if got := problems(t, nil, map[string]string{"FITZ_AUTH_REQUIRED": value}); !strings.Contains(got[0], "is not true or false") {
 			t.Errorf("%q: %q", value, got)
 		}
+	}
+}
+
+func TestNameWithAnEqualsSignAndACommaBelongsInTheFile(t *testing.T) {
+	for _, text := range []string{"CN=idp,O=acme", "fitz, api=orders"} {
+		for _, got := range [][]string{
+			problems(t, []string{"--issuer", text}, nil), problems(t, nil, map[string]string{"FITZ_AUDIENCES": text}),
+		} {
+			if len(got) != 1 || !strings.Contains(got[0], `has both "=" and a comma`) {
+				t.Errorf("%q: %q", text, got)
+			}
+		}
+	}
+	c := load(t, []string{"--config", written(t, `issuers: ["CN=idp,O=acme"]`)}, nil)
+	if len(c.Auth.Issuers) != 1 || c.Auth.Issuers[0] != "CN=idp,O=acme" {
+		t.Errorf("issuers %q", c.Auth.Issuers)
 	}
 }

@@ -38,10 +38,6 @@ func (r *reader) document(content []byte) *yaml.Node {
 		r.add(nil, "YAML_SYNTAX", err.Error(), "save the file as UTF-8")
 		return nil
 	}
-	if bytes.IndexByte(text, 0) >= 0 {
-		r.add(nil, "YAML_SYNTAX", "the file contains NUL bytes, as UTF-16 without a byte order mark does", "save it as UTF-8")
-		return nil
-	}
 	root := r.syntaxTree(text)
 	if root == nil {
 		return nil

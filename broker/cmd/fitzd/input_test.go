@@ -31,9 +31,9 @@ func TestFilesAreReadInEverySavedForm(t *testing.T) {
 	}
 }
 
-func TestStrayBytesOfASecretFileAreNamed(t *testing.T) {
+func TestStrayBytesOfASecretFileGetAWarning(t *testing.T) {
 	code, _, stderr := command(t, "--check-config", "--auth=token", "--family=a=1", "--hmac-secret-file", written(t, "secret", "\ufeffhush \r\n"))
-	if code != program.ExitDone || !strings.Contains(stderr, "(EF BB BF) and ends with white space (20)") || strings.Contains(stderr, "hush") {
+	if code != program.ExitDone || !strings.Contains(stderr, "these bytes count as part of it") || strings.Contains(stderr, "hush") {
 		t.Errorf("exit %d: %s", code, stderr)
 	}
 }

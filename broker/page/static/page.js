@@ -930,9 +930,9 @@ var Writer = class _Writer extends Checks {
     return value !== void 0;
   }
   /** Returns whether an optional value is to be written, which must be so when an earlier field announces it. */
-  announced(wanted2, value) {
-    if (wanted2 !== (value !== void 0)) this.mistake(wanted2 ? "missing" : "not announced");
-    return wanted2;
+  announced(wanted, value) {
+    if (wanted !== (value !== void 0)) this.mistake(wanted ? "missing" : "not announced");
+    return wanted;
   }
   uuid(digits) {
     if (!/^[0-9a-f]{32}$/.test(digits)) this.mistake("bad uuid");
@@ -1123,6 +1123,7 @@ var Capability = {
    */
   jobHistory: 4398046511104n
 };
+var requiredCapabilities = 0x7ffffff0001n;
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
 }
@@ -1606,7 +1607,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0xe9ff3a7bdb8fb483n;
+var specFingerprint = 0xb459947ac7aed788n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -2286,9 +2287,9 @@ var Registrations = class {
       if (refusal === void 0 || !isTransient(refused(op, refusal))) return;
       const { engine } = this.#session;
       engine.later(engine.delay(retryBackoff, attempt), () => {
-        const wanted2 = this.#bySelector.get(interest(feed, selector));
-        if (wanted2 === void 0) this.#unsubscribe(feed, selector, id, attempt + 1);
-        else wanted2.id ||= id;
+        const wanted = this.#bySelector.get(interest(feed, selector));
+        if (wanted === void 0) this.#unsubscribe(feed, selector, id, attempt + 1);
+        else wanted.id ||= id;
       });
     };
     this.#session.post({ op, value: op.request.encode(feed.end(selector, id)), arrived });
@@ -2510,7 +2511,6 @@ function bytesOf(body, name = "body") {
 }
 
 // ../../generated/typescript/src/core/session.ts
-var wanted = Capability.correlation | Capability.lifecycle | Capability.liveInventory;
 var unasked = Capability.sessionMetadata | Capability.kvScanExclusive | Capability.rpcCancellation | Capability.jobs;
 var silence = sdkPeerTimeoutMs / heartbeatMs;
 var Lane = class {
@@ -2867,11 +2867,15 @@ var Session = class {
   }
   /** Throws unless the broker has these capabilities. */
   require(capabilities) {
-    if (this.offers(capabilities)) return;
-    const missing = Object.entries(Capability).find(([, bit]) => !this.offers(capabilities & bit));
-    if (missing === void 0) return;
-    const name = missing[0].replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-    throw failure("conn.unsupported", `the broker lacks the capability ${name}`);
+    const name = this.#lowestMissing(capabilities);
+    if (name !== void 0) throw failure("conn.unsupported", `the broker lacks the capability ${name}`);
+  }
+  /** Returns the name that the specification has for the lowest of these capabilities that the broker lacks. */
+  #lowestMissing(capabilities) {
+    const missing = capabilities & ~this.capabilities;
+    if (missing === 0n) return void 0;
+    const [name] = Object.entries(Capability).find(([, bit]) => bit === (missing & -missing)) ?? [];
+    return name?.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   }
   // Reading and writing.
   received(message2) {
@@ -2908,10 +2912,10 @@ var Session = class {
     this.hello = decode(serverHello, value, "hello");
     const { capabilities, lifecycle } = this.hello;
     this.capabilities = BigInt(capabilities) | BigInt(lifecycle?.moreCapabilities ?? 0) << 32n;
-    for (const [name, bit] of Object.entries(Capability)) {
-      if (!this.offers(wanted & bit)) {
-        throw failure("conn.unsupported", `the broker lacks ${name}, which this SDK needs`);
-      }
+    const name = this.#lowestMissing(requiredCapabilities);
+    if (name !== void 0) {
+      const text = `the broker lacks the capability ${name}, which this SDK needs: upgrade the broker`;
+      throw failure("conn.unsupported", text);
     }
     this.#heartbeat = lifecycle?.heartbeatMs ?? 0;
     this.#keep();
@@ -3100,10 +3104,8 @@ function waitOf({ limits: limits2 }) {
 
 // ../../generated/typescript/src/core/engine.ts
 var failoverSessionMs = 1e3;
-function restOf(session, op, request, ms) {
-  const after = (knownMs) => op.afterWaiting?.(request, ms, knownMs) ?? request;
-  const rest = after(Math.floor(ms));
-  return session.offers(needsOf(op, rest)) ? rest : after(0);
+function restOf(op, request, ms) {
+  return op.afterWaiting?.(request, ms, Math.floor(ms)) ?? request;
 }
 var Engine = class {
   platform;
@@ -3455,7 +3457,7 @@ var Engine = class {
   // Calls.
   /**
    * Reports whether the broker of the latest session has a capability. A lazy client expects every capability of its
-   * first broker. If one is missing, the session rejects the request, as it does after a reconnect to an older broker.
+   * first broker. If one is missing, the session rejects the request.
    */
   offers(capability) {
     return this.#latest?.offers(capability) ?? this.#firstUse !== void 0;
@@ -3571,7 +3573,7 @@ var Engine = class {
     for (let attempt = 1, delayed = this.usable === void 0; ; delayed = true) {
       try {
         const session = await this.ready(signal, () => encode(op, request).length, leftMs());
-        const rest = delayed && waitMs > 0 ? restOf(session, op, request, this.clock.now() - began) : request;
+        const rest = delayed && waitMs > 0 ? restOf(op, request, this.clock.now() - began) : request;
         return await session.exchange(op, rest, signal, more);
       } catch (error) {
         signal?.throwIfAborted();
@@ -6060,7 +6062,7 @@ async function drain(engine, signal) {
     await orAbort(Promise.race([session.quiet(), session.ended.promise]), signal).catch(() => {
     });
   }
-  if (engine.offers(Capability.transfer)) await orAbort(transfersEnded(engine), signal).catch(() => {
+  await orAbort(transfersEnded(engine), signal).catch(() => {
   });
   await orAbort(close(engine), signal);
 }
@@ -6375,158 +6377,6 @@ function checkAttachment(attachment) {
   throw invalid("attachment must have an id of 32 lowercase hex digits, and a size that is a bigint");
 }
 
-// ../../generated/typescript/src/core/subscription.ts
-function notices(push, routes, content = () => ({})) {
-  return {
-    [push.type](value) {
-      const fields = push.decode(value);
-      const route = fields.concreteRoute;
-      parseRoute(routes, route);
-      return [fields.subscriptionId, { kind: "notice", route, body: empty, ...content(fields) }];
-    }
-  };
-}
-var empty = new Uint8Array();
-function subscribe(engine, source2, pattern, options, merged = false) {
-  const copy3 = (notice2) => ({ ...notice2, body: notice2.body.slice() });
-  const make = (buffer) => new NoticeSubscription(engine, source2, pattern, { buffer, merged, copy: copy3 });
-  return open(engine, source2, pattern, options, make, merged);
-}
-function open(engine, { feed }, pattern, options, make, background = false) {
-  const start = () => {
-    checkSubject(feed.subscribe, pattern);
-    return make(bufferOf(options, feed.subscribe.domain)).start(options.signal);
-  };
-  return engine.operation(feed.subscribe, pattern, start, background);
-}
-function gapFor(oldest2) {
-  let reason = "overflow";
-  let lost = 0;
-  for (const item of oldest2) {
-    lost += item.kind === "gap" ? item.lost : 1;
-    if (item.kind === "gap" && reason === "overflow") reason = item.reason;
-  }
-  return { kind: "gap", reason, lost };
-}
-var EventSubscription = class {
-  /** What was subscribed to. */
-  pattern;
-  #engine;
-  #source;
-  #keeping;
-  #items;
-  #life = new AbortController();
-  #leave;
-  // the latest registration
-  #since = 0;
-  // when that was made
-  #attempts = 0;
-  // to make it again
-  /** @internal */
-  constructor(engine, source2, pattern, keeping) {
-    this.pattern = pattern;
-    this.#engine = engine;
-    this.#source = source2;
-    this.#keeping = keeping;
-    const keep = (unread, items) => unread.concat(items);
-    this.#items = new Channel(keeping.buffer, keep, () => {
-      this.#life.abort();
-      this.#leave?.();
-    });
-  }
-  /** Makes the first registration. @internal */
-  async start(signal) {
-    const { life } = this.#engine;
-    for (; ; ) {
-      const session = await this.#engine.ready(signal);
-      try {
-        await this.#register(session, signal);
-        break;
-      } catch (error) {
-        if (!isUnsent(error)) throw error;
-      }
-    }
-    const stop = onAbort(life, () => this.#items.end(subscriptionLost(this.pattern, "client_closed", 0, life.reason)));
-    onAbort(this.#life.signal, stop);
-    return this;
-  }
-  /** Subscribes in one session. The gap comes in front of its items. */
-  #register(session, signal, gap) {
-    const { feed } = this.#source;
-    session.require(needsOf(feed.subscribe, feed.begin(this.pattern)));
-    const { registrations } = session;
-    const { merged, copy: copy3 } = this.#keeping;
-    const items = this.#items;
-    const add = (item) => {
-      if (!merged || items.unread === 0) items.offer(item, gapFor);
-    };
-    const watcher = {
-      source: this.#source,
-      began: () => {
-        this.#since = this.#engine.clock.now();
-        if (gap !== void 0) add(gap);
-      },
-      pushed: (item) => add(item.kind === "gap" ? item : copy3(item)),
-      ended: (lost) => void this.#restore(lost),
-      get unread() {
-        return items.unread;
-      }
-    };
-    this.#leave = () => registrations.unwatch(this.pattern, watcher);
-    return registrations.watch(this.pattern, watcher, signal);
-  }
-  /** Registers again, until that succeeds or is refused for good (N-15). */
-  async #restore({ reason, dropped: lost }) {
-    const engine = this.#engine;
-    const { signal } = this.#life;
-    if (engine.clock.now() - this.#since >= gapBackoffResetMs) this.#attempts = 0;
-    while (!signal.aborted) {
-      const attempt = this.#attempts++;
-      try {
-        if (attempt > 0) await sleep(engine.clock, engine.delay(gapBackoff, attempt - 1), signal);
-        while (engine.usable === void 0) {
-          await engine.changed(signal);
-          signal.throwIfAborted();
-        }
-        return await this.#register(engine.usable, signal, { kind: "gap", reason, lost });
-      } catch (error) {
-        const final = error instanceof FitzError && error.fromBroker && error.retry === "never";
-        if (final && error.class !== "Unauthorized") this.#items.end(error);
-        if (isUnsupported(error)) this.#items.end(error);
-      }
-    }
-  }
-  /**
-   * Returns the next item or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
-   * the client was closed, or with the refusal that keeps the subscription from coming back.
-   */
-  async next() {
-    const result = await this.#items.next();
-    if (result.value?.kind === "gap") {
-      const { reason, lost: count2 } = result.value;
-      const error = subscriptionLost(this.pattern, reason, count2);
-      this.#engine.event({ name: "fitz.subscription.lost", route: this.pattern, count: count2, error });
-    }
-    return result;
-  }
-  /** Closes the subscription, as leaving a loop does. */
-  return() {
-    return this.#items.return();
-  }
-  /** Ends the subscription at once. */
-  async close() {
-    await this.return();
-  }
-  [Symbol.asyncIterator]() {
-    return this;
-  }
-  [Symbol.asyncDispose]() {
-    return this.close();
-  }
-};
-var NoticeSubscription = class extends EventSubscription {
-};
-
 // ../../generated/typescript/src/core/requests.ts
 function insist(session, op, request, attempt = 0) {
   const { engine } = session;
@@ -6608,7 +6458,6 @@ var Link = class {
   run(name, route, isBody, signal, body) {
     const { engine } = this;
     const run = async () => {
-      engine.require(Capability.transfer);
       this.#running++;
       this.#stopTimer();
       let transfer;
@@ -6679,9 +6528,9 @@ var Link = class {
       this.#dialing = void 0;
     }
   }
-  /** Asks the main session for its ticket, unless the broker has none or needs none (T-53). */
+  /** Asks the main session for its ticket, unless the broker needs none (T-53). */
   async #ticket(main, signal) {
-    if (!main.hasToken || !this.engine.offers(Capability.tickets)) return void 0;
+    if (!main.hasToken) return void 0;
     if (main.over !== void 0) throw failure("conn.refused", "no main session");
     this.#issuer = main;
     return (await main.exchange(attachmentTicket, {}, signal, atOnce)).ticket;
@@ -8525,12 +8374,12 @@ var ClientsView = class extends View {
     });
   }
   #show() {
-    const wanted2 = this.get("search").toLowerCase();
+    const wanted = this.get("search").toLowerCase();
     const matches2 = ({ key: key2, name, session }) => [key2, name, sdkOf(session), session.identity, session.address].some(
-      (text) => text.toLowerCase().includes(wanted2)
+      (text) => text.toLowerCase().includes(wanted)
     );
     this.#table.reset(this.#clients.filter(matches2));
-    this.#table.empty = wanted2 ? "No client matches." : "No client is connected.";
+    this.#table.empty = wanted ? "No client matches." : "No client is connected.";
   }
 };
 
@@ -11384,6 +11233,156 @@ var LeasesView = class extends SelectorView {
     this.figure("Areas", known(count(this.#areas.items.length)));
     this.#table.refresh();
   }
+};
+
+// ../../generated/typescript/src/core/subscription.ts
+function notices(push, routes, content = () => ({})) {
+  return {
+    [push.type](value) {
+      const fields = push.decode(value);
+      const route = fields.concreteRoute;
+      parseRoute(routes, route);
+      return [fields.subscriptionId, { kind: "notice", route, body: empty, ...content(fields) }];
+    }
+  };
+}
+var empty = new Uint8Array();
+function subscribe(engine, source2, pattern, options) {
+  const copy3 = (notice2) => ({ ...notice2, body: notice2.body.slice() });
+  const make = (buffer) => new NoticeSubscription(engine, source2, pattern, { buffer, copy: copy3 });
+  return open(engine, source2, pattern, options, make);
+}
+function open(engine, { feed }, pattern, options, make) {
+  const start = () => {
+    checkSubject(feed.subscribe, pattern);
+    return make(bufferOf(options, feed.subscribe.domain)).start(options.signal);
+  };
+  return engine.operation(feed.subscribe, pattern, start);
+}
+function gapFor(oldest2) {
+  let reason = "overflow";
+  let lost = 0;
+  for (const item of oldest2) {
+    lost += item.kind === "gap" ? item.lost : 1;
+    if (item.kind === "gap" && reason === "overflow") reason = item.reason;
+  }
+  return { kind: "gap", reason, lost };
+}
+var EventSubscription = class {
+  /** What was subscribed to. */
+  pattern;
+  #engine;
+  #source;
+  #keeping;
+  #items;
+  #life = new AbortController();
+  #leave;
+  // the latest registration
+  #since = 0;
+  // when that was made
+  #attempts = 0;
+  // to make it again
+  /** @internal */
+  constructor(engine, source2, pattern, keeping) {
+    this.pattern = pattern;
+    this.#engine = engine;
+    this.#source = source2;
+    this.#keeping = keeping;
+    const keep = (unread, items) => unread.concat(items);
+    this.#items = new Channel(keeping.buffer, keep, () => {
+      this.#life.abort();
+      this.#leave?.();
+    });
+  }
+  /** Makes the first registration. @internal */
+  async start(signal) {
+    const { life } = this.#engine;
+    for (; ; ) {
+      const session = await this.#engine.ready(signal);
+      try {
+        await this.#register(session, signal);
+        break;
+      } catch (error) {
+        if (!isUnsent(error)) throw error;
+      }
+    }
+    const stop = onAbort(life, () => this.#items.end(subscriptionLost(this.pattern, "client_closed", 0, life.reason)));
+    onAbort(this.#life.signal, stop);
+    return this;
+  }
+  /** Subscribes in one session. The gap comes in front of its items. */
+  #register(session, signal, gap) {
+    const { feed } = this.#source;
+    session.require(needsOf(feed.subscribe, feed.begin(this.pattern)));
+    const { registrations } = session;
+    const { copy: copy3 } = this.#keeping;
+    const items = this.#items;
+    const add = (item) => items.offer(item, gapFor);
+    const watcher = {
+      source: this.#source,
+      began: () => {
+        this.#since = this.#engine.clock.now();
+        if (gap !== void 0) add(gap);
+      },
+      pushed: (item) => add(item.kind === "gap" ? item : copy3(item)),
+      ended: (lost) => void this.#restore(lost),
+      get unread() {
+        return items.unread;
+      }
+    };
+    this.#leave = () => registrations.unwatch(this.pattern, watcher);
+    return registrations.watch(this.pattern, watcher, signal);
+  }
+  /** Registers again, until that succeeds or is refused for good (N-15). */
+  async #restore({ reason, dropped: lost }) {
+    const engine = this.#engine;
+    const { signal } = this.#life;
+    if (engine.clock.now() - this.#since >= gapBackoffResetMs) this.#attempts = 0;
+    while (!signal.aborted) {
+      const attempt = this.#attempts++;
+      try {
+        if (attempt > 0) await sleep(engine.clock, engine.delay(gapBackoff, attempt - 1), signal);
+        while (engine.usable === void 0) {
+          await engine.changed(signal);
+          signal.throwIfAborted();
+        }
+        return await this.#register(engine.usable, signal, { kind: "gap", reason, lost });
+      } catch (error) {
+        const final = error instanceof FitzError && error.fromBroker && error.retry === "never";
+        if (final && error.class !== "Unauthorized") this.#items.end(error);
+        if (isUnsupported(error)) this.#items.end(error);
+      }
+    }
+  }
+  /**
+   * Returns the next item or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
+   * the client was closed, or with the refusal that keeps the subscription from coming back.
+   */
+  async next() {
+    const result = await this.#items.next();
+    if (result.value?.kind === "gap") {
+      const { reason, lost: count2 } = result.value;
+      const error = subscriptionLost(this.pattern, reason, count2);
+      this.#engine.event({ name: "fitz.subscription.lost", route: this.pattern, count: count2, error });
+    }
+    return result;
+  }
+  /** Closes the subscription, as leaving a loop does. */
+  return() {
+    return this.#items.return();
+  }
+  /** Ends the subscription at once. */
+  async close() {
+    await this.return();
+  }
+  [Symbol.asyncIterator]() {
+    return this;
+  }
+  [Symbol.asyncDispose]() {
+    return this.close();
+  }
+};
+var NoticeSubscription = class extends EventSubscription {
 };
 
 // ../../generated/typescript/src/gen/notice_methods.ts

@@ -67,7 +67,6 @@ const (
 	DefaultFlowTestTimeout           = 30 * time.Second
 	DefaultFlowTestPoll              = 10 * time.Millisecond
 	DefaultFlowTestSkipMin           = 250 * time.Millisecond
-	DefaultQueueUndecodableAttempts  = 24                     // attempts, Q-90
 	DefaultQueueKeyedResend          = 10 * time.Second
 	DefaultResultKeep                = 86400 * time.Second
 	DefaultRedialFraction            = 4                      // parts of the time left, K-39

@@ -436,8 +436,6 @@ const (
 	EventQueueStalled            = "fitz.queue.stalled"             // A blocked event loop or process missed a renewal, and the consumer raises its reservation.
 	EventQueueStuck              = "fitz.queue.stuck"               // Overdue handlers hold every slot of a consumer; the count is how many.
 	EventQueueConsumerFailed     = "fitz.queue.consumer_failed"     // A consumer stopped with an error.
-	EventQueueStepRepeated       = "fitz.queue.step_repeated"       // A handler used the name of a step twice, and got the first result again.
-	EventQueueStepAfterFailure   = "fitz.queue.step_after_failure"  // A handler began a step after another had failed, although a retry runs the failed step again.
 	EventQueueStepOverdue        = "fitz.queue.step_overdue"        // A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again.
 	EventQueueStepUnreached      = "fitz.queue.step_unreached"      // A flow has returned or waits without having reached a stored step, so its handler has changed or is not deterministic.
 	EventOutboxResent            = "fitz.outbox.resent"             // An outbox resends messages that may already be stored; the count is how many.

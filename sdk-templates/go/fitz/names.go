@@ -115,13 +115,13 @@ const (
 	CodeTokenExpired                       Code = "token.expired"                         // the JWT has a valid signature but has expired
 	CodeTokenNotYetValid                   Code = "token.not_yet_valid"                   // the JWT has a valid signature but is not valid yet; it will be accepted later
 	CodeTokenKeyUnknown                    Code = "token.key_unknown"                     // the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later
-	CodeTokenFamilyUnknown                 Code = "token.family_unknown"                  // the JWT has a valid signature, but its identity maps to no family
+	CodeTokenFamilyUnknown                 Code = "token.family_unknown"                  // the JWT has a valid signature, but its identity maps to no tenant
 	CodeAttachmentBadRequest               Code = "attachment.bad_request"                // malformed request, invalid route, a block out of order, or a payload that its message cannot have
 	CodeAttachmentBusy                     Code = "attachment.busy"                       // the broker is overloaded, or too many transfers are open
-	CodeAttachmentNotFound                 Code = "attachment.not_found"                  // the payload is unknown in this family, unfinished, removed, or was cut by a restart
+	CodeAttachmentNotFound                 Code = "attachment.not_found"                  // the payload is unknown in this tenant, unfinished, removed, or was cut by a restart
 	CodeAttachmentCorrupt                  Code = "attachment.corrupt"                    // a block does not match its checksum, or the stored file is damaged or missing
 	CodeAttachmentTooLarge                 Code = "attachment.too_large"                  // the payload exceeds its size limit
-	CodeAttachmentFull                     Code = "attachment.full"                       // the disk, the family's quota or its limit on attachments is full
+	CodeAttachmentFull                     Code = "attachment.full"                       // the disk, the tenant's quota or its limit on attachments is full
 	CodeAttachmentAborted                  Code = "attachment.aborted"                    // the other end cancelled the pipe, disconnected or stayed idle
 	CodeAttachmentBackendError             Code = "attachment.backend_error"              // the broker could not store, read or replicate the file
 	CodeAttachmentUnauthorized             Code = "attachment.unauthorized"               // no write permission on the route
@@ -436,8 +436,6 @@ const (
 	EventQueueStalled            = "fitz.queue.stalled"             // A blocked event loop or process missed a renewal, and the consumer raises its reservation.
 	EventQueueStuck              = "fitz.queue.stuck"               // Overdue handlers hold every slot of a consumer; the count is how many.
 	EventQueueConsumerFailed     = "fitz.queue.consumer_failed"     // A consumer stopped with an error.
-	EventQueueStepRepeated       = "fitz.queue.step_repeated"       // A handler used the name of a step twice, and got the first result again.
-	EventQueueStepAfterFailure   = "fitz.queue.step_after_failure"  // A handler began a step after another had failed, although a retry runs the failed step again.
 	EventQueueStepOverdue        = "fitz.queue.step_overdue"        // A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again.
 	EventQueueStepUnreached      = "fitz.queue.step_unreached"      // A flow has returned or waits without having reached a stored step, so its handler has changed or is not deterministic.
 	EventOutboxResent            = "fitz.outbox.resent"             // An outbox resends messages that may already be stored; the count is how many.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.6.0";
-pub const SPEC_FINGERPRINT: u64 = 0xe9ff3a7bdb8fb483;
+pub const SPEC_FINGERPRINT: u64 = 0xb459947ac7aed788;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -79,7 +79,6 @@ pub const FLOW_SWALLOWED_ERRORS_MAX: u32 = 1024; // queue_steps_max
 pub const FLOW_TEST_TIMEOUT: Duration = Duration::from_millis(30000);
 pub const FLOW_TEST_POLL: Duration = Duration::from_millis(10);
 pub const FLOW_TEST_SKIP_MIN: Duration = Duration::from_millis(250);
-pub const QUEUE_UNDECODABLE_ATTEMPTS: u32 = 24;
 pub const QUEUE_KEYED_RESEND: Duration = Duration::from_millis(10000);
 pub const RESULT_KEEP: Duration = Duration::from_millis(86400000);
 pub const REDIAL_FRACTION: u32 = 4; // K-39

@@ -327,10 +327,6 @@ pub mod event {
     pub const QUEUE_STUCK: &str = "fitz.queue.stuck";
     /// A consumer stopped with an error.
     pub const QUEUE_CONSUMER_FAILED: &str = "fitz.queue.consumer_failed";
-    /// A handler used the name of a step twice, and got the first result again.
-    pub const QUEUE_STEP_REPEATED: &str = "fitz.queue.step_repeated";
-    /// A handler began a step after another had failed, although a retry runs the failed step again.
-    pub const QUEUE_STEP_AFTER_FAILURE: &str = "fitz.queue.step_after_failure";
     /// A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again.
     pub const QUEUE_STEP_OVERDUE: &str = "fitz.queue.step_overdue";
     /// A flow has returned or waits without having reached a stored step, so its handler has changed or is not

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0xe9ff3a7bdb8fb483n;
+export const specFingerprint = 0xb459947ac7aed788n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -76,7 +76,6 @@ export const flowSwallowedErrorsMax = 1024; // queue_steps_max
 export const flowTestTimeoutMs = 30000;
 export const flowTestPollMs = 10;
 export const flowTestSkipMinMs = 250;
-export const queueUndecodableAttempts = 24;
 export const queueKeyedResendMs = 10000;
 export const resultKeepMs = 86400000;
 export const redialFraction = 4; // K-39

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0xe9ff3a7bdb8fb483;
+    public const ulong SpecFingerprint = 0xb459947ac7aed788;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -90,7 +90,6 @@ internal static class Defaults
     public static readonly TimeSpan FlowTestTimeout = TimeSpan.FromMilliseconds(30000);
     public static readonly TimeSpan FlowTestPoll = TimeSpan.FromMilliseconds(10);
     public static readonly TimeSpan FlowTestSkipMin = TimeSpan.FromMilliseconds(250);
-    public const int QueueUndecodableAttempts = 24;
     public static readonly TimeSpan QueueKeyedResend = TimeSpan.FromMilliseconds(10000);
     public static readonly TimeSpan ResultKeep = TimeSpan.FromMilliseconds(86400000);
     public const int RedialFraction = 4; // K-39

@@ -461,12 +461,6 @@ public static class FitzTelemetry
     /// <summary>A consumer stopped with an error.</summary>
     public const string QueueConsumerFailedEvent = "fitz.queue.consumer_failed";
 
-    /// <summary>A handler used the name of a step twice, and got the first result again.</summary>
-    public const string QueueStepRepeatedEvent = "fitz.queue.step_repeated";
-
-    /// <summary>A handler began a step after another had failed, although a retry runs the failed step again.</summary>
-    public const string QueueStepAfterFailureEvent = "fitz.queue.step_after_failure";
-
     /// <summary>
     /// A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again.
     /// </summary>

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.6.0"
-SPEC_FINGERPRINT: Final = 0xE9FF3A7BDB8FB483
+SPEC_FINGERPRINT: Final = 0xB459947AC7AED788
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -80,7 +80,6 @@ FLOW_SWALLOWED_ERRORS_MAX: Final = 1024  # queue_steps_max
 FLOW_TEST_TIMEOUT: Final = 30.0  # Q-179
 FLOW_TEST_POLL: Final = 0.01  # Q-179
 FLOW_TEST_SKIP_MIN: Final = 0.25  # Q-179
-QUEUE_UNDECODABLE_ATTEMPTS: Final = 24  # Q-90
 QUEUE_KEYED_RESEND: Final = 10.0  # Q-30
 RESULT_KEEP: Final = 86400.0
 REDIAL_FRACTION: Final = 4  # K-39

@@ -188,8 +188,6 @@ EventName: TypeAlias = Literal[
     "fitz.queue.stalled",
     "fitz.queue.stuck",
     "fitz.queue.consumer_failed",
-    "fitz.queue.step_repeated",
-    "fitz.queue.step_after_failure",
     "fitz.queue.step_overdue",
     "fitz.queue.step_unreached",
     "fitz.outbox.resent",
