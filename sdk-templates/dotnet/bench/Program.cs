@@ -5,7 +5,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Fitzwire;
-using Fitzwire.Bench;
 using Fitzwire.Testing;
 using Fitzwire.Tests;
 using Fitzwire.Wire;
@@ -47,7 +46,6 @@ static Func<Task> Repeat<T>(int times, Func<T> work) => () =>
     return Task.CompletedTask;
 };
 
-// The registration is the first one of its broker.
 static LeaseChanged Change(int i, ulong revision) => new()
 {
     SubscriptionId = 1,
@@ -116,10 +114,32 @@ static Task CodecAsync()
         Repeat(Times, () => ReadByHand(bytes)));
 }
 
+// Connects to a peer that lists a fixed inventory, and is fed the changes of a benchmark.
+static async Task<(FitzClient Client, Scripted Fed)> ConnectFedAsync()
+{
+    const int PageSize = 100;
+    LeaseItem[] items =
+    [
+        .. Enumerable.Range(0, Items)
+            .Select(i => ((LeaseChangeHeld)Change(i, 0).Change).Item with { OwnerId = "worker-6" })
+            .OrderBy(item => item.Route, StringComparer.Ordinal),
+    ];
+    var fed = new Scripted(new ManualTime()); // nothing is due meanwhile
+    fed.On(Operations.LeaseSubscribe, _ => new() { SubscriptionId = 1 });
+    fed.On(Operations.LeaseUnsubscribe, _ => new());
+    fed.On(Operations.LeaseList, request =>
+    {
+        int end = (int)(request.Cursor?.Offset ?? 0) + PageSize;
+        LeaseCursor? next = end < Items ? new() { SnapshotId = 1, Offset = (uint)end } : null;
+        return new() { Items = items[(end - PageSize)..end], Next = next, Live = new() { Revision = Items } };
+    });
+    return (await fed.ConnectAsync(new()), fed);
+}
+
 async Task ChangesAsync()
 {
     const int Count = 20_000;
-    (FitzClient client, _, Fed fed) = await Fed.ConnectAsync();
+    (FitzClient client, Scripted fed) = await ConnectFedAsync();
     using Subscription<Fitzwire.LeaseChange> subscription =
         await client.Lease.SubscribeAsync(Selector, new() { Buffer = Count });
     byte[][] messages = Batch(Count);
@@ -147,13 +167,7 @@ static Func<Task> ByHand(byte[][] messages)
 async Task ViewAsync()
 {
     const int Count = 10_000;
-    (FitzClient client, TestBroker broker, Fed fed) = await Fed.ConnectAsync();
-    RawSession holder = await RawSession.OpenAsync(broker.Serve().Dial!);
-    for (int i = 0; i < Items; i++)
-    {
-        var request = new LeaseAcquireRequest { Route = $"lease://a/b/{i}", OwnerId = "worker-6", Ttl = 3600 };
-        await holder.RequestAsync(Operations.LeaseAcquire, request);
-    }
+    (FitzClient client, Scripted fed) = await ConnectFedAsync();
     using InventoryObserver observer = client.Lease.Observe(Selector);
     await observer.ReadyAsync();
     byte[][] sample = Batch(Count);
@@ -193,7 +207,7 @@ async Task ViewAsync()
 static async Task LoopbackAsync()
 {
     using var broker = new RealBroker("fitzd");
-    await using FitzClient client = await FitzClient.ConnectAsync($"fitz://{broker.Addresses.Text("tcp")}");
+    await using FitzClient client = await FitzClient.ConnectAsync(broker.Url);
     using var listener = new TcpListener(IPAddress.Loopback, 0);
     listener.Start();
     var sockets = new NetworkStream[100];

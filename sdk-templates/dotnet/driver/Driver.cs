@@ -75,7 +75,7 @@ internal sealed class Driver
     public ConcurrentDictionary<string, TaskCompletionSource> Bodies { get; } = [];
 
     /// <summary>The latest delivery of each message.</summary>
-    public ConcurrentDictionary<ulong, QueueMessage> Messages { get; } = [];
+    public ConcurrentDictionary<ulong, (QueueMessage Message, QueueClient Queue)> Messages { get; } = [];
 
     public ConcurrentDictionary<long, CancellationTokenSource> Running { get; } = [];
 

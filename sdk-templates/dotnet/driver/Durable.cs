@@ -228,7 +228,7 @@ internal static partial class Commands
 
     public static JsonObject Keep(Call call, QueueMessage message)
     {
-        call.Driver.Messages[message.Id] = message;
+        call.Driver.Messages[message.Id] = (message, call.Client.Queue);
         var result = new JsonObject
         {
             ["message"] = Text(message.Id),
@@ -249,8 +249,13 @@ internal static partial class Commands
     public static JsonObject Write(IReadOnlyDictionary<string, string> headers) =>
         new(headers.Select(header => KeyValuePair.Create(header.Key, (JsonNode?)header.Value)));
 
-    private static QueueMessage Message(Call call) => call.Driver.Messages.GetValueOrDefault(call.Args.Message)
-        ?? throw new FailureException($"there is no such message: {call.Args.Message}");
+    private static QueueMessage Message(Call call) => Delivery(call).Message;
+
+    /// <summary>Returns a command's message, and the client that it was delivered to.</summary>
+    private static (QueueMessage Message, QueueClient Queue) Delivery(Call call) =>
+        call.Driver.Messages.TryGetValue(call.Args.Message, out var delivery)
+            ? delivery
+            : throw new FailureException($"there is no such message: {call.Args.Message}");
 
     // Streams.
 

@@ -19,7 +19,7 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
 
     private sealed record Answer(Op[]? Ops, string Value, string? Error, bool Final);
 
-    private sealed record Op(long TimeoutMs, int Attempts, bool Rethrow, bool Stubborn, bool Old)
+    private sealed record Op(long TimeoutMs, int Attempts, bool Rethrow, bool Stubborn)
     {
         [System.Text.Json.Serialization.JsonPropertyName("op")]
         public string Kind { get; init; } = "";
@@ -85,7 +85,7 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
                 "try" => TryAsync(op, trace),
                 "all" => AllAsync(op, trace),
                 "race" => RaceAsync(op, trace),
-                "sleep" => op.Old ? job.SleepAsync(op.Name, op.Time, cancelled) : Flow.SleepAsync(op.Name, op.Time),
+                "sleep" => Flow.SleepAsync(op.Name, op.Time),
                 "wait" => WaitAsync(op, trace),
                 "first" => FirstAsync(op, trace),
                 "send" => SendAsync(op),
@@ -103,9 +103,7 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
 
     private async Task StepAsync(Op op, List<string> trace)
     {
-        string value = await (op.Old
-            ? job.StepAsync(op.Name, CallAsync, cancelled)
-            : Flow.StepAsync(op.Name, CallAsync, new() { Attempts = op.Attempts, Timeout = op.Time }));
+        string value = await Flow.StepAsync(op.Name, CallAsync, new() { Attempts = op.Attempts, Timeout = op.Time });
         trace.Add($"{op.Name}={value}");
 
         async Task<string> CallAsync(CancellationToken cancellationToken)
@@ -161,9 +159,7 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
 
     private async Task WaitAsync(Op op, List<string> trace)
     {
-        string? value = op.Old
-            ? await job.WaitAsync(op.Name, op.Timeout, cancelled) is { } bytes ? Encoding.UTF8.GetString(bytes) : null
-            : (await Flow.WaitAsync<string>(op.Name, op.Timeout))?.Value;
+        string? value = (await Flow.WaitAsync<string>(op.Name, op.Timeout))?.Value;
         trace.Add(value is null ? $"{op.Name} timed out" : $"{op.Name}={value}");
     }
 

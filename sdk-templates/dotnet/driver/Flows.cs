@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Fitzwire.Driver;
 
-// The commands for the steps of a job.
+// The commands for the steps of a job, which make plain requests as a program that uses receive does.
 internal static partial class Commands
 {
     private static CommitSendOptions FlowOptions(Arguments part) => new()
@@ -14,50 +14,40 @@ internal static partial class Commands
 
     private static async Task<JsonObject?> StepAsync(Call call)
     {
-        bool ran = false;
-        var own = new InvalidOperationException(call.Args.Fail);
-        try
+        (QueueMessage job, QueueClient queue) = Delivery(call);
+        string name = call.Args.Name;
+        QueueStep? stored = await queue.StepsAsync(job.Route, job.Id, new() { Name = name }, call.CancellationToken)
+            .SingleOrDefaultAsync(call.CancellationToken);
+        if (stored is { State: QueueStepState.Done, TimedOut: false })
         {
-            byte[] stored = await Message(call).StepAsync(call.Args.Name, Run, call.CancellationToken);
-            return new() { ["ran"] = ran, ["bytes"] = Hex(stored) };
+            return new() { ["ran"] = false, ["bytes"] = Hex(stored.Value) };
         }
-        catch (InvalidOperationException error) when (error == own)
-        {
-            return new() { ["ran"] = ran, ["failed"] = true };
-        }
-
-        async Task<byte[]> Run(CancellationToken cancellationToken)
-        {
-            ran = true;
-            await Task.Delay(Arguments.Time(call.Args.DelayMs), call.Driver.Time.Clock, cancellationToken);
-            return call.Args.Fail is null ? Bytes(call.Args.Bytes) : throw own;
-        }
+        if (call.Args.Fail is not null) return new() { ["ran"] = true, ["failed"] = true };
+        QueueStepValue set =
+            await queue.SetStepAsync(job.Route, job.Id, name, Bytes(call.Args.Bytes), null, call.CancellationToken);
+        return new() { ["ran"] = true, ["bytes"] = Hex(set.Value) };
     }
 
-    private static Task<JsonObject?> WaitStepAsync(Call call) => UnlessSuspendedAsync(async () =>
+    private static async Task<JsonObject?> WaitStepAsync(Call call)
     {
-        TimeSpan? timeout = call.Args.TimeoutMs is { } ms ? Arguments.Time(ms) : null;
-        return await Message(call).WaitAsync(call.Args.Name, timeout, call.CancellationToken) is { } value
-            ? new() { ["state"] = "done", ["bytes"] = Hex(value) }
-            : new() { ["state"] = "timed_out" };
-    });
+        QueueAwaitedStep step = await AwaitStepAsync(call, call.Args.TimeoutMs is { } ms ? Arguments.Time(ms) : null);
+        var result = new JsonObject { ["state"] = Driver.Word(step.State) };
+        if (step.State == QueueAwaitState.Done) result["bytes"] = Hex(step.Value);
+        return result;
+    }
 
-    private static Task<JsonObject?> SleepAsync(Call call) => UnlessSuspendedAsync(async () =>
+    private static async Task<JsonObject?> SleepAsync(Call call)
     {
-        await Message(call).SleepAsync(call.Args.Name, Arguments.Time(call.Args.DelayMs), call.CancellationToken);
-        return new() { ["state"] = "done" };
-    });
+        QueueAwaitedStep step = await AwaitStepAsync(call, Arguments.Time(call.Args.DelayMs));
+        return new() { ["state"] = step.State == QueueAwaitState.Suspended ? "suspended" : "done" };
+    }
 
-    private static async Task<JsonObject?> UnlessSuspendedAsync(Func<Task<JsonObject>> wait)
+    private static Task<QueueAwaitedStep> AwaitStepAsync(Call call, TimeSpan? timeout)
     {
-        try
-        {
-            return await wait();
-        }
-        catch (Exception error) when (error.GetBaseException() is JobSuspendedException)
-        {
-            return new() { ["state"] = "suspended" };
-        }
+        (QueueMessage job, QueueClient queue) = Delivery(call);
+        var options = new QueueAwaitStepOptions { Timeout = timeout };
+        return queue.AwaitStepAsync(
+            job.Route, job.Id, job.ReservationToken, call.Args.Name, options, call.CancellationToken);
     }
 
     private static async Task<JsonObject?> ResultsAsync(Call call)
@@ -79,7 +69,8 @@ internal static partial class Commands
 
     private static async Task<JsonObject?> SendChildAsync(Call call)
     {
-        QueueParent parent = Message(call).AsParent(call.Args.Name);
+        QueueMessage job = Message(call);
+        var parent = new QueueParent(job.Route, job.Id, call.Args.Name);
         var options = new SendOptions { Parent = parent, AllowFailure = call.Args.AllowFailure };
         ulong id = await call.Client.Queue.SendAsync(call.Args.Route, Body(call), options, call.CancellationToken);
         return new() { ["message"] = Text(id) };

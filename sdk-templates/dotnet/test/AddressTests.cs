@@ -81,8 +81,8 @@ public sealed class AddressTests
         Assert.Equal([$"a:{Defaults.TcpPort}", "[::1]:2"], servers);
     }
 
-    /// <summary>Returns options for a list whose hosts are names of test brokers.</summary>
-    private static FitzClientOptions Cluster(ManualTime time, params TestBroker[] nodes)
+    /// <summary>Returns options for a list whose hosts are proxies.</summary>
+    private static FitzClientOptions Cluster(ManualTime time, params Proxy[] nodes)
     {
         Dial[] dials = [.. nodes.Select(node => node.Serve().Dial!)];
         return new()
@@ -99,25 +99,25 @@ public sealed class AddressTests
     [Fact]
     public Task AFrozenNodeCostsHalfASecondAndIsNotTriedFirstAgain() => Schedules.OnceAsync(async time =>
     {
-        TestBroker[] nodes = [new(time), new(time), new(time)];
-        nodes[0].BlackHole(true);
-        await using FitzClient client = await FitzClient.ConnectAsync(Cluster(time, nodes));
+        using Proxy first = new(time), second = new(time), third = new(time);
+        first.BlackHole(true);
+        await using FitzClient client = await FitzClient.ConnectAsync(Cluster(time, first, second, third));
         Assert.Equal(TimeSpan.FromMilliseconds(500), time.Now);
-        string second = await SessionAsync(client, 1);
-        nodes[1].Cut();
-        Assert.NotEqual(second, await SessionAsync(client, 2));
+        second.Cut();
+        await SessionAsync(client, 2);
+        Assert.Equal((0, 1), (second.Connections, third.Connections));
         Assert.InRange(time.Now - TimeSpan.FromMilliseconds(500), TimeSpan.Zero, FirstBackoff);
     });
 
     [Fact]
     public Task ANodeThatAnswersLateStillWins() => Schedules.OnceAsync(async time =>
     {
-        TestBroker[] nodes = [new(time), new(time)];
-        nodes[0].BlackHole(true);
-        nodes[1].Refuse(true);
-        Task<FitzClient> connecting = FitzClient.ConnectAsync(Cluster(time, nodes));
+        using Proxy late = new(time), down = new(time);
+        late.BlackHole(true);
+        down.Refuse(true);
+        Task<FitzClient> connecting = FitzClient.ConnectAsync(Cluster(time, late, down));
         await time.Delay(TimeSpan.FromSeconds(4));
-        nodes[0].BlackHole(false);
+        late.BlackHole(false);
         await using FitzClient client = await connecting;
         Assert.Equal(TimeSpan.FromSeconds(4), time.Now);
     });
@@ -125,7 +125,8 @@ public sealed class AddressTests
     [Fact]
     public Task EveryIpAddressIsTriedBeginningAfterTheLatest() => Schedules.OnceAsync(async time =>
     {
-        FitzClientOptions options = new TestBroker(time).Serve();
+        using var proxy = new Proxy(time);
+        FitzClientOptions options = proxy.Serve();
         Engine engine = FitzClient.NewEngine(options);
         IPAddress[] ips = [.. Enumerable.Range(1, 3).Select(last => IPAddress.Parse($"127.0.0.{last}"))];
         string[] order = ["127.0.0.9:1", .. ips.Select(ip => $"{ip}:1"), "/socket"];
@@ -154,27 +155,21 @@ public sealed class AddressTests
         }
     });
 
-    [Theory]
-    [InlineData(1000, true, true)]
-    [InlineData(900, true, false)]
-    [InlineData(1000, false, false)]
-    public Task TheBackoffStartsOverAfterAFailoverButNotInACrashLoop(int lastingMs, bool restarts, bool prompt) =>
-        Schedules.OnceAsync(async time =>
+    [Fact]
+    public Task TheBackoffGrowsWhileShortSessionsWithOneBrokerAreCut() => Schedules.OnceAsync(async time =>
+    {
+        using var proxy = new Proxy(time);
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
+        TimeSpan began = default;
+        for (int ended = 1; ended <= 8; ended++)
         {
-            var broker = new TestBroker(time);
-            await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
-            TimeSpan began = default;
-            for (int ended = 1; ended <= 8; ended++)
-            {
-                await time.Delay(TimeSpan.FromMilliseconds(lastingMs));
-                began = time.Now;
-                if (restarts) broker.Restart();
-                else broker.Cut();
-                await SessionAsync(client, ended + 1);
-            }
-            TimeSpan outage = time.Now - began;
-            Assert.True(prompt ? outage <= FirstBackoff : outage >= 10 * FirstBackoff, $"{outage}");
-        });
+            await time.Delay(TimeSpan.FromSeconds(1));
+            began = time.Now;
+            proxy.Cut();
+            await SessionAsync(client, ended + 1);
+        }
+        Assert.InRange(time.Now - began, 10 * FirstBackoff, TimeSpan.MaxValue);
+    });
 
     [Fact]
     public async Task AClientMovesToAnotherBrokerWhenItsOwnIsKilled()

@@ -42,16 +42,14 @@ public class CloseTests
     public async Task CloseLeavesNothing(string when)
     {
         var time = new ManualTime();
-        var broker = new TestBroker(new ManualTime(time.Loop)); // whose timers are none of the client
-        FitzClient rival = await FitzClient.ConnectAsync(broker.Serve(new(), direct: true));
-        FitzClientOptions options = broker.Serve();
-        options.TimeProvider = time;
-        FitzClient client = await FitzClient.ConnectAsync(options);
+        using var proxy = new Proxy(time);
+        FitzClient rival = await FitzClient.ConnectAsync(RealBroker.Shared.Url); // whose timers are not counted
+        FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         List<Task> waiting = await EverythingAsync(client, rival);
-        if (when == "no answer") broker.BlackHole(true);
-        if (when == "connects again") broker.Refuse(true);
-        if (when is "connects again" or "an attempt hangs") broker.Cut();
-        if (when == "an attempt hangs") broker.BlackHole(true);
+        if (when == "no answer") proxy.BlackHole(true);
+        if (when == "connects again") proxy.Refuse(true);
+        if (when is "connects again" or "an attempt hangs") proxy.Cut();
+        if (when == "an attempt hangs") proxy.BlackHole(true);
         if (when is "connects again" or "an attempt hangs") await time.PassAsync(TimeSpan.FromSeconds(1));
         TimeSpan began = time.Now;
         await time.UntilAsync(() => client.DisposeAsync().AsTask());
@@ -68,13 +66,13 @@ public class CloseTests
     public async Task CodeOfTheProgramThatWaitsForTheClientStopsNothing()
     {
         var time = new ManualTime();
-        var broker = new TestBroker(time);
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy(time);
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         Lease lease = await client.Lease.AcquireAsync("lease://a/b/1", Ttl);
         var seen = new TaskCompletionSource<LeaseState>();
         // Another thread needs the loop.
         lease.LostToken.Register(() => seen.SetResult(Task.Run(() => lease.State).Result));
-        broker.Cut();
+        proxy.Cut();
         await time.PassAsync(TimeSpan.FromSeconds(10));
         Assert.Equal(LeaseState.Lost, await seen.Task);
         Assert.Equal(LeaseLostReason.Disconnected, lease.Lost?.Reason);
@@ -85,8 +83,8 @@ public class CloseTests
     {
         var log = new FailingLogger();
         var time = new ManualTime();
-        var broker = new TestBroker(time);
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve(new() { Logger = log }));
+        using var proxy = new Proxy(time);
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve(new() { Logger = log }));
         await AcquireAsync();
         while (!log.Leaked.Task.IsCompleted)
         {
@@ -125,24 +123,25 @@ public class CloseTests
     public async Task ACallerThatGivesUpAConnectionIsCancelled()
     {
         var time = new ManualTime();
-        var broker = new TestBroker(time);
-        broker.Refuse(true);
+        using var proxy = new Proxy(time);
+        proxy.Refuse(true);
         using var giveUp = new CancellationTokenSource();
-        Task connecting = FitzClient.ConnectAsync(broker.Serve(new() { WaitForBroker = true }), giveUp.Token);
+        Task connecting = FitzClient.ConnectAsync(proxy.Serve(new() { WaitForBroker = true }), giveUp.Token);
         await time.PassAsync(TimeSpan.FromSeconds(30));
         Assert.False(connecting.IsCompleted);
         await giveUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connecting);
         Assert.Equal(0, time.Pending);
-        await Assert.ThrowsAsync<ConnectionRefusedException>(() => FitzClient.ConnectAsync(broker.Serve()));
+        await Assert.ThrowsAsync<ConnectionRefusedException>(() => FitzClient.ConnectAsync(proxy.Serve()));
     }
 
     [Fact]
     public Task AClientClosesAtEveryStepOfConnecting() => Schedules.OnceAsync(async time =>
     {
+        using var proxy = new Proxy(time);
         for (int steps = 0; steps < 30; steps++)
         {
-            var client = new FitzClient(new TestBroker(time).Serve());
+            var client = new FitzClient(proxy.Serve());
             for (int i = 0; i < steps; i++) await Task.Yield();
             Task closed = client.DisposeAsync().AsTask();
             await time.Delay(Ttl);
@@ -154,11 +153,11 @@ public class CloseTests
     [Fact]
     public async Task DisposeIsBoundedWhileNoTimerRuns()
     {
-        var broker = new TestBroker(new ManualTime());
+        using var proxy = new Proxy(new ManualTime());
         FitzClient client =
-            await FitzClient.ConnectAsync(broker.Serve(new() { CloseTimeout = TimeSpan.FromMilliseconds(10) }));
+            await FitzClient.ConnectAsync(proxy.Serve(new() { CloseTimeout = TimeSpan.FromMilliseconds(10) }));
         Lease lease = await client.Lease.AcquireAsync("lease://a/b/1", Ttl);
-        broker.BlackHole(true);
+        proxy.BlackHole(true);
         await Task.Run(client.Dispose).WaitAsync(Schedules.Patience);
         Assert.Equal(LeaseState.Lost, lease.State);
     }

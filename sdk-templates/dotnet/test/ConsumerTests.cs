@@ -61,27 +61,6 @@ public sealed class ConsumerTests : IAsyncLifetime
         _started.Reader.ReadAllAsync().Take(count).ToArrayAsync().AsTask().WaitAsync(Schedules.Patience);
 
     [Fact]
-    public Task ABrokerWithoutJobsGetsNoRequestForOne() => Schedules.OnceAsync(async time =>
-    {
-        var old = new Scripted(time) { Lacks = Capability.Jobs };
-        await using FitzClient client = await old.ConnectAsync(new());
-        await UnsupportedAsync(() => client.Queue.ReceiveAsync(Jobs));
-        await UnsupportedAsync(() => client.Queue.ConsumeAsync(Jobs, (_, _) => throw new IOException()));
-        Assert.Empty(old.Sent);
-
-        // A running job sends these to the broker of a later session, which may have been rolled back.
-        Assert.Equal(Capability.Jobs, QueueKeep.Needs?.Invoke(null!));
-        Assert.Equal(Capability.Jobs, QueueSettle.Needs?.Invoke(new() { Route = Jobs, Settlements = [] }));
-
-        static async Task UnsupportedAsync(Func<Task> call)
-        {
-            FitzException error = await Assert.ThrowsAnyAsync<FitzException>(call);
-            Assert.Equal(ErrorCodes.ConnUnsupported, error.Code);
-            Assert.Equal("the broker lacks the capability jobs", error.Text);
-        }
-    });
-
-    [Fact]
     public async Task ShortJobsShareOneTimer()
     {
         int before = _time.Pending;

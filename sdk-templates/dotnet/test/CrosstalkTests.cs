@@ -87,10 +87,12 @@ public class CrosstalkTests
     private static async Task RunAsync(ManualTime time, Chance chance)
     {
         int requests = Schedules.Setting("FITZ_REQUESTS", 5000);
-        var broker = new TestBroker(time);
-        FitzClient owner = await FitzClient.ConnectAsync(broker.Serve(new(), direct: true));
-        for (int i = 0; i < Callers; i++) await owner.Lease.AcquireAsync(Owned(i), Ttl, new() { OwnerId = Owned(i) });
-        FitzClientOptions options = broker.Serve(new() { Random = chance.NextDouble });
+        using var proxy = new Proxy(time);
+        FitzClient owner = await FitzClient.ConnectAsync(proxy.Serve(new(), direct: true));
+        await Clock.All(
+            Enumerable.Range(0, Callers).Select(Owned).Select(
+                route => owner.Lease.AcquireAsync(route, Ttl, new() { OwnerId = route })));
+        FitzClientOptions options = proxy.Serve(new() { Random = chance.NextDouble });
         Dial dial = options.Dial!;
         options.Dial = async (address, maxFrame, cancellationToken) =>
             new Shuffled(await dial(address, maxFrame, cancellationToken), time, chance);
@@ -131,7 +133,7 @@ public class CrosstalkTests
                 {
                     // the connection was cut
                 }
-                if (chance.One(20_000)) broker.Cut();
+                if (chance.One(20_000)) proxy.Cut();
             }
         }
     }

@@ -25,8 +25,7 @@ public sealed class DurableTests : IAsyncLifetime
         _peer.On(KvScan, _ => new() { Pairs = [new() { Key = [1], Value = [] }], HasMore = false });
         _peer.On(KvCommit, _ => new());
         _peer.On(KvRollback, _ => new());
-        _peer.On(KvSubscribe, _ => new() { SubscriptionId = 1 });
-        _peer.On(KvUnsubscribe, _ => new());
+        _peer.On(KvChanges, _ => new() { Cursor = [1], Reset = true, Pairs = [], Removed = [] });
         _peer.On(QueueEnqueue, _ => new() { MessageId = 1 });
         QueueDelivery delivery = new() { MessageId = 1, Token = 1, Attempt = 1, SentAt = 0, Body = [] };
         _peer.On(QueueTake, _ => new() { Waited = 0, Deliveries = [delivery] });
@@ -64,8 +63,8 @@ public sealed class DurableTests : IAsyncLifetime
         ("update", 2, [KvBeginWait.Type, KvPut.Type, KvCommit.Type, KvRollback.Type]),
         ("scan", 0, [KvBegin.Type, KvRollback.Type]),
         ("scan", 1, [KvBegin.Type, KvScan.Type, KvRollback.Type]),
-        ("watch", 0, [KvSubscribe.Type, KvUnsubscribe.Type]),
-        ("watch", 2, [KvSubscribe.Type, KvBegin.Type, KvScan.Type, KvRollback.Type, KvUnsubscribe.Type]),
+        ("watch", 0, [KvChanges.Type, Messages.Cancel.Type]),
+        ("watch", 2, [KvChanges.Type, KvBegin.Type, KvScan.Type, KvRollback.Type]),
         ("consume", 0, [QueueTake.Type, Messages.Cancel.Type, QueueSettle.Type]),
         ("append", 0, [StreamAppendBatch.Type, Messages.Cancel.Type]),
         ("large append", 0, [StreamBeginWait.Type, Messages.Cancel.Type, StreamRollback.Type]),
@@ -118,7 +117,7 @@ public sealed class DurableTests : IAsyncLifetime
         Task closed = _client.DisposeAsync().AsTask();
         if (name == "consume") _time.Advance(new FitzClientOptions().CloseTimeout / 2); // it awaits the cancelled TAKE
         await closed;
-        if (name == "follow") await Assert.ThrowsAsync<SubscriptionLostException>(() => running);
+        if (name is "follow" or "watch") await Assert.ThrowsAsync<SubscriptionLostException>(() => running);
         else await Assert.ThrowsAsync<ConnectionClosedException>(() => running);
     });
 

@@ -7,7 +7,7 @@ public sealed class ExampleTests : IDisposable
     private readonly RealBroker _broker = new("fitzd");
     private readonly List<Process> _started = [];
 
-    private string Url => $"fitz://{_broker.Addresses.Text("tcp")}";
+    private string Url => _broker.Url;
 
     public void Dispose()
     {

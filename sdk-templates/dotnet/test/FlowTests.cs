@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Fitzwire.Testing;
 using Fitzwire.Typed;
 using static Fitzwire.Tests.Schedules;
@@ -26,9 +27,6 @@ public sealed class FlowTests : IAsyncLifetime
         _broker.Dispose();
     }
 
-    private static async Task FailsAsync(string code, Task call) =>
-        Assert.Equal(code, (await Assert.ThrowsAnyAsync<FitzException>(() => call)).Code);
-
     private Task<ulong> SendAsync() => Queue.SendAsync(Jobs, "", new() { KeepFinished = Hour });
 
     private async Task<QueueMessage> ReceiveNewAsync()
@@ -50,7 +48,6 @@ public sealed class FlowTests : IAsyncLifetime
     [InlineData("passes")]
     [InlineData("swallows")]
     [InlineData("wraps")]
-    [InlineData("forgets")]
     public async Task ASuspensionFreesTheSlotAndIsSilentWhateverTheHandlerDoes(string how)
     {
         var options = new ConsumeOptions { Concurrency = 1, CompleteOnReturn = true };
@@ -72,8 +69,11 @@ public sealed class FlowTests : IAsyncLifetime
             Assert.Equal(1u, job.Attempt);
             try
             {
-                var waits = Task.WhenAll(job.WaitAsync("a", null, cancelled), job.SleepAsync("b", Hour, cancelled));
-                if (how != "forgets") await waits;
+                await job.FlowAsync(async flow =>
+                {
+                    await flow.WaitAsync("a");
+                    await flow.SleepAsync("b", Hour);
+                });
             }
             catch (OperationCanceledException error) when (how != "passes")
             {
@@ -97,76 +97,58 @@ public sealed class FlowTests : IAsyncLifetime
         {
             try
             {
-                await job.WaitAsync("a", null, cancelled);
-                resumed.SetResult();
-                await unwound.Task;
-                job.SetResult(await job.StepAsync("b", _ => Task.FromResult("second"), cancelled));
+                job.SetResult(await job.FlowAsync(async flow =>
+                {
+                    await flow.WaitAsync("a");
+                    resumed.SetResult();
+                    await unwound.Task;
+                    return await flow.StepAsync("b", _ => Task.FromResult("second"));
+                }));
             }
             catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
             {
                 await Queue.SetStepAsync(Jobs, job.Id, "a", "", null, CancellationToken.None);
                 await resumed.Task;
-                await job.StepAsync("b", _ => Task.FromResult("first"), CancellationToken.None).Quietly();
+                await job.CompleteAsync(CancellationToken.None).Quietly();
                 unwound.SetResult();
             }
         }
     }
 
     [Fact]
-    public async Task AReceivedJobHasStepsAndNoOutcomeAfterItsSuspension()
+    public async Task AReceivedJobWaitsWithItsReservationToken()
     {
         QueueMessage job = await ReceiveNewAsync();
-        await Assert.ThrowsAsync<IOException>(() => job.StepAsync("a", _ => Task.FromException(new IOException())));
-        using var stop = new CancellationTokenSource();
-        await Assert.ThrowsAsync<OperationCanceledException>(
-            () => job.StepAsync("a", _ => stop.CancelAsync(), stop.Token));
-        Assert.Empty(await Queue.StepsAsync(Jobs, job.Id).ToArrayAsync());
-        await job.StepAsync("a", _ => Task.CompletedTask);
-        Assert.Equal("", await job.StepAsync("a", _ => Task.FromException<string>(new IOException("ran again"))));
-        Assert.Null(await job.WaitAsync("now", TimeSpan.Zero));
-        await FailsAsync(ErrorCodes.ConfigInvalid, job.SleepAsync("long", TimeSpan.MaxValue));
+        Assert.Equal(QueueAwaitState.TimedOut, (await AwaitAsync("now", TimeSpan.Zero)).State);
+        Assert.Equal(QueueAwaitState.Suspended, (await AwaitAsync("go", Hour)).State);
+        await Queue.SetStepAsync(Jobs, job.Id, "go", "yes");
+        job = Assert.Single(await Queue.ReceiveAsync(Jobs));
+        QueueAwaitedStep done = await AwaitAsync("go", Hour);
+        Assert.Equal(QueueAwaitState.Done, done.State);
+        Assert.Equal("yes"u8.ToArray(), done.Value.ToArray());
 
-        await FailsAsync(ErrorCodes.JobSuspended, job.WaitAsync("b"));
-        await FailsAsync(ErrorCodes.HandleStale, job.CompleteAsync());
-        await FailsAsync(ErrorCodes.HandleStale, job.CommitAsync(new()));
+        Task<QueueAwaitedStep> AwaitAsync(string name, TimeSpan timeout) =>
+            Queue.AwaitStepAsync(Jobs, job.Id, job.ReservationToken, name, new() { Timeout = timeout });
     }
 
     [Fact]
-    public async Task ADeadlineInThePastHasPassed()
+    public async Task AMessageDoesNotShowItsReservationToken()
     {
         QueueMessage job = await ReceiveNewAsync();
-        await job.SleepAsync("until", -Hour);
-        Assert.Null(await job.WaitAsync("late", -Hour));
-        await FailsAsync(ErrorCodes.ConfigInvalid, job.WaitAsync("never", Timeout.InfiniteTimeSpan));
+        Assert.NotEqual(0UL, job.ReservationToken);
+        Assert.DoesNotContain("Token", $"{job} {JsonSerializer.Serialize(job)}", StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task ACatchBlockCannotSendChildrenAfterASuspension()
+    public async Task ADeadlineInThePastHasPassedAndAnInfiniteOneIsRejected()
     {
-        QueueMessage job = await ReceiveNewAsync();
-        await FailsAsync(ErrorCodes.JobSuspended, job.WaitAsync("go"));
-        Assert.Equal(ErrorCodes.HandleStale, Assert.ThrowsAny<FitzException>(() => job.AsParent("refund")).Code);
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task AWaitLetsAConcurrentStepFinishAndDoesNotHideItsError(bool fails)
-    {
-        QueueMessage job = await ReceiveNewAsync();
-        var waitBegun = new Deferred();
-        Task asking = job.StepAsync("ask", async token =>
+        await Queue.ConsumeAsync(Jobs, (job, _) => job.FlowAsync(async flow =>
         {
-            await waitBegun.Task;
-            await job.SleepAsync("nested", TimeSpan.Zero, token);
-            if (fails) throw new IOException("no approver");
-        });
-        Task waiting = job.WaitAsync("approval");
-        waitBegun.SetResult();
-        await asking.Quietly();
-        Assert.Equal(fails, asking.IsFaulted);
-        if (fails) await Assert.ThrowsAsync<IOException>(() => waiting);
-        else await FailsAsync(ErrorCodes.JobSuspended, waiting);
+            await flow.SleepAsync("until", -Hour);
+            if (await flow.WaitAsync("late", -Hour) is null) await flow.WaitAsync("never", Timeout.InfiniteTimeSpan);
+        }));
+        QueueJobRecord dead = await Queue.WaitAsync(Jobs, await SendAsync(), Patience);
+        Assert.Contains("step \"never\" is rejected: the time to wait", dead.LastError, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -177,35 +159,27 @@ public sealed class FlowTests : IAsyncLifetime
         foreach ((string step, int count, int size) in batches)
         {
             QueueEntry[] entries = [.. Enumerable.Repeat(new QueueEntry(new byte[size]), count)];
-            var options = new SendManyOptions { Parent = job.AsParent(step) };
+            var options = new SendManyOptions { Parent = new(Jobs, job.Id, step) };
             Assert.False((await Queue.SendManyAsync(Children, entries, options)).Duplicate);
             Assert.True((await Queue.SendManyAsync(Children, entries, options)).Duplicate);
             Assert.Equal(count, await job.ResultsAsync(step).CountAsync());
-            await FailsAsync(ErrorCodes.ConfigInvalid, job.StepAsync(step, _ => Task.CompletedTask));
         }
-        Assert.NotNull(await job.WaitAsync("empty"));
+        Assert.Equal(
+            QueueAwaitState.Done, (await Queue.AwaitStepAsync(Jobs, job.Id, job.ReservationToken, "empty")).State);
 
         var entry = new QueueEntry(new byte[30_000]);
         Commit commit = new Commit().Send(Jobs, entry).Send(Jobs, entry).Send(Jobs, entry, new() { After = [0, 1] });
         await SuspendedAsync((await _client.CommitAsync(commit))[2], "after");
     }
 
-    [Theory]
-    [InlineData("queue_value_bytes_max")]
-    [InlineData("payload.invalid")]
-    [InlineData("queue_steps_max")]
-    public async Task AValueThatCannotBeStoredMakesADeadLetter(string cause)
+    [Fact]
+    public async Task TooManyStepsMakeADeadLetter()
     {
-        await Queue.ConsumeAsync(Jobs, (job, token) => cause switch
-        {
-            "queue_value_bytes_max" =>
-                job.StepAsync("a", _ => Task.FromResult(new byte[Wire.Bounds.QueueValueBytesMax + 1]), token),
-            "payload.invalid" => TypedSteps.StepAsync(job, "a", _ => Task.FromResult(double.NaN), token),
-            _ => Task.WhenAll("abcdef".Select(name => job.StepAsync($"{name}", _ => Task.CompletedTask, token))),
-        });
+        await Queue.ConsumeAsync(Jobs, (job, _) => job.FlowAsync(flow =>
+            Task.WhenAll("abcdef".Select(name => flow.StepAsync($"{name}", _ => Task.CompletedTask)))));
         QueueJobRecord dead = await Queue.WaitAsync(Jobs, await SendAsync(), Patience);
         Assert.Equal((QueueJobState.Dead, 1u), (dead.State, dead.Attempts));
-        Assert.Contains(cause, dead.LastError, StringComparison.Ordinal);
+        Assert.Contains("queue_steps_max", dead.LastError, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -218,21 +192,19 @@ public sealed class FlowTests : IAsyncLifetime
             if (size == 0) await job.RejectAsync("empty", cancelled);
             return 2 * size;
         });
-        await orders.ConsumeAsync(async (size, job, cancelled) =>
+        await orders.ConsumeAsync((size, job, cancelled) => job.FlowAsync(async flow =>
         {
-            int[] sizes = await TypedSteps.StepAsync(job, "plan", _ => Task.FromResult(new[] { size, 0 }), cancelled);
-            var options = new SendManyOptions { Parent = job.AsParent("pack"), AllowFailure = true };
-            await packing.SendManyAsync(sizes, options, null, cancelled);
-            await job.WaitAsync("pack", null, cancelled);
+            int[] sizes = await flow.StepAsync("plan", _ => Task.FromResult(new[] { size, 0 }));
+            await flow.SendAsync("pack", (parent, token) =>
+                packing.SendManyAsync(sizes, new() { Parent = parent, AllowFailure = true }, null, token));
+            await flow.WaitAsync("pack");
+            FlowSignal<string>? approval = await flow.WaitAsync<string>("approval");
             TypedStepJob<int>[] packed = await packing.ResultsAsync(job, "pack", cancelled).ToArrayAsync(cancelled);
-            TypedSignal<string> approval = await TypedSteps.WaitAsync<string>(job, "approval", null, cancelled);
-            TypedSignal<int?> late = await TypedSteps.WaitAsync<int?>(job, "late", TimeSpan.Zero, cancelled);
-            await FailsAsync(ErrorCodes.PayloadInvalid, TypedSteps.WaitAsync<int>(job, "approval", null, cancelled));
-            return $"{packed[0].Result} {packed[1].HasResult} {packed[1].LastError} {approval.Value} {late.TimedOut}";
-        });
+            return $"{packed[0].Result} {packed[1].HasResult} {packed[1].LastError} {approval?.Value}";
+        }));
         ulong id = await orders.SendAsync(3);
         await SuspendedAsync(id, "approval");
         await orders.SetStepAsync(id, "approval", "yes");
-        Assert.Equal("6 False empty yes True", (await orders.WaitAsync(id, Patience)).Result);
+        Assert.Equal("6 False empty yes", (await orders.WaitAsync(id, Patience)).Result);
     }
 }

@@ -5,7 +5,7 @@ namespace Fitzwire.Tests;
 /// <summary>What generated code relies on, where the conformance scenarios cannot see it.</summary>
 public sealed class GeneratedClientTests
 {
-    /// <summary>The feed of notices, as if it needed a capability.</summary>
+    /// <summary>The feed of notices, as if it needed a capability that a broker may lack.</summary>
     private static readonly Feed<NoticeSubscribeRequest, NoticeSubscribeReply> Needy = new()
     {
         Domain = Feeds.Notice.Domain,
@@ -17,7 +17,7 @@ public sealed class GeneratedClientTests
             ReadOnly = false,
             Subject = Operations.NoticeSubscribe.Subject,
             Check = Operations.NoticeSubscribe.Check,
-            Needs = _ => Capability.Workers,
+            Needs = _ => Capability.RpcCancellation,
             Request = Operations.NoticeSubscribe.Request,
             Reply = Operations.NoticeSubscribe.Reply,
         },
@@ -33,13 +33,13 @@ public sealed class GeneratedClientTests
     {
         var current = new Scripted(time);
         current.On(Operations.NoticeSubscribe, _ => new() { SubscriptionId = 1 });
-        var old = new Scripted(time) { Lacks = Capability.Workers };
+        var old = new Scripted(time) { Lacks = Capability.RpcCancellation };
         var peers = new Queue<Transport>([current, old]);
         Engine engine =
             FitzClient.NewEngine(new() { TimeProvider = time, Dial = (_, _, _) => Task.FromResult(peers.Dequeue()) });
         await engine.OpenAsync(default);
         using NoticeSubscription subscription =
-            await NoticeSubscription.OpenAsync(engine, Needy, "notice://a/**", null, merged: false, default);
+            await NoticeSubscription.OpenAsync(engine, Needy, "notice://a/**", null, default);
 
         current.Close();
         Task reading = subscription.ToListAsync().AsTask();

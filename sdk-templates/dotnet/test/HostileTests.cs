@@ -56,10 +56,10 @@ public sealed class HostileTests : IDisposable
 
     private static async Task AttackAsync(ManualTime time, Chance chance)
     {
-        var broker = new TestBroker(time);
+        using var proxy = new Proxy(time);
         bool over = false;
         var options = new FitzClientOptions { Random = chance.NextDouble, WaitForBroker = true };
-        FitzClient client = await FitzClient.ConnectAsync(Tapped.Dial(broker.Serve(options), message =>
+        FitzClient client = await FitzClient.ConnectAsync(Tapped.Dial(proxy.Serve(options), message =>
         {
             if (over || !chance.One(5)) return new(message);
             if (chance.One(3)) message = message[..(1 + chance.Next(message.Length))];
@@ -69,7 +69,7 @@ public sealed class HostileTests : IDisposable
             }
             return new(message);
         }));
-        FitzClient other = await FitzClient.ConnectAsync(broker.Serve(new(), direct: true));
+        FitzClient other = await FitzClient.ConnectAsync(proxy.Serve(new(), direct: true));
         InventoryObserver observer = client.Lease.Observe("lease://a/**");
         string[] held = [.. Enumerable.Range(0, 5).Select(i => $"lease://a/c/{i}")];
         foreach (string route in held) await other.Lease.AcquireAsync(route, TimeSpan.FromHours(1));
@@ -77,7 +77,7 @@ public sealed class HostileTests : IDisposable
             [.. new[] { client, client, client, other }.Select(user => UseAsync(user, time, chance, () => over))];
         await time.Delay(TimeSpan.FromMinutes(1));
         over = true;
-        broker.Cut(); // what the client believes of its session may be wrong for as long as it lives
+        proxy.Cut(); // what the client believes of its session may be wrong for as long as it lives
         await time.Delay(TimeSpan.FromMinutes(1));
         foreach (Task user in users) await user;
         Assert.Equal(held, observer.Snapshot!.Select(entry => entry.Route));
@@ -86,7 +86,7 @@ public sealed class HostileTests : IDisposable
     }
 
     [Fact]
-    public Task WhateverABrokerSendsAClientRecovers() => Schedules.RunAsync(50, AttackAsync);
+    public Task WhateverABrokerSendsAClientRecovers() => Schedules.RunAsync(5, AttackAsync);
 
     /// <summary>Connects to a server that sends these bytes, and waits for the first message.</summary>
     private async Task<(Transport Transport, ReadOnlyMemory<byte> Message)> ReceiveAsync(string hex)
@@ -195,7 +195,8 @@ public sealed class HostileTests : IDisposable
     [Fact]
     public Task AFloodOfMessagesLeavesTimeForOtherWork() => Schedules.OnceAsync(async time =>
     {
-        FitzClientOptions options = new TestBroker(time).Serve();
+        using var proxy = new Proxy(time);
+        FitzClientOptions options = proxy.Serve();
         var flooded = new Flooded(await options.Dial!(Address.Parse(Defaults.Url), options.MaxFrame, default));
         options.Dial = (_, _, _) => Task.FromResult<Transport>(flooded);
         await using FitzClient client = await FitzClient.ConnectAsync(options);

@@ -141,7 +141,15 @@ public sealed partial class InterruptedStepTests
             Abandoned = abandoned,
             RanFor = 2000,
         };
-        await new Checkpoint(earlier.Reservation!, null, step).FailAsync(failure, null, null, default);
+        var request = new QueueFailStepRequest
+        {
+            Route = Jobs,
+            MessageId = earlier.Id,
+            Token = earlier.ReservationToken,
+            Name = step,
+            Failure = failure,
+        };
+        await _sender.Engine.AskAsync(Operations.QueueFailStep, request, default);
         await earlier.SnoozeAsync(TimeSpan.Zero);
     }
 

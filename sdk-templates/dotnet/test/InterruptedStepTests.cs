@@ -6,8 +6,7 @@ using static Fitzwire.Tests.Schedules;
 namespace Fitzwire.Tests;
 
 /// <summary>
-/// Steps whose requests fail, waits that are cancelled, and the warnings about steps. The broker is
-/// real, and a test can change what the worker gets from it.
+/// Flows whose requests fail. The broker is real, and a test can change what the worker gets from it.
 /// </summary>
 public sealed partial class InterruptedStepTests : IAsyncLifetime
 {
@@ -112,64 +111,43 @@ public sealed partial class InterruptedStepTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task AValueIsResentThroughAnOutage()
-    {
-        int runs = 0;
-        QueueJobRecord job = await ThroughOutageAsync(
-            (job, token) => job.StepAsync("ship", _ => Task.FromResult($"{++runs}"), token),
-            3 * new FitzClientOptions().RequestTimeout,
-            Task.CompletedTask);
-        Assert.Equal((QueueJobState.Completed, 1), (job.State, runs));
-    }
-
-    [Fact]
     public async Task TheHandlersCancellationEndsTheResendsAndAllowsNoOtherStep()
     {
-        var refund = new Deferred<FitzException?>();
+        bool refunded = false;
+        var left = new Deferred<Exception?>();
         Task<QueueJobRecord> delivered = ThroughOutageAsync(
-            async (job, _) =>
+            async (job, _) => left.SetResult(await Record.ExceptionAsync(() => job.FlowAsync(async flow =>
             {
-                await job.StepAsync("ship", Done, CancellationToken.None).Quietly();
-                refund.SetResult(await ErrorAsync(() => job.StepAsync("refund", Done, CancellationToken.None)));
-            },
+                await Record.ExceptionAsync(() => flow.StepAsync("ship", Done));
+                await flow.StepAsync("refund", _ => Task.FromResult(refunded = true));
+            }))),
             Hour,
-            refund.Task);
-        FitzException? rejected = await refund.Task.WaitAsync(Patience);
-        Assert.Equal(ErrorCodes.HandleStale, rejected?.Code);
-        Assert.Equal(ErrorCodes.ConnLost, (rejected?.InnerException as FitzException)?.Code);
+            left.Task);
+        Assert.IsAssignableFrom<OperationCanceledException>(await left.Task.WaitAsync(Patience));
         Assert.NotEqual(QueueJobState.Completed, (await delivered).State);
+        Assert.False(refunded);
     }
 
     [Theory]
     [InlineData("step", false)]
     [InlineData("step", true)]
     [InlineData("wait", false)]
-    [InlineData("parent", false)]
-    public async Task AfterAnInterruptedStepAnotherIsRejectedAndTheJobIsSnoozed(string next, bool throws)
+    public async Task AfterAnInterruptedFlowTheOnlyOutcomeIsASnooze(string call, bool throws)
     {
         List<FitzException?> errors = [];
-        bool refunded = false;
-        RejectNext(next == "wait" ? Operations.QueueAwaitStep : Operations.QueueSetStep);
+        RejectNext(call == "wait" ? Operations.QueueAwaitStep : Operations.QueueSetStep);
         QueueJobRecord record = await DeliverAsync(async (job, token) =>
         {
-            Task ship = next == "wait" ? job.SleepAsync("ship", default, token) : job.StepAsync("ship", Done, token);
-            await ship.Quietly();
-            errors.Add(await ErrorAsync(() => next switch
-            {
-                "step" => job.StepAsync("refund", _ => Task.FromResult($"{refunded = true}"), token),
-                "wait" => job.WaitAsync("refund", null, token),
-                _ => Task.FromResult(job.AsParent("refund")),
-            }));
-            errors.Add(await ErrorAsync(() => job.StepAsync("ship", Done, token)));
+            await job.FlowAsync(flow =>
+                call == "wait" ? flow.SleepAsync("ship", default) : flow.StepAsync("ship", Done)).Quietly();
             errors.Add(await ErrorAsync(() => job.CompleteAsync(token)));
             errors.Add(await ErrorAsync(() => job.CommitAsync(new(), token)));
             errors.Add(await ErrorAsync(() => job.RejectAsync("", token)));
             if (throws) throw new IOException("the order has failed");
         });
-        Assert.Equal(Enumerable.Repeat(ErrorCodes.HandleStale, 5), errors.Select(error => error?.Code));
+        Assert.Equal(Enumerable.Repeat(ErrorCodes.HandleStale, 3), errors.Select(error => error?.Code));
         Assert.Contains("step \"ship\"", errors[0]!.Message, StringComparison.Ordinal);
         Assert.Equal(ErrorCodes.QueueFull, (errors[0]!.InnerException as FitzException)?.Code);
-        Assert.False(refunded);
         Assert.Equal((QueueJobState.Delayed, 0u), (record.State, record.Attempts));
         await _log.NextAsync($"{QueueRequestFailedEvent} {Jobs} queue request failed: message {record.Id}");
         Assert.Equal(0, _log.Count);
@@ -180,7 +158,7 @@ public sealed partial class InterruptedStepTests : IAsyncLifetime
     [InlineData("returns", QueueHandlerInterruptedEvent)]
     [InlineData("returns to complete", QueueHandlerFailedEvent)]
     [InlineData("outlasts the grace period", QueueHandlerFailedEvent)]
-    public async Task ATimeoutUsesAnAttemptAlthoughAStepWasRejected(string then, string report)
+    public async Task ATimeoutUsesAnAttemptAlthoughTheFlowWasInterrupted(string then, string report)
     {
         var options = new ConsumeOptions
         {
@@ -191,7 +169,7 @@ public sealed partial class InterruptedStepTests : IAsyncLifetime
         var resume = new Deferred();
         RejectNext(Operations.QueueSetStep);
         Task<QueueJobRecord> delivered = DeliverAsync(HandleAsync, options: options);
-        Assert.Equal(ErrorCodes.HandleStale, (await rejected.Task.WaitAsync(Patience))?.Code);
+        Assert.Equal(ErrorCodes.QueueFull, (await rejected.Task.WaitAsync(Patience))?.Code);
         await _time.PassAsync(options.Timeout);
         if (then == "outlasts the grace period") await _time.PassAsync(Defaults.QueueTimeoutGrace);
         resume.SetResult();
@@ -201,111 +179,10 @@ public sealed partial class InterruptedStepTests : IAsyncLifetime
 
         async Task HandleAsync(QueueMessage job, CancellationToken token)
         {
-            await job.StepAsync("ship", Done, token).Quietly();
-            rejected.SetResult(await ErrorAsync(() => job.StepAsync("refund", Done, token)));
+            rejected.SetResult(await ErrorAsync(() => job.FlowAsync(flow => flow.StepAsync("ship", Done))));
             await resume.Task;
             if (then == "throws") token.ThrowIfCancellationRequested();
         }
-    }
-
-    [Theory]
-    [InlineData("is repeated")]
-    [InlineData("is permanent")]
-    [InlineData("is the function's")]
-    public async Task AnotherStepBeginsIfTheError(string what)
-    {
-        if (what == "is repeated") RejectNext(Operations.QueueSetStep);
-        if (what == "is permanent") RejectNext(Operations.QueueSetStep, ErrorCodes.QueueBadRequest);
-        Exception? error = null;
-        QueueJobRecord record = await DeliverAsync(async (job, token) =>
-        {
-            error = await ErrorAsync(() => job.StepAsync("ship", Ship, token));
-            if (what == "is repeated") await job.StepAsync("ship", Done, token);
-            await job.StepAsync("mail", Done, token);
-        });
-        Assert.NotNull(error);
-        Assert.Equal(QueueJobState.Completed, record.State);
-
-        Task Ship(CancellationToken _) =>
-            what == "is the function's" ? throw FitzException.Of(ErrorCodes.ConnLost) : Task.CompletedTask;
-    }
-
-    [Fact]
-    public async Task AnInterruptedStepThatEscapesFailsTheAttempt()
-    {
-        RejectNext(Operations.QueueSetStep);
-        Assert.Equal(QueueJobState.Dead, (await DeliverAsync((job, token) => job.StepAsync("a", Done, token))).State);
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task AWaitThatItsHandlerCancelsFailsTheAttemptUnlessItHasSuspendedTheJob(bool suspends)
-    {
-        ulong id = await SendAsync();
-        if (!suspends) await _sender.Queue.SetStepAsync(Jobs, id, "approved", "");
-        using var own = new CancellationTokenSource();
-        OnReply(Operations.QueueAwaitStep, reply =>
-        {
-            own.Cancel();
-            return reply;
-        });
-        QueueJobRecord record =
-            await DeliverAsync((job, _) => job.WaitAsync("approved", null, own.Token).Quietly(), id);
-        if (suspends)
-        {
-            Assert.Equal(("approved", 0u), (record.AwaitedStep, record.Attempts));
-            // Failures are logged in order, so the first one must be that of a later job.
-            QueueJobRecord later = await DeliverAsync((_, token) => Fail(token));
-            Assert.Contains($"message {later.Id} ", await _log.NextAsync(QueueHandlerFailedEvent));
-            return;
-        }
-        const string Reason = "the handler cancelled its wait for step \"approved\"; use the wait's timeout instead";
-        Assert.Equal((QueueJobState.Dead, Reason), (record.State, record.LastError));
-        await _log.NextAsync($"{QueueHandlerFailedEvent} {Jobs} message {id} attempt 1");
-    }
-
-    [Fact]
-    public async Task AWorkerWarnsOnceOfARepeatedNameAndOnceOfAStepAfterAFailure()
-    {
-        await _worker.Queue.ConsumeAsync(Jobs, async (job, token) =>
-        {
-            await job.StepAsync("ship", Fail, token).Quietly();
-            await job.StepAsync("refund", Done, token);
-            await job.SleepAsync("refund", Hour, token);
-        });
-        for (int i = 0; i < 2; i++)
-        {
-            QueueJobRecord job = await _sender.Queue.WaitAsync(Jobs, await SendAsync(), Patience);
-            Assert.Equal(QueueJobState.Completed, job.State);
-        }
-        await _worker.DrainAsync().WaitAsync(Patience);
-        await WarningsAsync();
-        Assert.Equal(2, _log.Count);
-        Assert.Equal(
-            $"{QueueStepAfterFailureEvent} {Jobs} step begins after another failed; a retry runs the failed step "
-            + "again, so return its failure as a value",
-            await _log.NextAsync(""));
-        Assert.Equal(
-            $"{QueueStepRepeatedEvent} {Jobs} step name is used twice; the second use returns the first result",
-            await _log.NextAsync(""));
-    }
-
-    [Fact]
-    public async Task AStepThatIsRetriedAndAWaitForChildrenAreNoMistakes()
-    {
-        QueueJobRecord record = await DeliverAsync(async (job, token) =>
-        {
-            await job.StepAsync("ship", Fail, token).Quietly();
-            await job.StepAsync("ship", Done, token);
-            await job.StepAsync("mail", Done, token);
-            await _worker.Queue.SendManyAsync(Jobs, [], new() { Parent = job.AsParent("pack") }, token);
-            await job.WaitAsync("pack", null, token);
-            await job.ResultsAsync("pack", token).CountAsync(token);
-        });
-        Assert.Equal(QueueJobState.Completed, record.State);
-        await WarningsAsync();
-        Assert.Equal(0, _log.Count);
     }
 
     /// <summary>Waits until the worker's warnings are written, which a close does not do with a manual clock.</summary>

@@ -186,17 +186,13 @@ public sealed partial class InterruptedStepTests
     [Theory]
     [InlineData("step", ErrorCodes.AttachmentBackendError)]
     [InlineData("wait", ErrorCodes.AttachmentNotFound)]
-    [InlineData("deprecated step", ErrorCodes.AttachmentBackendError)]
-    [InlineData("deprecated wait", ErrorCodes.AttachmentBackendError)]
     [InlineData("step", ErrorCodes.AttachmentCorrupt)]
-    [InlineData("deprecated step", ErrorCodes.AttachmentCorrupt)]
     public async Task AFailedFetchStartsNoCompensationAndUsesNoAttemptUnlessItIsCorrupt(string call, string code)
     {
         bool refunded = false;
         ulong id = await SendWithLargeStepAsync();
         RejectNext(Operations.AttachmentRead, code);
-        QueueJobRecord record = await DeliverAsync(
-            (job, token) => call is "step" or "wait" ? job.FlowAsync(InFlowAsync) : OutsideAsync(job, token), id);
+        QueueJobRecord record = await DeliverAsync((job, _) => job.FlowAsync(InFlowAsync), id);
         Assert.False(refunded);
         if (code == ErrorCodes.AttachmentCorrupt) Assert.Contains(code, record.LastError, StringComparison.Ordinal);
         else Assert.Equal((QueueJobState.Delayed, 0u), (record.State, record.Attempts));
@@ -205,13 +201,6 @@ public sealed partial class InterruptedStepTests
         {
             await Record.ExceptionAsync(() => call == "step" ? flow.StepAsync("draft", Done) : flow.WaitAsync("draft"));
             await flow.StepAsync("refund", Refund);
-        }
-
-        async Task OutsideAsync(QueueMessage job, CancellationToken token)
-        {
-            await Record.ExceptionAsync(() =>
-                call == "deprecated step" ? job.StepAsync("draft", Done, token) : job.WaitAsync("draft", null, token));
-            await job.StepAsync("refund", Refund, token);
         }
 
         Task Refund(CancellationToken _) => Task.FromResult(refunded = true);

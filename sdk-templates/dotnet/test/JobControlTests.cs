@@ -38,7 +38,7 @@ public sealed class JobControlTests : IAsyncLifetime
 
     public JobControlTests()
     {
-        _peer = new(_time) { Adds = Capability.JobControl | Capability.JobEndings };
+        _peer = new(_time);
         _peer.On(QueueEnqueue, send =>
         {
             _sends.Add(send);
@@ -46,6 +46,7 @@ public sealed class JobControlTests : IAsyncLifetime
         });
         _peer.On(QueueTake, take =>
             new() { Waited = 0, Deliveries = [.. Enumerable.Range(0, (int)take.Batch).Select(_ => Next())] });
+        _peer.On(QueueClosing, _ => new());
         _peer.On(QueueSettle, settle =>
         {
             _settles.Writer.TryWrite(settle);
@@ -93,14 +94,6 @@ public sealed class JobControlTests : IAsyncLifetime
 
     private async Task<QueueSettlement[]> SettledAsync() =>
         [.. (await _settles.Reader.ReadAsync().AsTask().WaitAsync(Schedules.Patience)).Settlements];
-
-    /// <summary>Replaces the broker by one with fewer capabilities, and waits for the new session.</summary>
-    private Task RollBackAsync(Capability left = 0) => _time.UntilAsync(async () =>
-    {
-        (_peer.Adds, _peer.Hold) = (left, null);
-        _peer.Close();
-        while (_client.Status.Sessions < 2) await _time.Delay(FromMilliseconds(10));
-    });
 
     [Fact]
     public async Task TimesAreRoundedUpAndSplit()
@@ -163,7 +156,7 @@ public sealed class JobControlTests : IAsyncLifetime
             message.SetResult("first");
             message.SetResult(result);
             result[0] = 2;
-            Fails(ErrorCodes.ConfigInvalid, () => message.SetResult(new byte[Bounds.QueueResultBytesMax + 1]));
+            Fails(ErrorCodes.ConfigInvalid, () => message.SetResult(new byte[Bounds.QueueValueBytesMax + 1]));
         }
         await messages[0].CompleteAsync();
         Assert.Equal([1], Assert.Single(await SettledAsync()).Result);
@@ -190,7 +183,7 @@ public sealed class JobControlTests : IAsyncLifetime
         {
             if (message.Id > 1) await Task.Delay(Timeout.Infinite, cancelled);
             var error = Assert.Throws<ConfigException>(
-                () => message.SetResult(new byte[Bounds.QueueResultBytesMax + 1]));
+                () => message.SetResult(new byte[Bounds.QueueValueBytesMax + 1]));
             throw thrown switch
             {
                 "itself" => error,
@@ -218,17 +211,19 @@ public sealed class JobControlTests : IAsyncLifetime
     [Fact]
     public async Task ATypedJobThatDoesNotDecodeIsRetriedAsUndecodable()
     {
-        _peer.Hold = QueueSettle.Type;
+        _peer.On(QueueTake, _ =>
+        {
+            _peer.Refuse(QueueTake, ErrorCodes.QueueUnauthorized);
+            QueueDelivery delivery = new() { MessageId = 1, Token = Token, Attempt = 1, SentAt = 0, Body = [] };
+            return new() { Waited = 0, Deliveries = [delivery] };
+        });
         await new Typed.TypedQueue<int>(_client, Jobs).ConsumeAsync((_, _, _) => Task.CompletedTask);
         QueueSettlement outcome = Assert.Single(await SettledAsync());
         Assert.Equal((QueueOutcome.Retry, true), (outcome.Outcome, outcome.Undecodable));
-        _peer.Refuse(QueueTake, ErrorCodes.QueueUnauthorized);
-        await RollBackAsync(Capability.JobControl);
-        Assert.Equal(outcome with { Undecodable = null }, Assert.Single(await SettledAsync()));
     }
 
     [Fact]
-    public async Task TheTypedKeepIsADefaultUnlessTheBrokerKnowsNone()
+    public async Task TheTypedKeepIsADefault()
     {
         const ulong Day = 86_400_000;
         List<(ulong?, ulong?)> entries = [];
@@ -238,23 +233,12 @@ public sealed class JobControlTests : IAsyncLifetime
             return new() { FirstId = 1, Duplicate = false };
         });
         var numbers = new Typed.TypedQueue<int, int>(_client, Jobs);
-        await SendAsync();
-        _peer.Adds = Capability.JobControl;
-        _peer.Close();
-        await _time.PassAsync(Zero);
-        await _time.UntilAsync(SendAsync); // the first call waits for the older broker
-        Assert.Equal(
-            [(null, Day), (null, 5), (Day, null), (5, null)],
-            _sends.Select(send => (send.KeepFinished, send.DefaultKeepFinished)));
-        Assert.Equal([(null, Day), (0, null), (Day, null), (0, null)], entries);
-
-        async Task SendAsync()
-        {
-            await numbers.SendAsync(1);
-            await numbers.SubmitAsync(2, new() { DefaultKeepFinished = FromMilliseconds(5) });
-            await numbers.SendManyAsync(
-                [3, 4], null, (job, entry) => job == 4 ? entry with { KeepFinished = Zero } : entry);
-        }
+        await numbers.SendAsync(1);
+        await numbers.SubmitAsync(2, new() { DefaultKeepFinished = FromMilliseconds(5) });
+        await numbers.SendManyAsync(
+            [3, 4], null, (job, entry) => job == 4 ? entry with { KeepFinished = Zero } : entry);
+        Assert.Equal([(null, Day), (null, 5)], _sends.Select(send => (send.KeepFinished, send.DefaultKeepFinished)));
+        Assert.Equal([(null, Day), (0, null)], entries);
     }
 
     [Fact]
@@ -302,54 +286,7 @@ public sealed class JobControlTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task AfterARollbackOnlyJobControlIsUnsupported()
-    {
-        QueueMessage before = await ReceiveAsync();
-        await RollBackAsync();
-        await before.CommitAsync(new());
-        Assert.Null(_completions[0].Token);
-        QueueMessage message = await ReceiveAsync();
-        Fails(ErrorCodes.ConnUnsupported, () => message.SetResult("done"));
-        await FailsAsync(ErrorCodes.ConnUnsupported, () => message.ProgressAsync("half"));
-        await _client.Queue.SendAsync(Jobs, "tea", new() { Delay = FromSeconds(1) });
-        await FailsAsync(
-            ErrorCodes.ConnUnsupported, () => _client.Queue.SendAsync(Jobs, "", new() { Delay = FromSeconds(1.5) }));
-    }
-
-    [Fact]
-    public async Task AfterARollbackAJobIsCompletedWithoutItsResult()
-    {
-        QueueMessage message = Assert.Single(await ConsumeAsync(1));
-        message.SetResult("done");
-        _peer.Hold = QueueSettle.Type;
-        Task completed = message.CompleteAsync();
-        Assert.NotNull(Assert.Single(await SettledAsync()).Result);
-        await RollBackAsync();
-        await completed.WaitAsync(Schedules.Patience);
-        Assert.Null(Assert.Single(await SettledAsync()).Result);
-        Assert.Matches("without its result", await _log.NextAsync(FitzTelemetry.QueueRequestFailedEvent));
-    }
-
-    [Fact]
-    public async Task AfterARollbackATypedJobIsCompletedWithoutItsResult()
-    {
-        await RollBackAsync();
-        _peer.On(QueueTake, _ => new()
-        {
-            Waited = 0,
-            Deliveries = [new() { MessageId = ++_ids, Token = Token, Attempt = 1, SentAt = 0, Body = "1"u8.ToArray() }],
-        });
-        await new Typed.TypedQueue<int, int>(_client, Jobs).ConsumeAsync(async (job, message, cancelled) =>
-        {
-            if (message.Id > 1) await Task.Delay(Timeout.Infinite, cancelled);
-            return job;
-        });
-        Assert.Equal(QueueOutcome.Complete, Assert.Single(await SettledAsync()).Outcome);
-        await _log.NextAsync(FitzTelemetry.QueueHandlerFailedEvent);
-    }
-
-    [Fact]
-    public async Task AWaitTellsOnlyABrokerWithJobEndingsHowLongItHasLasted()
+    public async Task AResentWaitSaysHowLongItHasLasted()
     {
         List<ulong?> known = [];
         _peer.On(QueueWait, wait =>
@@ -360,12 +297,10 @@ public sealed class JobControlTests : IAsyncLifetime
         _peer.Hold = QueueWait.Type;
         Task waiting = _client.Queue.WaitAsync(Jobs, 1, FromHours(1));
         await _time.PassAsync(FromSeconds(1));
-        _peer.Close();
-        await _time.PassAsync(FromSeconds(2));
-        (_peer.Adds, _peer.Hold) = (Capability.JobControl, null);
+        _peer.Hold = null;
         _peer.Close();
         await _time.UntilAsync(() => waiting);
-        Assert.True(known is [null, >= 1000 and <= 3000, null], string.Join(',', known));
+        Assert.True(known is [null, >= 1000 and <= 3000], string.Join(',', known));
     }
 
     [Fact]

@@ -21,7 +21,7 @@ internal sealed class JwtBroker : IDisposable
         _broker = new("fitzd-test", "--auth=token", $"--hmac-secret-file={secret}", "--family=acme=1");
     }
 
-    public string Url => $"fitz://{_broker.Addresses.Text("tcp")}";
+    public string Url => _broker.Url;
 
     /// <summary>A file for a client's JWT.</summary>
     public string TokenFile => Path.Combine(_folder.FullName, "jwt");
@@ -40,7 +40,7 @@ internal sealed class JwtBroker : IDisposable
     public Task AdvanceAsync(TimeSpan time)
     {
         _now += time;
-        return _broker.AdvanceAsync(time);
+        return Task.Run(() => _broker.Advance(time));
     }
 
     public void Dispose()

@@ -20,7 +20,7 @@ public sealed class KvControlTests : IAsyncLifetime
 
     public KvControlTests()
     {
-        _peer = new(_time) { Adds = Capability.KvControl, Pongs = true };
+        _peer = new(_time) { Pongs = true };
         _peer.On(KvHold, hold =>
         {
             _holders.Add(hold.Holder);
@@ -96,17 +96,6 @@ public sealed class KvControlTests : IAsyncLifetime
         Assert.Equal(
             $"fitz.kv.key_permanent {Route} key is permanent: nobody can hold it until it is deleted: leader",
             await _log.NextAsync(""));
-    }
-
-    [Fact]
-    public async Task AValueIsNotSentToABrokerThatWouldEndTheHold()
-    {
-        HeldKey held = await HoldAsync();
-        _peer.Close();
-        await _time.PassAsync(Zero);
-        Task set = held.SetValueAsync("new");
-        await FailsAsync(ErrorCodes.ConnUnsupported, () => _time.UntilAsync(() => set));
-        Assert.DoesNotContain(KvWrite.Type, _peer.Sent);
     }
 
     [Fact]

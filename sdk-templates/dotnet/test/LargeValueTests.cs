@@ -134,22 +134,26 @@ public sealed partial class FlowScopeTests
     }
 
     [Fact]
-    public async Task MethodsAndDeprecatedCallsReturnTheStoredLargeValue()
+    public async Task MethodsReturnTheStoredLargeValue()
     {
         ulong id = await Queue.SendAsync(Jobs, "");
         AssertNoise(Large, (await Queue.SetStepAsync(Jobs, id, "a", Noise(Large))).Value);
         AssertNoise(Large, (await Queue.SetStepAsync(Jobs, id, "a", Noise(Large + 1))).Value);
         QueueMessage job = Assert.Single(await Queue.ReceiveAsync(Jobs));
-        AssertNoise(Large, await job.WaitAsync("a"));
-        AssertNoise(Large, await job.StepAsync("a", _ => Task.FromResult(Noise(1))));
-        AssertNoise(Large, await job.StepAsync("b", async token =>
+        AssertNoise(Large, (await Queue.AwaitStepAsync(Jobs, id, job.ReservationToken, "a")).Value);
+        AssertNoise(Large, Assert.Single(await Queue.StepsAsync(Jobs, id).ToArrayAsync()).Value);
+    }
+
+    [Fact]
+    public async Task AStepReturnsTheLargeValueThatWasStoredFirst()
+    {
+        byte[]? value = null;
+        await RunAsync(async (job, _) => value = await job.FlowAsync(flow => flow.StepAsync("a", async token =>
         {
-            await Queue.SetStepAsync(Jobs, id, "b", Noise(Large), null, token);
+            await Queue.SetStepAsync(Jobs, job.Id, "a", Noise(Large), null, token);
             return Noise(1);
-        }));
-        QueueStep[] steps = await Queue.StepsAsync(Jobs, id).ToArrayAsync();
-        Assert.Equal(2, steps.Length);
-        Assert.All(steps, step => AssertNoise(Large, step.Value));
+        })));
+        AssertNoise(Large, value);
     }
 
     [Fact]

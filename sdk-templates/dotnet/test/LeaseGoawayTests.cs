@@ -22,7 +22,7 @@ public sealed class LeaseGoawayTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _peer = new(_time) { Pongs = true, Adds = Capability.KvControl };
+        _peer = new(_time) { Pongs = true };
         _peer.On(Operations.LeaseAcquire, _ => new() { Kind = LeaseGrantKind.Acquired, FencingToken = 5 });
         _peer.On(Operations.LeaseRelease, _ => new());
         _peer.On(Operations.LeaseQuery, _ => new() { Held = false, PendingWaiters = 0 });

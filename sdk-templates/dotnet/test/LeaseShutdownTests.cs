@@ -337,15 +337,15 @@ public sealed class LeaseShutdownTests : IAsyncLifetime
     public async Task ADrainWithATimeLimitKeepsRenewing(string then)
     {
         var time = new ManualTime();
-        var broker = new TestBroker(time);
-        await using FitzClient rival = await FitzClient.ConnectAsync(broker.Serve(new(), direct: true));
-        FitzClient client = await FitzClient.ConnectAsync(broker.Serve(new() { Logger = _log }));
+        using var proxy = new Proxy(time);
+        await using FitzClient rival = await FitzClient.ConnectAsync(proxy.Serve(new(), direct: true));
+        FitzClient client = await FitzClient.ConnectAsync(proxy.Serve(new() { Logger = _log }));
         Leader leader = await Leader.StartAsync(client, ttl: TimeSpan.FromSeconds(3));
         using var limit = new CancellationTokenSource();
         Task drained = client.DrainAsync(limit.Token);
         await time.PassAsync(TimeSpan.FromSeconds(20));
         Assert.True((await rival.Lease.QueryAsync(Route)).Held);
-        if (then == "is cut off") broker.Cut();
+        if (then == "is cut off") proxy.Cut();
         if (then == "outlasts the drain")
         {
             await limit.CancelAsync();

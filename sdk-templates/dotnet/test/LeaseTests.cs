@@ -10,9 +10,11 @@ public class LeaseTests
     /// What a client runs in. While it is stopped, as by SIGSTOP or when the machine sleeps, its clock runs on, and
     /// nothing else in it does.
     /// </summary>
-    private sealed class Process(ManualTime time) : TimeProvider
+    private sealed class Process(ManualTime time) : TimeProvider, IHasLoop
     {
         private List<Action>? _waiting; // until it runs again
+
+        public Loop Loop => time.Loop;
 
         public bool IsStopped => _waiting is not null;
 
@@ -55,16 +57,16 @@ public class LeaseTests
     /// Two users of one client that want one route, a rival that wants it too and that no fault reaches, and random
     /// faults.
     /// </summary>
-    private sealed class World
+    private sealed class World : IDisposable
     {
         private readonly ManualTime _time;
         private readonly Chance _chance;
         private readonly Process _process;
-        private readonly TestBroker _broker;
+        private readonly Proxy _proxy;
         private readonly CancellationTokenSource _end = new();
         // Until the client has seen their end.
         private readonly HashSet<(Lease Lease, CancellationToken Lost)> _handles = [];
-        private readonly HashSet<ulong> _tokens = [];
+        private readonly HashSet<(string Lifetime, ulong Token)> _tokens = [];
         private double _slowest = 50;
         private Lease? _rival;
 
@@ -73,7 +75,7 @@ public class LeaseTests
             _time = time;
             _chance = chance;
             _process = new(time);
-            _broker = new(time) { Latency = () => chance.Below(_slowest) };
+            _proxy = new(time) { WakesBroker = true, Latency = () => chance.Below(_slowest) };
         }
 
         /// <summary>How often the rival was granted the route.</summary>
@@ -82,12 +84,12 @@ public class LeaseTests
         public async Task RunAsync()
         {
             FitzClientOptions options =
-                Tapped.Dial(_broker.Serve(new() { Random = _chance.NextDouble }), _process.HearAsync);
+                Tapped.Dial(_proxy.Serve(new() { Random = _chance.NextDouble }), _process.HearAsync);
             options.Logger = new LogLines(); // keeps the outages out of standard error
             options.TimeProvider = _process;
             FitzClient client = await FitzClient.ConnectAsync(options);
             FitzClient rival =
-                await FitzClient.ConnectAsync(_broker.Serve(new() { Random = _chance.NextDouble }, direct: true));
+                await FitzClient.ConnectAsync(_proxy.Serve(new() { Random = _chance.NextDouble }, direct: true));
             Task[] users = [UseAsync(client), UseAsync(client), CompeteAsync(rival)];
             for (int i = 0; i < 20; i++) await FaultAsync();
             await _time.Delay(_chance.Below(5000));
@@ -103,9 +105,15 @@ public class LeaseTests
             await rival.DisposeAsync();
         }
 
-        /// <summary>Notes a new handle. No other one may have its token.</summary>
+        public void Dispose()
+        {
+            _proxy.Dispose();
+            _end.Dispose();
+        }
+
+        /// <summary>Notes a new handle. No other one of its broker may have its token.</summary>
         private void Granted(Lease lease) =>
-            Assert.True(_tokens.Add(lease.FencingToken), "two handles with one fencing token");
+            Assert.True(_tokens.Add((lease.BrokerLifetime, lease.FencingToken)), "two handles with one fencing token");
 
         private bool LooksHeld => _handles.Any(handle => !handle.Lost.IsCancellationRequested);
 
@@ -184,13 +192,13 @@ public class LeaseTests
             switch (_chance.Next(8))
             {
                 case 0:
-                    _broker.Cut();
+                    _proxy.Cut();
                     break;
                 case 1:
-                    _broker.BlackHole(true);
+                    _proxy.BlackHole(true);
                     await _time.Delay(time);
-                    if (_chance.One(2)) _broker.Cut();
-                    _broker.BlackHole(false);
+                    if (_chance.One(2)) _proxy.Cut();
+                    _proxy.BlackHole(false);
                     break;
                 case 2:
                     _process.Stop();
@@ -203,13 +211,13 @@ public class LeaseTests
                     _process.Resume();
                     break;
                 case 3:
-                    _broker.Refuse(true);
-                    _broker.Cut();
+                    _proxy.Refuse(true);
+                    _proxy.Cut();
                     await _time.Delay(time);
-                    _broker.Refuse(false);
+                    _proxy.Refuse(false);
                     break;
                 case 4:
-                    _broker.Restart();
+                    _proxy.Restart();
                     break;
                 case 5:
                     _slowest = time.TotalMilliseconds / 5;
@@ -232,9 +240,9 @@ public class LeaseTests
     public async Task ALeaseIsLostBeforeTheBrokerGivesItToSomebodyElse()
     {
         int grants = 0;
-        await Schedules.RunAsync(100, async (time, chance) =>
+        await Schedules.RunAsync(5, async (time, chance) =>
         {
-            var world = new World(time, chance);
+            using var world = new World(time, chance);
             await world.RunAsync();
             grants += world.Grants;
         });

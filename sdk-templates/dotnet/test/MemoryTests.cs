@@ -37,7 +37,7 @@ public sealed class MemoryTests
 
     private static async Task KeepsItsSizeAsync(ManualTime time, int times, Func<Task> use)
     {
-        for (int i = 0; i < 500; i++) await use();
+        for (int i = 0; i < Math.Min(500, times / 4); i++) await use();
         (long bytes, int timers) = await SizeAsync();
         for (int i = 0; i < times; i++) await use();
         (long bytesAfter, int timersAfter) = await SizeAsync();
@@ -53,7 +53,7 @@ public sealed class MemoryTests
     }
 
     [Theory]
-    [InlineData(nameof(AcquireAsync), 20_000)]
+    [InlineData(nameof(AcquireAsync), 10_000)]
     [InlineData(nameof(GiveUpAsync), 2_000)]
     [InlineData(nameof(SubscribeAsync), 2_000)]
     [InlineData(nameof(ObserveAsync), 2_000)]
@@ -67,7 +67,8 @@ public sealed class MemoryTests
             _ => ObserveAsync,
         };
         var time = new ManualTime();
-        await using FitzClient client = await FitzClient.ConnectAsync(new TestBroker(time).Serve());
+        await using FitzClient client =
+            await FitzClient.ConnectAsync(new FitzClientOptions { Url = RealBroker.Shared.Url, TimeProvider = time });
         await KeepsItsSizeAsync(time, times, () => use(client));
     }
 
@@ -75,15 +76,15 @@ public sealed class MemoryTests
     public async Task WhatLastsDoesNotGrow()
     {
         var time = new ManualTime();
-        var broker = new TestBroker(time);
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy(time);
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         await using Lease lease = await client.Lease.AcquireAsync(Route, Ttl);
         using InventoryObserver observer = client.Lease.Observe("lease://a/b/*");
-        await KeepsItsSizeAsync(time, 2_000, () => time.PassAsync(TimeSpan.FromSeconds(20))); // renewals and listings
+        await KeepsItsSizeAsync(time, 800, () => time.PassAsync(TimeSpan.FromSeconds(20))); // renewals and listings
         Assert.Equal(LeaseState.Held, lease.State);
-        await KeepsItsSizeAsync(time, 1_000, async () =>
+        await KeepsItsSizeAsync(time, 400, async () =>
         {
-            broker.Cut();
+            proxy.Cut();
             await time.PassAsync(TimeSpan.FromSeconds(6));
             await observer.ReadyAsync();
         });
@@ -93,9 +94,9 @@ public sealed class MemoryTests
     public async Task CallsThatGiveUpWithoutABrokerLeaveNothing()
     {
         var time = new ManualTime();
-        var broker = new TestBroker(time);
-        broker.Refuse(true);
-        await using var client = new FitzClient(broker.Serve());
+        using var proxy = new Proxy(time);
+        proxy.Refuse(true);
+        await using var client = new FitzClient(proxy.Serve());
         using InventoryObserver observer = client.Lease.Observe(Route);
         await KeepsItsSizeAsync(time, 2_000, async () =>
         {

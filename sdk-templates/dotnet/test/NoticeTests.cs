@@ -33,13 +33,13 @@ public class NoticeTests
     [InlineData("session")]
     public Task WaitingPublishesKeepOrderAndBody(string awaited) => Schedules.RunAsync(1, async (time, _) =>
     {
-        var broker = new TestBroker(time);
-        await using FitzClient reader = await FitzClient.ConnectAsync(broker.Serve(new(), direct: true));
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy(time);
+        await using FitzClient reader = await FitzClient.ConnectAsync(proxy.Serve(new(), direct: true));
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         using NoticeSubscription subscription = await reader.Notice.SubscribeAsync(Route);
-        broker.BlackHole(true);
+        proxy.BlackHole(true);
         if (awaited == "window") await FillWindowAsync(client);
-        else broker.Cut();
+        else proxy.Cut();
         await time.Delay(Second);
         using var stop = new CancellationTokenSource();
         byte[] body = [(byte)'0'];
@@ -51,7 +51,7 @@ public class NoticeTests
         stop.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => calls[2]);
         Assert.Equal(4, client.GetStats().Queued);
-        broker.BlackHole(false);
+        proxy.BlackHole(false);
         Assert.Empty(await client.Notice.FlushAsync());
         Assert.Equal(4, reader.GetStats().Buffered);
         Assert.Equal("0134", string.Concat(await ReadAsync(subscription, 4)));
@@ -60,12 +60,12 @@ public class NoticeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task ABurstDoesNotOverflowAReaderThatKeepsUp(bool realTime)
+    public async Task ABurstDoesNotOverflowAReaderThatKeepsUp(bool realTime)
     {
-        FitzClientOptions options = new TestBroker(realTime ? null : new ManualTime()).Serve();
-        return options.Loop!.Do(async () =>
+        using var proxy = new Proxy(realTime ? null : new ManualTime());
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
+        await client.Engine.Loop.CallAsync(async () =>
         {
-            await using FitzClient client = await FitzClient.ConnectAsync(options);
             using NoticeSubscription subscription = await client.Notice.SubscribeAsync(Route, new() { Buffer = 8 });
             string[] texts = [.. Enumerable.Range(0, realTime ? 100 : 5000).Select(i => $"{i}")];
             Task<string[]> reading = ReadAsync(subscription, texts.Length);
@@ -79,8 +79,8 @@ public class NoticeTests
     [InlineData(true)]
     public async Task AReaderThatStopsDoesNotStopTheClient(bool realTime)
     {
-        var broker = new TestBroker(realTime ? null : new ManualTime());
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy(realTime ? null : new ManualTime());
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         using NoticeSubscription subscription = await client.Notice.SubscribeAsync(Route, new() { Buffer = 2 });
         Task first = ReadAsync(subscription, 1);
         await client.Notice.PublishAsync(Route, "");
@@ -93,8 +93,8 @@ public class NoticeTests
     [Fact]
     public Task ATightLoopOfPublishesLetsLeasesBeRenewed() => Schedules.OnceAsync(async time =>
     {
-        var broker = new TestBroker(time) { Latency = () => Second / 4 };
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy(time) { Latency = () => Second / 4 };
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         using NoticeSubscription subscription = await client.Notice.SubscribeAsync(Route);
         Lease lease = await client.Lease.AcquireAsync("lease://a/b/c", 5 * Second);
         while (time.Now < 10 * Second) await FillWindowAsync(client);
@@ -105,13 +105,13 @@ public class NoticeTests
     [Fact]
     public Task CloseEndsAllThatWaits() => Schedules.RunAsync(1, async (time, _) =>
     {
-        var broker = new TestBroker(time);
-        FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy(time);
+        FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         NoticeSubscription subscription = await client.Notice.SubscribeAsync(Route);
-        broker.EndSubscriptions();
+        proxy.Cut();
         await time.Delay(Second);
-        Assert.Equal(new NoticeGap(SubscriptionLostReason.SubscriptionEnded, 0), await subscription.FirstAsync());
-        broker.Cut(); // the second gap has a delay
+        Assert.Equal(new NoticeGap(SubscriptionLostReason.Disconnected, 0), await subscription.FirstAsync());
+        proxy.Cut(); // the second gap has a delay
         await time.Delay(Second / 1000);
         Task publish = client.Notice.PublishAsync(Route, "");
         using var stop = new CancellationTokenSource();

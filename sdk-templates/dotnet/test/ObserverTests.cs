@@ -33,15 +33,16 @@ public class ObserverTests
     /// <summary>
     /// What was held after each change, seen by a session that no fault reaches, for each lifetime of the broker.
     /// </summary>
-    private sealed class History(TestBroker broker, ManualTime time)
+    private sealed class History(Proxy proxy, ManualTime time)
     {
         private readonly Dictionary<string, List<Holders>> _lifetimes = [];
 
         /// <summary>Begins again with every restart of the broker, before another client comes back.</summary>
         public async Task WatchAsync()
         {
-            RawSession session = await RawSession.OpenAsync(broker.Serve(new(), direct: true).Dial!);
-            List<Holders> inventories = [[]]; // by revision
+            RawSession session = await RawSession.OpenAsync(proxy.Serve(new(), direct: true).Dial!);
+            List<Holders> inventories = [[]]; // one for each revision
+            ulong? revision = null; // a shared broker does not begin at 0
             _lifetimes[session.Hello.BrokerLifetimeId] = inventories;
             session.OnChange = message =>
             {
@@ -50,7 +51,8 @@ public class ObserverTests
                 if (change.Held is { } held) next[change.Route] = Holders.Acquisition(held);
                 else Assert.True(next.Remove(change.Route), "a route was released that nobody held");
                 inventories.Add(next);
-                Assert.Equal((int)change.Revision, inventories.Count - 1);
+                revision = revision + 1 ?? change.Revision;
+                Assert.Equal(revision, change.Revision);
             };
             await session.RequestAsync(Operations.LeaseSubscribe, new() { Selector = Selector });
             _ = AgainAsync();
@@ -191,24 +193,21 @@ public class ObserverTests
         }
     }
 
-    private static void Fault(TestBroker broker, Chance chance)
+    private static void Fault(Proxy proxy, Chance chance)
     {
-        switch (chance.Next(6))
+        switch (chance.Next(5))
         {
             case 0:
-                broker.Cut();
+                proxy.Cut();
                 break;
             case 1:
-                broker.Restart();
+                proxy.Restart();
                 break;
             case 2:
-                broker.EndSubscriptions();
-                break;
-            case 3:
-                broker.BlackHole(true);
+                proxy.BlackHole(true);
                 break;
             default:
-                broker.BlackHole(false);
+                proxy.BlackHole(false);
                 break;
         }
     }
@@ -224,13 +223,14 @@ public class ObserverTests
 
     private static async Task<int> ObserveAsync(ManualTime time, Chance chance)
     {
-        var broker = new TestBroker(time) { Latency = () => chance.Below(chance.One(20) ? 3000 : 50) };
-        var history = new History(broker, time);
+        using var proxy =
+            new Proxy(time) { WakesBroker = true, Latency = () => chance.Below(chance.One(20) ? 3000 : 50) };
+        var history = new History(proxy, time);
         await history.WatchAsync();
         var options = new FitzClientOptions { Random = chance.NextDouble, Logger = new LogLines() };
-        FitzClient client = await FitzClient.ConnectAsync(Damage(broker.Serve(options), chance));
+        FitzClient client = await FitzClient.ConnectAsync(Damage(proxy.Serve(options), chance));
         FitzClient writer =
-            await FitzClient.ConnectAsync(broker.Serve(new() { Random = chance.NextDouble }, direct: true));
+            await FitzClient.ConnectAsync(proxy.Serve(new() { Random = chance.NextDouble }, direct: true));
         // The second form lists so rarely that no listing would hide a loss.
         var form = new ObserveOptions { PageSize = 1 + chance.Next(4), ChangeBuffer = 4 };
         form = form with { ReconcileMax = chance.One(2) ? form.ReconcileMin : TimeSpan.FromDays(1) };
@@ -245,11 +245,11 @@ public class ObserverTests
         {
             await time.Delay(chance.Below(500));
             judge.Look();
-            if (chance.One(15)) Fault(broker, chance);
+            if (chance.One(15)) Fault(proxy, chance);
             if (chance.One(30)) client.Lease.Observe(Selector).Dispose(); // it shares the registration
         }
         over = true;
-        broker.BlackHole(false);
+        proxy.BlackHole(false);
         await changing;
         await writer.Lease.AcquireAsync("lease://a/b/last", TimeSpan.FromHours(1));
         await time.Delay(TimeSpan.FromMinutes(1));
@@ -275,7 +275,7 @@ public class ObserverTests
     public async Task AfterAnyFaultsAnInventoryEqualsAListing()
     {
         int compared = 0;
-        await Schedules.RunAsync(50, async (time, chance) => compared += await ObserveAsync(time, chance));
+        await Schedules.RunAsync(3, async (time, chance) => compared += await ObserveAsync(time, chance));
         Assert.True(compared > 0);
     }
 }

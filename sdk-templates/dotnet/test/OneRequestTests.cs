@@ -29,6 +29,7 @@ public sealed class OneRequestTests : IAsyncLifetime
         QueueDelivery delivery = new() { MessageId = 7, Token = 1, Attempt = 1, SentAt = 5, Body = [] };
         _peer.On(QueueTake, _ => new() { Waited = 0, Deliveries = [delivery] });
         _peer.On(QueueExtend, _ => new());
+        _peer.On(QueueClosing, _ => new());
     }
 
     public async ValueTask InitializeAsync() =>
@@ -95,7 +96,7 @@ public sealed class OneRequestTests : IAsyncLifetime
 
     [Theory]
     [InlineData(0, 1)]
-    [InlineData(1, 3)]
+    [InlineData(1, 4)]
     public Task AnAppendThatFillsARecordIsOneRequest(int excess, int requests) => RunAsync(async () =>
     {
         _peer.On(StreamAppendBatch, _ => new() { FirstOffset = 0 });
@@ -103,9 +104,10 @@ public sealed class OneRequestTests : IAsyncLifetime
         _peer.On(StreamAppend, _ => new() { AssignedOffset = 0 });
         _peer.On(StreamCommit, _ => new() { Data = [] });
         StreamNewRecord empty = new() { Body = [], Metadata = [], Discriminator = "" };
-        int overhead = StreamAppendBatch.Request
-            .Encode(new() { Route = Log, Records = [empty], ExpectedOffset = 0, Sync = true, Wait = 0 }).Length;
-        await _client.Stream.Writer(Log, 0).AppendAsync([new(new byte[Bounds.RecordValueMax - overhead + excess])]);
+        int room = Bounds.RecordValueMax - StreamAppendBatch.Request
+            .Encode(new() { Route = Log, Records = [empty, empty], ExpectedOffset = 0, Sync = true, Wait = 0 }).Length;
+        int half = room / 2; // one body of the whole size would be uploaded
+        await _client.Stream.Writer(Log, 0).AppendAsync([new(new byte[half]), new(new byte[room - half + excess])]);
         Assert.Equal(requests, _peer.Sent.Count);
     });
 
@@ -161,14 +163,5 @@ public sealed class OneRequestTests : IAsyncLifetime
         Assert.Equal($"{FitzTelemetry.StreamRecordsRemovedEvent} {Log} 10", await _warnings.Lines.Reader.ReadAsync());
         _time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal($"{FitzTelemetry.StreamRecordsRemovedEvent} {Log} 20", await _warnings.Lines.Reader.ReadAsync());
-    });
-
-    [Fact]
-    public Task TheInMemoryBrokerRejectsKeysAndStreamsAsNotImplemented() => RunAsync(async () =>
-    {
-        await using FitzClient client = await FitzClient.ConnectAsync(new TestBroker(new ManualTime()).Serve());
-        await Assert.ThrowsAsync<KvException>(() => client.Kv.PutAsync(Keys, "k", "v"));
-        await Assert.ThrowsAsync<KvException>(() => client.Kv.GetAsync(Keys, "k"));
-        await Assert.ThrowsAsync<StreamException>(() => client.Stream.AppendAsync(Log, []));
     });
 }

@@ -76,8 +76,12 @@ public sealed class OpenTelemetryTests : IDisposable
         await client.Queue.ConsumeAsync(Jobs, async (job, cancelled) =>
         {
             cancelled.Register(() => suspended.TrySetResult());
-            await client.Queue.SendAsync(Children, "", new() { Parent = job.AsParent("child") }, cancelled);
-            await job.WaitAsync("child", null, cancelled);
+            await job.FlowAsync(async flow =>
+            {
+                await flow.SendAsync("child", (parent, token) =>
+                    client.Queue.SendAsync(Children, "", new() { Parent = parent }, token));
+                await flow.WaitAsync("child");
+            });
         });
         await client.Queue.WaitAsync(Jobs, await client.Queue.SendAsync(Jobs, ""), Patience);
         await client.DrainAsync();

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Fitzwire.Testing;
 using Fitzwire.Wire;
 
 namespace Fitzwire.Tests;
@@ -15,16 +14,16 @@ public sealed class OptionsTests : IDisposable
     public async Task ATokenFileIsReadForEachSession()
     {
         await File.WriteAllTextAsync(_file, " one\n");
-        var broker = new TestBroker();
+        using var proxy = new Proxy();
         var tokens = new List<string>();
-        FitzClientOptions options = broker.Serve(new() { TokenFile = _file });
+        FitzClientOptions options = proxy.Serve(new() { TokenFile = _file });
         Noted.Dial(options, options.Dial!, record =>
         {
             if (record.Type == Messages.Connect.Type) tokens.Add(Messages.Connect.Decode(record.Value).Token);
         });
         await using FitzClient client = await FitzClient.ConnectAsync(options);
         await File.WriteAllTextAsync(_file, "two");
-        broker.Cut();
+        proxy.Cut();
         await foreach (ConnStatus status in client.StatusChangesAsync())
         {
             if (status is { State: ConnState.Ready, Sessions: 2 }) break;
@@ -35,23 +34,25 @@ public sealed class OptionsTests : IDisposable
     [Fact]
     public async Task WhatIsNoTokenIsNotSent()
     {
-        var broker = new TestBroker();
+        using var proxy = new Proxy();
         await Assert.ThrowsAsync<ConnectionRefusedException>( // it is empty
-            () => FitzClient.ConnectAsync(broker.Serve(new() { TokenFile = _file })));
+            () => FitzClient.ConnectAsync(proxy.Serve(new() { TokenFile = _file })));
         await Assert.ThrowsAsync<ConfigException>(
-            () => FitzClient.ConnectAsync(broker.Serve(new() { TokenFile = _file, Token = "two" })));
+            () => FitzClient.ConnectAsync(proxy.Serve(new() { TokenFile = _file, Token = "two" })));
     }
 
     [Fact]
     public Task ATokenThatIsTooLongIsAMistakeOfTheOptions() => Assert.ThrowsAsync<ConfigException>(
-        () => FitzClient.ConnectAsync(new TestBroker().Serve(new() { Token = new('x', Bounds.TokenBytesMax + 1) })));
+        () => FitzClient.ConnectAsync(
+            new FitzClientOptions { Url = RealBroker.Shared.Url, Token = new('x', Bounds.TokenBytesMax + 1) }));
 
     [Fact]
     public async Task ASourceThatReturnsNoTokenEndsNoClient()
     {
         int asked = 0;
         var options = new FitzClientOptions { TokenSource = _ => Task.FromResult(asked++ == 0 ? null! : "token") };
-        await using var client = new FitzClient(new TestBroker().Serve(options));
+        using var proxy = new Proxy();
+        await using var client = new FitzClient(proxy.Serve(options));
         using var late = new CancellationTokenSource(Schedules.Patience);
         await client.StatusChangesAsync(late.Token).FirstAsync(status => status.State == ConnState.Ready);
     }

@@ -28,13 +28,12 @@ public sealed class OrderlyCloseTests
     [InlineData("is rejected", 1)]
     [InlineData("is not answered", 1)]
     [InlineData("has not received", 0)]
-    [InlineData("lacks the capability", 0)]
     [InlineData("is disconnected", 0)]
     [InlineData("got GOAWAY", 0)]
     public async Task ClosingIsSentOnlyIfItHelpsAndNeverFailsTheClose(string when, int sent)
     {
         var time = new ManualTime();
-        var peer = new Scripted(time) { Adds = when == "lacks the capability" ? 0 : Capability.OrderlyClose };
+        var peer = new Scripted(time);
         peer.On(Operations.QueueTake, _ => new() { Waited = 0, Deliveries = [] });
         peer.On(Operations.QueueClosing, _ => new());
         if (when == "is rejected") peer.Refuse(Operations.QueueClosing, ErrorCodes.QueueFull);

@@ -78,7 +78,7 @@ public sealed partial class PackageTests : IDisposable
         string readme = File.ReadAllText(Path.Combine(Generated, "README.md"));
         string[] blocks = [.. Block().Matches(readme).Select(one => one.Groups[1].Value)];
         using var broker = new RealBroker("fitzd");
-        environment["FITZ_URL"] = $"fitz://{broker.Addresses.Text("tcp")}";
+        environment["FITZ_URL"] = broker.Url;
         environment["FITZ_BROKER_BINARY"] = RealBroker.Binary;
         File.WriteAllText(program, blocks[0]);
         string output = Run(project, environment, "run");

@@ -128,17 +128,12 @@ public sealed class ProcessTests
     }
 
     [Fact]
-    public async Task ErrorsNameALackingOperationAndAnExceededLimit()
+    public async Task AnErrorNamesTheExceededLimit()
     {
-        await using FitzClient client = await FitzClient.ConnectAsync(new TestBroker(new ManualTime()).Serve());
-        Lease lease = await client.Lease.AcquireAsync("lease://a/b/c", TimeSpan.FromSeconds(60));
-        FitzException error = await Assert.ThrowsAnyAsync<FitzException>(() => client.Queue.SendAsync(Jobs, "tea"));
-        Assert.Contains("TestBroker does not implement this operation", error.Message, StringComparison.Ordinal);
-        Assert.Equal(LeaseState.Held, lease.State);
-
-        error = await Assert.ThrowsAsync<ConfigException>(() => client.Queue.SendAsync(Jobs, new byte[70000]));
-        const string Want = "body: 70000 bytes, but at most 65482 bytes fit (queue_body_max is 65495, shared with route)";
-        Assert.Contains(Want, error.Message, StringComparison.Ordinal);
+        await using FitzClient client = await FitzClient.ConnectAsync(RealBroker.Shared.Url);
+        var error = await Assert.ThrowsAsync<ConfigException>(
+            () => client.Queue.SendAsync(Jobs, "", new() { Group = new('g', Wire.Bounds.QueueGroupBytesMax + 1) }));
+        Assert.Contains("queue_group_bytes_max", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

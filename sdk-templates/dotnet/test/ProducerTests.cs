@@ -18,7 +18,7 @@ public sealed class ProducerTests
     private Task RunAsync(Func<ManualTime, Scripted, FitzClient, Task> run, FitzClientOptions? options = null) =>
         Schedules.OnceAsync(async time =>
         {
-            var peer = new Scripted(time) { Lacks = Capability.Workers };
+            var peer = new Scripted(time);
             peer.On(QueueEnqueue, send =>
             {
                 _bodies.Add(BitConverter.ToInt32(send.Body));
@@ -155,9 +155,6 @@ public sealed class ProducerTests
     {
         var error = await Assert.ThrowsAsync<ConfigException>(() => client.Queue.SendAsync("queue://emails", "tea"));
         Assert.Matches("3 parts .* for example \"queue://shop/jobs/emails\"", error.Message);
-        error = await Assert.ThrowsAsync<ConfigException>(
-            () => client.Queue.SendManyAsync(Jobs, [.. Enumerable.Repeat(new QueueEntry(new byte[30_000]), 3)]));
-        Assert.Matches("lacks the capability workers", error.Message);
         Assert.Throws<ConfigException>(() => new FitzClient(new() { ServiceName = "a\nb" }));
         Assert.Empty(peer.Sent);
     });

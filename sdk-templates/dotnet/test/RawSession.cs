@@ -20,10 +20,9 @@ internal sealed class RawSession
     /// <summary>Completed when the connection has ended.</summary>
     public Deferred Closed { get; } = new();
 
-    public static async Task<RawSession> OpenAsync(Dial dial, int port = 1)
+    public static async Task<RawSession> OpenAsync(Dial dial)
     {
-        var address = new Address(false, false, "127.0.0.1", port, "");
-        var session = new RawSession(await dial(address, Bounds.SdkFrameRecvMax, default));
+        var session = new RawSession(await dial(Address.Parse(Defaults.Url), Bounds.SdkFrameRecvMax, default));
         const Capability Capabilities = Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory;
         byte[] connect = Messages.Connect.Record(new() { Token = "" });
         byte[] hello = Messages.ClientHello.Record(
@@ -37,7 +36,7 @@ internal sealed class RawSession
     /// <summary>
     /// Sends a request. Each reply to it is given to replied, first or second; a refusal is no reply.
     /// </summary>
-    public ulong Send<TRequest, TReply>(
+    public void Send<TRequest, TReply>(
         Operation<TRequest, TReply> operation, TRequest request, Action<TReply?, Refusal?> replied)
         where TReply : class
     {
@@ -49,7 +48,6 @@ internal sealed class RawSession
         };
         byte[] record = new WireRecord(operation.Type, operation.Request.Encode(request)).Encode();
         Send([.. Messages.Correlate.Record(new() { Id = id }), .. record]);
-        return id;
     }
 
     public async Task<TReply?> RequestAsync<TRequest, TReply>(Operation<TRequest, TReply> operation, TRequest request)
@@ -61,8 +59,6 @@ internal sealed class RawSession
     }
 
     private void Send(byte[] message) => _ = _transport.SendAsync([message]).AsTask();
-
-    public void Cancel(ulong id) => Send(Messages.Cancel.Record(new() { CorrelationId = id }));
 
     public void Close() => _ = _transport.LeaveAsync().AsTask();
 

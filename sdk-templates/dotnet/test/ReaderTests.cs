@@ -14,8 +14,8 @@ public class ReaderTests
     [InlineData("status")]
     public Task AReaderThatIsBehindCanBeCancelled(string of) => Schedules.OnceAsync(async time =>
     {
-        var broker = new TestBroker(time);
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy(time);
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         using InventoryObserver observer = client.Lease.Observe(Route);
         using Subscription<LeaseChange> subscription = await client.Lease.SubscribeAsync(Route);
         Lease lease = await client.Lease.AcquireAsync(Route, Ttl);
@@ -30,7 +30,7 @@ public class ReaderTests
         await reader.MoveNextAsync();
         await lease.ReleaseAsync();
         await time.Delay(Ttl);
-        broker.Cut();
+        proxy.Cut();
         await time.Delay(Ttl);
         stop.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await reader.MoveNextAsync());
@@ -40,7 +40,8 @@ public class ReaderTests
     public async Task ObserversAndSubscriptionsEndWithAwaitUsing()
     {
         var time = new ManualTime();
-        await using FitzClient client = await FitzClient.ConnectAsync(new TestBroker(time).Serve());
+        using var proxy = new Proxy(time);
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         await using (InventoryObserver observer = client.Lease.Observe(Route))
         await using (await client.Lease.SubscribeAsync(Route))
         {
@@ -55,7 +56,8 @@ public class ReaderTests
     public async Task NoChangeIsReadWhileTheObserverRuns()
     {
         var time = new ManualTime();
-        await using FitzClient client = await FitzClient.ConnectAsync(new TestBroker(time).Serve());
+        using var proxy = new Proxy(time);
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         IAsyncEnumerator<InventoryChange> reader = client.Lease.Observe(Route).ChangesAsync().GetAsyncEnumerator();
         await reader.MoveNextAsync();
         await client.Lease.AcquireAsync(Route, Ttl);
@@ -73,8 +75,8 @@ public class ReaderTests
     [Fact]
     public async Task NoContinuationRunsOnTheLoop()
     {
-        var broker = new TestBroker(new ManualTime());
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy(new ManualTime());
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         await CheckAsync(() => client.Lease.QueryAsync(Route));
         await CheckAsync(() => client.Lease.Observe(Route).ReadyAsync());
         await CheckAsync(() => client.Lease.Observe(Route).RefreshAsync());
@@ -82,9 +84,9 @@ public class ReaderTests
 
         async Task CheckAsync(Func<Task> call)
         {
-            broker.BlackHole(true);
+            proxy.BlackHole(true);
             Task<bool> onLoop = call().ContinueWith(_ => Loop.IsCurrent, TaskContinuationOptions.ExecuteSynchronously);
-            broker.BlackHole(false);
+            proxy.BlackHole(false);
             Assert.False(await onLoop);
         }
     }

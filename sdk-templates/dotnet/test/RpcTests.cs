@@ -13,7 +13,7 @@ public sealed class RpcTests : IAsyncDisposable
     private static readonly byte[] Large = new byte[Counted - Bounds.SdkFrameOverhead];
 
     private readonly ManualTime _time = new();
-    private readonly TestBroker _broker;
+    private readonly Proxy _proxy;
     private readonly FitzClient _caller;
     private readonly FitzClient _server;
     private readonly Deferred<RpcRequest> _began = new();
@@ -22,17 +22,18 @@ public sealed class RpcTests : IAsyncDisposable
 
     public RpcTests()
     {
-        _broker = new(_time);
-        _caller = new(_broker.Serve(new(), direct: true));
-        _server = new(_broker.Serve());
+        _proxy = new(_time);
+        _caller = new(_proxy.Serve(new(), direct: true));
+        _server = new(_proxy.Serve());
     }
 
     public async ValueTask DisposeAsync()
     {
         _finish.TrySetResult();
-        _broker.BlackHole(false);
+        _proxy.BlackHole(false);
         await _server.DisposeAsync();
         await _caller.DisposeAsync();
+        _proxy.Dispose();
         await _time.Loop.Idle();
         Assert.Equal(0, _time.Pending);
     }
@@ -75,7 +76,7 @@ public sealed class RpcTests : IAsyncDisposable
 
     private async Task FillWindowAsync()
     {
-        _broker.BlackHole(true);
+        _proxy.BlackHole(true);
         for (int i = 0; i < Bounds.SdkPublishWindowBytes / Counted; i++)
         {
             await _server.Notice.PublishAsync("notice://other", new byte[Counted]);
@@ -158,7 +159,7 @@ public sealed class RpcTests : IAsyncDisposable
         stop.Cancel();
         await CancelledAsync(sends[1]);
         Task[] more = [.. Enumerable.Range(0, 50).Select(_ => Task.Run(() => request.SendAsync("x")))];
-        _broker.BlackHole(false);
+        _proxy.BlackHole(false);
         await Task.WhenAll(more);
         _finish.SetResult();
         Assert.Equal($"02{new string('x', 50)}!", Encoding.UTF8.GetString(await call));
@@ -176,7 +177,7 @@ public sealed class RpcTests : IAsyncDisposable
         Task patient = _server.Rpc.CallAsync(Route, "3", new() { Timeout = TimeSpan.FromSeconds(3) });
         stop.Cancel();
         _time.Advance(TimeSpan.FromSeconds(1));
-        _broker.BlackHole(false);
+        _proxy.BlackHole(false);
         await CancelledAsync(unwanted);
         await FailsAsync(ErrorCodes.RequestTimeout, Outcome.Rejected, late);
         RpcRequest first = await _began.Task;
@@ -193,8 +194,8 @@ public sealed class RpcTests : IAsyncDisposable
         RpcRequest request = await _began.Task;
         await FillWindowAsync();
         Task waiting = request.SendAsync("");
-        _broker.Cut();
-        _broker.BlackHole(false);
+        _proxy.Cut();
+        _proxy.BlackHole(false);
         await CancelledAsync(waiting);
         await FailsAsync(ErrorCodes.RpcWorkerNotFound, Outcome.Unknown, call);
         await _time.PassAsync(TimeSpan.FromSeconds(2));
@@ -220,7 +221,7 @@ public sealed class RpcTests : IAsyncDisposable
         await FillWindowAsync();
         Task[] waiting = [sent, _server.Rpc.CallAsync(Route, ""), _server.Rpc.ServeAsync("rpc://c", StubbornAsync)];
         ValueTask closed = _server.DisposeAsync();
-        _broker.BlackHole(false);
+        _proxy.BlackHole(false);
         await closed;
         await _cancelled.Task;
         foreach (Task task in waiting) await Assert.ThrowsAsync<ConnectionClosedException>(() => task);

@@ -32,10 +32,13 @@ internal static class Schedules
     /// Runs as many schedules as FITZ_SCHEDULES says, or the given number, each with its own seed. A failure names the
     /// seed, which FITZ_SEED runs alone. A test of one schedule grows by a setting of its own.
     /// </summary>
-    public static async Task RunAsync(int normal, Func<Chance, Task> run)
+    public static Task RunAsync(int normal, Func<Chance, Task> run) =>
+        RunSeedsAsync(normal == 1 ? 1 : Setting("FITZ_SCHEDULES", normal), run);
+
+    private static async Task RunSeedsAsync(int count, Func<Chance, Task> run)
     {
         int only = Setting("FITZ_SEED", -1);
-        int end = only >= 0 ? only + 1 : normal == 1 ? 1 : Setting("FITZ_SCHEDULES", normal);
+        int end = only >= 0 ? only + 1 : count;
         for (int seed = Math.Max(only, 0); seed < end; seed++)
         {
             try
@@ -49,13 +52,17 @@ internal static class Schedules
         }
     }
 
-    /// <summary>Gives each its own clock as well, and runs it in one order. At the end no timer is left.</summary>
-    public static Task RunAsync(int normal, Func<ManualTime, Chance, Task> run) => RunAsync(normal, async chance =>
-    {
-        var time = new ManualTime();
-        await time.UntilAsync(() => run(time, chance));
-        Assert.Equal(0, time.Pending);
-    });
+    /// <summary>
+    /// Gives each its own clock as well. At the end no timer is left. These schedules wait for a real broker at every
+    /// step, so FITZ_SCHEDULES counts a hundredth for them.
+    /// </summary>
+    public static Task RunAsync(int normal, Func<ManualTime, Chance, Task> run) =>
+        RunSeedsAsync(normal == 1 ? 1 : Math.Max(normal, Setting("FITZ_SCHEDULES", 0) / 100), async chance =>
+        {
+            var time = new ManualTime();
+            await time.UntilAsync(() => run(time, chance));
+            Assert.Equal(0, time.Pending);
+        });
 
     /// <summary>Runs a test without chance in one order, with its own clock.</summary>
     public static Task OnceAsync(Func<ManualTime, Task> run)

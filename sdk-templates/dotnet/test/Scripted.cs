@@ -19,9 +19,6 @@ internal sealed class Scripted(ManualTime time) : Transport
     /// <summary>The capabilities that the hello leaves out.</summary>
     public Capability Lacks { get; init; }
 
-    /// <summary>The capabilities that the hello has besides the usual ones.</summary>
-    public Capability Adds { get; set; }
-
     /// <summary>Completed when a connection is closed, by either side.</summary>
     public Deferred Closed { get; } = new();
 
@@ -83,6 +80,12 @@ internal sealed class Scripted(ManualTime time) : Transport
         return time.Loop.Idle();
     });
 
+    /// <summary>Sends records that answer no request, without waiting.</summary>
+    public void Feed(IEnumerable<byte[]> records)
+    {
+        foreach (byte[] record in records) _received.Writer.TryWrite(record);
+    }
+
     public override ValueTask SendAsync(IReadOnlyList<byte[]> messages)
     {
         foreach (byte[] message in messages)
@@ -122,10 +125,7 @@ internal sealed class Scripted(ManualTime time) : Transport
             _received.Writer.TryWrite(Messages.Goaway.Record(rejection));
             return;
         }
-        const Capability All = Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory
-            | Capability.KvScanExclusive | Capability.Jobs | Capability.OneRequest | Capability.Commits
-            | Capability.Levels | Capability.Workers | Capability.SessionMetadata;
-        ulong capabilities = (ulong)((All | Adds) & ~Lacks);
+        ulong capabilities = (ulong)(CapabilitySets.Announced & ~Lacks);
         var lifecycle = new LifecycleHello
         {
             BrokerLifetimeId = new string('0', 32),

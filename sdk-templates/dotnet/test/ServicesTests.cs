@@ -1,4 +1,3 @@
-using Fitzwire.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -7,10 +6,10 @@ namespace Fitzwire.Tests;
 
 public class ServicesTests
 {
-    private static IHost Build(TestBroker broker, bool waitForBroker = false)
+    private static IHost Build(Proxy proxy, bool waitForBroker = false)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddFitz(options => broker.Serve(options).WaitForBroker = waitForBroker);
+        builder.Services.AddFitz(options => proxy.Serve(options).WaitForBroker = waitForBroker);
         return builder.Build();
     }
 
@@ -20,14 +19,14 @@ public class ServicesTests
     [Fact]
     public async Task AHostHasAClientAndItsHealth()
     {
-        var broker = new TestBroker();
-        using IHost host = Build(broker);
+        using var proxy = new Proxy();
+        using IHost host = Build(proxy);
         await host.StartAsync();
         FitzClient client = host.Services.GetRequiredService<FitzClient>();
         await using Lease lease = await client.Lease.AcquireAsync("lease://a/b/c", TimeSpan.FromSeconds(10));
         Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
-        broker.Refuse(true);
-        broker.Cut();
+        proxy.Refuse(true);
+        proxy.Cut();
         await foreach (ConnStatus status in client.StatusChangesAsync())
         {
             if (status.State == ConnState.Reconnecting) break;
@@ -41,15 +40,15 @@ public class ServicesTests
     [Fact]
     public async Task AHostWithoutABrokerStartsOnlyWhenItIsToWait()
     {
-        var broker = new TestBroker();
-        broker.Refuse(true);
-        using IHost strict = Build(broker);
+        using var proxy = new Proxy();
+        proxy.Refuse(true);
+        using IHost strict = Build(proxy);
         var error = await Assert.ThrowsAsync<ConnectionRefusedException>(() => strict.StartAsync());
         Assert.Matches("^connect \".+:[0-9]+\": conn.refused: ", error.Message);
-        using IHost patient = Build(broker, waitForBroker: true);
+        using IHost patient = Build(proxy, waitForBroker: true);
         await patient.StartAsync();
         Assert.Equal(HealthStatus.Unhealthy, await HealthAsync(patient));
-        broker.Refuse(false);
+        proxy.Refuse(false);
         FitzClient client = patient.Services.GetRequiredService<FitzClient>();
         Assert.False((await client.Lease.QueryAsync("lease://a/b/c")).Held); // it waits for the first session
     }
@@ -58,7 +57,7 @@ public class ServicesTests
     public async Task AddingTwiceAddsOneClient()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddFitz().AddFitz(options => new TestBroker().Serve(options));
+        builder.Services.AddFitz().AddFitz(options => options.Url = RealBroker.Shared.Url);
         using IHost host = builder.Build();
         await host.StartAsync();
         Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
@@ -69,7 +68,7 @@ public class ServicesTests
     public async Task ServicesWithoutLoggersHaveAClient()
     {
         await using ServiceProvider services =
-            new ServiceCollection().AddFitz(options => new TestBroker().Serve(options)).BuildServiceProvider();
+            new ServiceCollection().AddFitz(options => options.Url = RealBroker.Shared.Url).BuildServiceProvider();
         Assert.False((await services.GetRequiredService<FitzClient>().Lease.QueryAsync("lease://a/b/c")).Held);
     }
 

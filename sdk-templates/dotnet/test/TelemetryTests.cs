@@ -13,7 +13,8 @@ public class TelemetryTests
     /// <summary>Uses a client while listeners call an action with the name of their callback.</summary>
     private static async Task ListenAsync(Action<string> called)
     {
-        await using FitzClient client = await FitzClient.ConnectAsync(new TestBroker(new ManualTime()).Serve());
+        using var proxy = new Proxy(new ManualTime());
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         using var activities = new ActivityListener
         {
             ShouldListenTo = source => source.Name == FitzTelemetry.SourceName,
@@ -75,10 +76,10 @@ public class TelemetryTests
         });
         await Schedules.OnceAsync(async time =>
         {
-            var broker = new TestBroker(time);
-            await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+            using var proxy = new Proxy(time);
+            await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
             await client.Lease.SubscribeAsync(Route);
-            broker.Cut();
+            proxy.Cut();
             await time.Delay(Ttl);
             await client.Lease.Observe(Route).ReadyAsync();
             await client.Lease.AcquireAsync(Route, Ttl);

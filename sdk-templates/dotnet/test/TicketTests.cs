@@ -6,16 +6,14 @@ namespace Fitzwire.Tests;
 /// <summary>The session for transfers depends on the session that has issued its ticket (T-52).</summary>
 public sealed class TicketTests
 {
-    private const Capability Tickets = Capability.Transfer | Capability.Tickets;
-
     [Fact]
     public Task LosingTheMainSessionEndsTheSessionForTransfers() => LoseAsync().WaitAsync(Schedules.Patience);
 
     private static async Task LoseAsync()
     {
         var time = new ManualTime(); // which stands still, so no timeout ends a session
-        var main = new Scripted(time) { Adds = Tickets };
-        var second = new Scripted(time) { Adds = Tickets, Hold = Operations.AttachmentRead.Type };
+        var main = new Scripted(time);
+        var second = new Scripted(time) { Hold = Operations.AttachmentRead.Type };
         main.On(Operations.AttachmentTicket, _ => new() { Ticket = "ticket" });
         second.On(Operations.AttachmentRead, _ => new() { Crc = 0, Data = [] });
         var peers = new Queue<Transport>([main, second]);

@@ -9,8 +9,12 @@ public class TimeTests
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(9);
 
     /// <summary>A clock that can be ahead of its timers, as it is after the machine has slept.</summary>
-    private sealed class Sleeper(ManualTime time) : TimeProvider
+    private sealed class Sleeper(ManualTime time) : TimeProvider, IHasLoop, IDisposable
     {
+        private readonly Proxy _proxy = new(time);
+
+        public Loop Loop => time.Loop;
+
         public TimeSpan Slept { get; set; }
 
         public override long TimestampFrequency => time.TimestampFrequency;
@@ -22,10 +26,12 @@ public class TimeTests
 
         public Task<FitzClient> ConnectAsync()
         {
-            FitzClientOptions options = new TestBroker(time).Serve();
+            FitzClientOptions options = _proxy.Serve();
             options.TimeProvider = this;
             return FitzClient.ConnectAsync(options);
         }
+
+        public void Dispose() => _proxy.Dispose();
     }
 
     [Fact]
@@ -33,7 +39,7 @@ public class TimeTests
     {
         var time = new ManualTime();
         using ITimer later = time.CreateTimer(_ => { }, null, TimeSpan.FromDays(1), TimeSpan.FromDays(1));
-        for (int seconds = 1; seconds <= 10_000; seconds++) // the end of a step used to race with the next timer
+        for (int seconds = 1; seconds <= 10_000; seconds++) // the end of a step must not race with the next timer
         {
             await time.PassAsync(TimeSpan.FromSeconds(1));
             Assert.Equal(TimeSpan.FromSeconds(seconds), time.Now);
@@ -43,8 +49,8 @@ public class TimeTests
     [Fact]
     public async Task ALeaseIsLostWhileTheThreadPoolIsStarved()
     {
-        var broker = new TestBroker();
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy();
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         await Assert.ThrowsAsync<LeaseLostException>(() => client.Lease.RunAsync(Route, TimeSpan.FromHours(1), Starve));
 
         Task Starve(Lease lease, CancellationToken working)
@@ -56,7 +62,7 @@ public class TimeTests
             try
             {
                 for (int i = least + ThreadPool.ThreadCount; i > 0; i--) ThreadPool.QueueUserWorkItem(_ => over.Wait());
-                broker.BlackHole(true);
+                proxy.BlackHole(true);
                 _ = lease.ExtendAsync(TimeSpan.FromSeconds(1), CancellationToken.None).Quietly();
                 Assert.True(working.WaitHandle.WaitOne(Schedules.Patience));
                 return Task.CompletedTask;
@@ -65,7 +71,7 @@ public class TimeTests
             {
                 ThreadPool.SetMaxThreads(most, ports);
                 over.Set();
-                broker.BlackHole(false);
+                proxy.BlackHole(false);
             }
         }
     }
@@ -74,13 +80,13 @@ public class TimeTests
     public async Task TheTokenOfABodyWaitsForNoCallback()
     {
         var time = new ManualTime();
-        var broker = new TestBroker(time);
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy(time);
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         await Assert.ThrowsAsync<LeaseLostException>(() => client.Lease.RunAsync(Route, Ttl, async (lease, working) =>
         {
             var over = new ManualResetEventSlim();
             lease.LostToken.Register(over.Wait);
-            broker.Cut();
+            proxy.Cut();
             await time.Loop.Idle();
             bool cancelled = working.IsCancellationRequested;
             over.Set();
@@ -91,7 +97,8 @@ public class TimeTests
     [Fact]
     public async Task TheTokenOfABodyEndsWithTheRelease()
     {
-        await using FitzClient client = await FitzClient.ConnectAsync(new TestBroker(new ManualTime()).Serve());
+        using var proxy = new Proxy(new ManualTime());
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         CancellationToken kept = await client.Lease.RunAsync(Route, Ttl, (_, working) => Task.FromResult(working));
         Assert.True(kept.IsCancellationRequested);
     }
@@ -109,7 +116,7 @@ public class TimeTests
     [Fact]
     public Task NoBodyBeginsWithALostLease() => Schedules.OnceAsync(async time =>
     {
-        var sleeper = new Sleeper(time);
+        using var sleeper = new Sleeper(time);
         await using FitzClient client = await sleeper.ConnectAsync();
         var leases = new Delayed(await client.Lease.AcquireAsync(Route, Ttl));
         sleeper.Slept = Ttl;
@@ -120,13 +127,13 @@ public class TimeTests
     [Fact]
     public Task ARenewalBehindAnExtensionKeepsTheNewTtl() => Schedules.OnceAsync(async time =>
     {
-        var broker = new TestBroker(time);
-        await using FitzClient client = await FitzClient.ConnectAsync(broker.Serve());
+        using var proxy = new Proxy(time);
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         Lease lease = await client.Lease.AcquireAsync(Route, Ttl);
-        broker.BlackHole(true);
+        proxy.BlackHole(true);
         Task extended = lease.ExtendAsync(TimeSpan.FromHours(1));
         await time.Delay(Ttl / 2);
-        broker.BlackHole(false);
+        proxy.BlackHole(false);
         await extended;
         await time.Delay(Ttl);
         Assert.InRange(lease.Remaining.TotalMinutes, 59, 60);
@@ -135,7 +142,8 @@ public class TimeTests
     [Fact]
     public Task AReleasedLeaseIsNotExtended() => Schedules.OnceAsync(async time =>
     {
-        await using FitzClient client = await FitzClient.ConnectAsync(new TestBroker(time).Serve());
+        using var proxy = new Proxy(time);
+        await using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve());
         Lease lease = await client.Lease.AcquireAsync(Route, Ttl);
         Task overtaken = lease.ExtendAsync(Ttl);
         await lease.ReleaseAsync();
@@ -146,7 +154,7 @@ public class TimeTests
     [Fact]
     public Task ALateTimerRenewsNothing() => Schedules.OnceAsync(async time =>
     {
-        var sleeper = new Sleeper(time);
+        using var sleeper = new Sleeper(time);
         await using FitzClient client = await sleeper.ConnectAsync();
         await client.Lease.AcquireAsync(Route, Ttl);
         sleeper.Slept = Ttl;
@@ -157,7 +165,7 @@ public class TimeTests
     [Fact]
     public Task AnExtensionThatIsAnsweredTooLateFails() => Schedules.OnceAsync(async time =>
     {
-        var sleeper = new Sleeper(time);
+        using var sleeper = new Sleeper(time);
         await using FitzClient client = await sleeper.ConnectAsync();
         Task extended = (await client.Lease.AcquireAsync(Route, Ttl)).ExtendAsync(Ttl);
         sleeper.Slept = Ttl;
@@ -169,7 +177,7 @@ public class TimeTests
     [InlineData(false)]
     public Task AnObserverChecksTheClockBeforeItAnswers(bool snapshot) => Schedules.OnceAsync(async time =>
     {
-        var sleeper = new Sleeper(time);
+        using var sleeper = new Sleeper(time);
         await using FitzClient client = await sleeper.ConnectAsync();
         using InventoryObserver observer = client.Lease.Observe(Route);
         await observer.ReadyAsync();
@@ -181,7 +189,8 @@ public class TimeTests
     public async Task TimesMayBeLongerThanThoseOfTimers()
     {
         var year = TimeSpan.FromDays(365);
-        using FitzClient client = await FitzClient.ConnectAsync(new TestBroker().Serve(new() { CloseTimeout = year }));
+        using var proxy = new Proxy();
+        using FitzClient client = await FitzClient.ConnectAsync(proxy.Serve(new() { CloseTimeout = year }));
         await using Lease lease = await client.Lease.AcquireAsync(Route, year, new() { Wait = year });
         Assert.InRange(lease.Remaining.TotalDays, 364, 365);
     }

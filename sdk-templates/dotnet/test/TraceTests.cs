@@ -1,5 +1,4 @@
 using System.Text;
-using System.Threading.Channels;
 using Fitzwire.Testing;
 using Fitzwire.Typed;
 using Fitzwire.Wire;
@@ -247,36 +246,5 @@ public sealed class TraceTests : IAsyncLifetime
         await client.Queue.ConsumeAsync(Jobs, (_, _) => throw new IOException("x", new IOException(new('x', 9000))));
         QueueJobFailure failure = await FailureAsync(client, await SendAsync(client));
         Assert.Equal(("IOException: x", ""), (failure.Reason, failure.Trace));
-    }
-
-    [Fact]
-    public async Task AnOutcomeIsResentToAnOlderBrokerWithoutThem()
-    {
-        var time = new ManualTime();
-        var peer = new Scripted(time) { Adds = Capability.JobHistory, Hold = Operations.QueueSettle.Type };
-        var settled = Channel.CreateUnbounded<QueueSettlement>();
-        QueueDelivery delivery = new() { MessageId = 1, Token = 7, Attempt = 1, SentAt = 0, Body = [] };
-        peer.On(Operations.QueueTake, _ =>
-        {
-            peer.Refuse(Operations.QueueTake, ErrorCodes.QueueUnauthorized);
-            return new() { Waited = 0, Deliveries = [delivery] };
-        });
-        peer.On(Operations.QueueSettle, settle =>
-        {
-            settled.Writer.TryWrite(settle.Settlements[0]);
-            return new() { Stale = [] };
-        });
-        FitzClient client = await peer.ConnectAsync(new() { Logger = new LogLines() });
-        await client.Queue.ConsumeAsync(Jobs, (_, cancelled) => Charge(cancelled));
-        QueueSettlement first = await SettledAsync();
-        await time.Loop.Idle();
-        Assert.NotNull(first.Trace);
-        (peer.Adds, peer.Hold) = (0, null);
-        peer.Close();
-        await time.UntilAsync(async () =>
-            Assert.Equal(first with { Causes = null, Trace = null }, await SettledAsync()));
-        await time.UntilAsync(() => client.DisposeAsync().AsTask());
-
-        Task<QueueSettlement> SettledAsync() => settled.Reader.ReadAsync().AsTask().WaitAsync(Patience);
     }
 }

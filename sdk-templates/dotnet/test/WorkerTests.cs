@@ -22,9 +22,9 @@ public sealed class WorkerTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await _time.UntilAsync(() => _client.DisposeAsync().AsTask());
 
-    private async Task<QueueConsumer> ConsumeAsync(ConsumeOptions options, Capability lacks = 0, ushort? hold = null)
+    private async Task<QueueConsumer> ConsumeAsync(ConsumeOptions options, ushort? hold = null)
     {
-        _peer = new(_time) { Lacks = lacks, Hold = hold };
+        _peer = new(_time) { Hold = hold };
         _peer.On(QueueTake, _ => new()
         {
             Waited = 0,
@@ -72,18 +72,16 @@ public sealed class WorkerTests : IAsyncDisposable
         Assert.Equal((completes ? QueueOutcome.Complete : QueueOutcome.Release, null, false), await OutcomeAsync());
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task AReturnAfterTheTimeoutIsARetryThatOnlyANewBrokerSeesFlagged(bool old)
+    [Fact]
+    public async Task AReturnAfterTheTimeoutIsAFlaggedRetry()
     {
-        await ConsumeAsync(new() { Timeout = FromSeconds(4) }, old ? Capability.Workers : 0);
+        await ConsumeAsync(new() { Timeout = FromSeconds(4) });
         for (int i = 0; i < 4; i++)
         {
             var run = await NextAsync(_runs);
             await _time.PassAsync(FromSeconds(4));
             run.Return.SetResult();
-            Assert.Equal((QueueOutcome.Retry, "handler timed out after 4s", !old), await OutcomeAsync());
+            Assert.Equal((QueueOutcome.Retry, "handler timed out after 4s", true), await OutcomeAsync());
         }
         const string Name = FitzTelemetry.QueueHandlerInterruptedEvent;
         Assert.Matches("message 7 attempt 1, handler timed out after 4s$", await _log.NextAsync(Name));

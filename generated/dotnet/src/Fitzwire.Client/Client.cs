@@ -221,7 +221,6 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     private Stream CheckTransfer(Stream stream)
     {
         Engine.ThrowIfClosed();
-        Engine.RequireTransfer();
         return stream ?? throw Failures.Invalid("no stream");
     }
 

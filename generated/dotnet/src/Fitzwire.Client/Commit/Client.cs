@@ -49,7 +49,7 @@ public sealed record CommitAppendOptions
     public ulong? ExpectedOffset { get; init; }
 }
 
-/// <summary>How a commit sends a job of a flow. These options need the broker's capability <c>flows</c>.</summary>
+/// <summary>How a commit sends a job of a flow.</summary>
 public sealed record CommitSendOptions
 {
     /// <summary>

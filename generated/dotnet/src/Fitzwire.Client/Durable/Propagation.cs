@@ -29,8 +29,7 @@ internal static class Propagation
 
     /// <summary>Returns a request with the trace context in its headers. Null: there is nothing to add.</summary>
     /// <param name="request">A request with queue messages, one entry of it, or a commit.</param>
-    /// <param name="records">Whether the records of a commit get the context too.</param>
-    public static object? Traced(object? request, bool records = false)
+    public static object? Traced(object? request)
     {
         bool sends =
             request is QueueEnqueueRequest or QueueEnqueueBatchRequest or CommitApplyRequest or Wire.QueueEntry;
@@ -39,7 +38,7 @@ internal static class Propagation
         if (request is Wire.QueueEntry entry) return entry with { Headers = Merged(entry.Headers, added) };
         if (request is CommitApplyRequest commit)
         {
-            return commit with { Parts = [.. commit.Parts.Select(part => Merged(part, added, records))] };
+            return commit with { Parts = [.. commit.Parts.Select(part => Merged(part, added))] };
         }
         var many = (QueueEnqueueBatchRequest)request!;
         return many with { Entries = [.. many.Entries.Select(e => e with { Headers = Merged(e.Headers, added) })] };
@@ -73,13 +72,13 @@ internal static class Propagation
         return Packing.Size(Operations.RpcCall, traced) <= valueMax ? traced : null;
     }
 
-    private static CommitPart Merged(CommitPart part, Pairs added, bool records)
+    private static CommitPart Merged(CommitPart part, Pairs added)
     {
         if (part is CommitPartSend send)
         {
             return send with { Headers = Merged(HeaderLists.Pairs(send.Headers), added, HeaderLists.ForCommit) };
         }
-        if (!records || part is not CommitPartAppend append) return part;
+        if (part is not CommitPartAppend append) return part;
         if (ForRecord(HeaderLists.Pairs(append.Headers), added, HeaderLists.ForCommit) is not { } all) return part;
         CommitPartAppend traced = append with { Headers = all };
         return Bodies.At(traced, 0) is { IsMovable: false } body && body.IsOverLimit(attached: true) ? part : traced;

@@ -111,7 +111,6 @@ internal sealed class Transaction(Session session, string name, string route)
         InTurnAsync(Fail, async () =>
         {
             if (_failure is not null) throw _failure;
-            session.Require(NeedsOf(request));
             request = await Payloads.UploadLargeBodiesAsync(
                 session.Engine, operation, request, attachment, cancellationToken);
             // Unconfirmed writes take at most half of the requests in flight.
@@ -121,14 +120,6 @@ internal sealed class Transaction(Session session, string name, string route)
             await session.SentAsync(call, cancellationToken);
             return true;
         });
-
-    /// <summary>Returns the capability that the optional fields of a write need.</summary>
-    private static Capability NeedsOf(object? write) => write switch
-    {
-        KvPutRequest { Ttl: not null } or KvInsertRequest { Ttl: not null } => Capability.KvControl,
-        StreamAppendRequest { Headers: not null } => Capability.StreamControl,
-        _ => 0,
-    };
 
     /// <summary>Fails a write that cannot be sent, and with it the transaction.</summary>
     public Task FailAsync(FitzException error) => InTurnAsync<bool>(Fail, () => throw (_failure ?? error));
@@ -156,7 +147,6 @@ internal sealed class Transaction(Session session, string name, string route)
         async () =>
         {
             if (_failure is not null) throw _failure;
-            session.Require(NeedsOf(request));
             request = await Payloads.UploadLargeBodiesAsync(
                 session.Engine, Operations.KvInsert, request, null, cancellationToken);
             return await AskAsync(Operations.KvInsert, request, cancellationToken);

@@ -81,8 +81,7 @@ public sealed class Flow
     /// <param name="run">
     /// The function, which makes no call of the flow. It can throw <see cref="FinalException"/> to be tried no more. A
     /// value that does not encode, or is above 16 MiB (<c>queue_value_bytes_max</c>), makes the job a dead letter. A
-    /// value above 16 KiB (<c>queue_result_bytes_max</c>) is stored as a file, which every later run fetches. That
-    /// needs the broker's capability <c>job_history</c>.
+    /// value above 16 KiB (<c>queue_result_bytes_max</c>) is stored as a file, which every later run fetches.
     /// </param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <exception cref="StepFailedException">

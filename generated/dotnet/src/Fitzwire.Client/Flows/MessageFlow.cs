@@ -25,8 +25,7 @@ public partial class QueueMessage
     /// functions of steps run outside the context, and may do all of this.
     /// </para>
     /// <para>
-    /// A handler opens one flow. After a receive this fails with <c>config.invalid</c>. It fails with
-    /// <c>conn.unsupported</c> if the broker lacks the capability <c>flow_scope</c>.
+    /// A handler opens one flow. After a receive this fails with <c>config.invalid</c>.
     /// </para>
     /// </remarks>
     public virtual async Task<T> FlowAsync<T>(Func<Flow, Task<T>> body)

@@ -156,16 +156,15 @@ public partial class KvClient
     /// </summary>
     public virtual Task<NoticeSubscription> WatchAsync(
         string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
-        NoticeSubscription.OpenAsync(Engine, Feeds.Kv, pattern, options, merged: false, cancellationToken);
+        NoticeSubscription.OpenAsync(Engine, Feeds.Kv, pattern, options, cancellationToken);
 
     /// <summary>
     /// Returns the keys of a route that have a prefix: first all of them, then after a commit those that differ, in the
     /// order of keys. It goes on over reconnects and restarts, and ends only with an exception.
     /// </summary>
     /// <remarks>
-    /// Commits that follow each other closely may come as one. The broker sends only the keys that have changed; one
-    /// without the capability <c>kv_control</c> is scanned for every commit. The prefix is kept in memory, at most
-    /// <c>obs_view_items_max</c> keys.
+    /// Commits that follow each other closely may come as one. The broker sends only the keys that have changed. The
+    /// prefix is kept in memory, at most <c>obs_view_items_max</c> keys.
     /// </remarks>
     public virtual async IAsyncEnumerable<IReadOnlyList<KvChange>> WatchPrefixAsync(
         string route, KvKey prefix = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)

@@ -186,10 +186,7 @@ public partial class KvClient
             await Writing.RetryAsync(engine, Operations.KvWrite, request, repeatable: false, SendIn, cancellationToken);
         return reply.Version;
 
-        Task<KvWriteReply> SendIn(Session session)
-        {
-            if (holder is not null) session.Require(Capability.KvUpdates); // an older broker would end the hold
-            return Writing.CallAsync(session, Operations.KvWrite, request, cancellationToken);
-        }
+        Task<KvWriteReply> SendIn(Session session) =>
+            Writing.CallAsync(session, Operations.KvWrite, request, cancellationToken);
     }
 }

@@ -69,8 +69,7 @@ public class HeldKey : IAsyncDisposable
     /// <summary>Changes the key's value, which is copied at once, and keeps the hold.</summary>
     /// <remarks>
     /// It returns once that is durable, and has the outcomes of a put. It fails with <c>kv.hold_lost</c> if the key was
-    /// lost, with <c>handle.stale</c> if it was released, and with <c>conn.unsupported</c> if the broker lacks the
-    /// capability <c>kv_updates</c>.
+    /// lost, and with <c>handle.stale</c> if it was released.
     /// </remarks>
     public virtual Task SetValueAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         Hold.Engine.OperationAsync(

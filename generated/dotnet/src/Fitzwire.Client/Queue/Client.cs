@@ -87,9 +87,6 @@ public partial class QueueClient
 
     private Engine Engine => _engine ?? throw new NotSupportedException("queues without a client");
 
-    /// <summary>Whether the latest broker is known to lack the capability job_endings.</summary>
-    internal bool LacksJobEndings => _engine?.Latest is { HasJobEndings: false };
-
     /// <summary>Decode the pushes of its subscriptions.</summary>
     internal static PushDecoder[] Decoders { get; } =
     [
@@ -173,5 +170,5 @@ public partial class QueueClient
     /// </summary>
     public virtual Task<NoticeSubscription> SubscribeAsync(
         string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
-        NoticeSubscription.OpenAsync(Engine, Feeds.Queue, pattern, options, merged: false, cancellationToken);
+        NoticeSubscription.OpenAsync(Engine, Feeds.Queue, pattern, options, cancellationToken);
 }

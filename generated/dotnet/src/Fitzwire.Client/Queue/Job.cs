@@ -13,11 +13,11 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 {
     private readonly CancellationTokenSource _working = new(); // its callbacks are code of the program
     private Renewal? _renewal;
-    private StepHistory? _steps;
+    private StepState? _steps;
     private IDisposable? _limit; // the timer of the timeout, and after a cancellation of the grace period
     private TimeSpan _started = started;
     private string? _retryReason; // a timeout or stall has cancelled the handler, which uses an attempt
-    private volatile Exception? _resultError; // why SetResult or a step last could not store a value
+    private volatile Exception? _resultError; // why its result last could not be stored
     private volatile Traces? _traces; // of the handler's exception
     private bool _awaitsKeep; // the handler starts after the first KEEP
     private bool _watched;
@@ -39,8 +39,8 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>The handler's token.</summary>
     public CancellationToken Working => _working.Token;
 
-    /// <summary>How its steps have ended. It is made on first use, on the loop.</summary>
-    public StepHistory Steps => _steps ??= new(this, consumer.Reporter);
+    /// <summary>What its steps mean for its outcome. It is made on first use, on the loop.</summary>
+    public StepState Steps => _steps ??= new(this, consumer.Reporter);
 
     /// <summary>Has the upload of a value repeated while the handler runs.</summary>
     public UploadingHandler Uploading =>
@@ -111,7 +111,6 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
                 message = reservation.ToMessage(this);
             }
             await consumer.Handler(message, _working.Token);
-            if (Rejection is not null) await FinishStepsAsync();
             if (_working.IsCancellationRequested && !consumer.Options.CompleteOnReturn)
             {
                 finish = Unconfirmed;
@@ -120,7 +119,6 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         }
         catch (Exception error)
         {
-            await FinishStepsAsync();
             thrown = error;
             failure = TimeoutOr(error);
             string reason = Traces.ReasonOf(error);
@@ -157,11 +155,6 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
             consumer.Finished(this);
         });
     }
-
-    /// <summary>Lets running steps finish before the job is redelivered, which would repeat them .</summary>
-    private Task FinishStepsAsync() => reservation.HasStepCalls
-        ? Engine.Loop.CallAsync(() => reservation.StepCalls.FinishStepsAsync(this))
-        : Task.CompletedTask;
 
     /// <summary>Returns the timeout or stall that fails the attempt, if any, and else the handler's error.</summary>
     private Exception? TimeoutOr(Exception? error) =>
@@ -314,12 +307,12 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>Keeps a result for as long as the handler can complete the message, also after a timeout.</summary>
     public void SetResult(byte[] result) => reservation.SetResult(result, () => _decided);
 
-    /// <summary>Notes why a value cannot be stored. That error makes a dead letter if it escapes .</summary>
+    /// <summary>Notes why a result cannot be stored. That error makes a dead letter if it escapes .</summary>
     public void ResultFailed(Exception error) => _resultError = error;
 
     /// <summary>
-    /// Sends PROGRESS once, in the latest session. A transient error, a lost session or a missing capability is only
-    /// reported, because the work can continue, and a failing handler would use an attempt.
+    /// Sends PROGRESS once, in the latest session. A transient error or a lost session is only reported, because the
+    /// work can continue, and a failing handler would use an attempt.
     /// </summary>
     public Task ProgressAsync(string text, CancellationToken cancellationToken) =>
         Engine.OperationAsync(Operations.QueueProgress, reservation.Route, async () =>
@@ -331,9 +324,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
                 Request request = session.Prepare(Operations.QueueProgress, reservation.Progress(text));
                 session.Read(Operations.QueueProgress, await session.CallAsync(request, cancellationToken));
             }
-            catch (FitzException error) when (
-                Failures.Passes(error) || error.Code == ErrorCodes.ConnUnsupported
-                || (session.Over is not null && !error.FromBroker))
+            catch (FitzException error) when (Failures.Passes(error) || (session.Over is not null && !error.FromBroker))
             {
                 Exception cause =
                     Failures.Named(Operations.QueueProgress.Name, reservation.Route, session.Over ?? error);
@@ -365,30 +356,6 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         _decided = true;
         Lost(null);
         if (!IsPostponed) Interrupted(error);
-    }
-
-    /// <summary>
-    /// Fails the attempt of a handler that has cancelled its own wait in flight. After a release it would do the same
-    /// again, for ever and without a backoff.
-    /// </summary>
-    public void WaitCancelled(string step, Exception error)
-    {
-        _decided = true;
-        Lost(null);
-        if (_settled || Rejection is not null) return;
-        string reason = $"the handler cancelled its wait for step \"{step}\"; use the wait's timeout instead";
-        var answered = new Deferred();
-        Settle(Verdict.Retry(reason), answered);
-        _ = ReportAsync();
-
-        async Task ReportAsync()
-        {
-            await answered.Task.Quietly();
-            // The broker finds the retry stale if the wait has suspended the job after all.
-            if (answered.Task.Exception?.InnerException is FitzException { Code: ErrorCodes.HandleStale }) return;
-            Engine.Telemetry.HandlerFailed(
-                reservation.Route, reservation.Id, reservation.Attempt, new InvalidOperationException(reason, error));
-        }
     }
 
     private void Settle(Verdict verdict, Deferred? answered = null)

@@ -17,7 +17,6 @@ internal sealed class OrderlyClose(Engine engine) : Service
     public async Task AnnounceAsync(TimeSpan most)
     {
         if (!HasReceived || engine.Current is not { Leaving.Task.IsCompleted: false } session) return;
-        if (!session.Capabilities.HasFlag(Capability.OrderlyClose)) return;
         Task answered = session.ExchangeAsync(
             Operations.QueueClosing, new(), default, request => request with { NeedsNoSlot = true });
         await engine.Clock.AtMost(most, answered.Quietly());

@@ -93,74 +93,18 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
         if (_ready.Count == 0 || engine.Open is not { } session) return;
         List<Entry> ready = _ready;
         _ready = [];
-        if (!LargeValues.AreKnownTo(session)) ready.ForEach(RejectLargeResult);
-        if (!session.HasJobControl) ready.ForEach(DropResult);
-        if (!session.Capabilities.HasFlag(Capability.JobSteering)) ready.ForEach(SnoozeForPause);
         foreach (IGrouping<string, Entry> queue in ready.Where(_unanswered.Contains).GroupBy(entry => entry.Route))
         {
             int room = Math.Min(Bounds.RecordValueMax, session.FrameMax) - RequestBytes - Texts.Bytes(queue.Key);
-            foreach (Entry entry in queue) DropUnsupportedTraces(entry, session, room);
+            foreach (Entry entry in queue) DropOversizedTraces(entry, room);
             foreach (List<Entry> batch in Batches(queue, room)) _ = SendAsync(session, queue.Key, batch);
         }
     }
 
-    /// <summary>
-    /// Logs and drops a result that was set before a rollback or failover to a broker without records. Otherwise the
-    /// whole batch would fail, and finished jobs would run again.
-    /// </summary>
-    private void DropResult(Entry entry)
+    /// <summary>Drops causes and a trace that exceed the broker's frames. The outcome matters more .</summary>
+    private static void DropOversizedTraces(Entry entry, int room)
     {
-        if (entry.Settlement.Result is null) return;
-        entry.Settlement = entry.Settlement with { Result = null };
-        FitzException error = Failures.Of(ErrorCodes.ConnUnsupported, "the broker lacks the capability job_control");
-        reporter.Add(
-            new(FitzTelemetry.QueueRequestFailedEvent, entry.Route, Error: error),
-            $"queue request failed: message {entry.Settlement.MessageId} is completed without its result");
-    }
-
-    /// <summary>
-    /// Makes a dead letter of a job whose large result was set before a rollback or failover to a broker without such
-    /// results. A completion would show that result as empty.
-    /// </summary>
-    private void RejectLargeResult(Entry entry)
-    {
-        if (!HasLargeResult(entry.Settlement)) return;
-        FitzException error = Failures.Invalid(
-            $"the result exceeds {Bounds.QueueResultBytesMax} bytes (queue_result_bytes_max), "
-            + "and the broker lacks the capability job_history");
-        entry.Settlement = entry.Settlement with
-        {
-            Outcome = QueueOutcome.Reject,
-            Reason = Traces.ReasonOf(error),
-            ResultFile = null,
-            ResultDropped = null,
-        };
-        entry.Answered?.TrySetException(error);
-        reporter.RequestFailed(entry.Route, error);
-    }
-
-    private static bool HasLargeResult(QueueSettlement settlement) =>
-        settlement is { ResultFile: not null } or { ResultDropped: true };
-
-    /// <summary>Replaces a pause with a snooze and logs that, for a broker that would reject the whole batch.</summary>
-    private void SnoozeForPause(Entry entry)
-    {
-        if (entry.Settlement is not { Pause: { } pause } asked) return;
-        entry.Settlement = asked with { Outcome = QueueOutcome.Snooze, Delay = pause, Pause = null, PauseQueue = null };
-        FitzException error = Failures.Of(ErrorCodes.ConnUnsupported, "the broker lacks the capability job_steering");
-        reporter.Add(
-            new(FitzTelemetry.QueueRequestFailedEvent, entry.Route, Error: error),
-            $"queue request failed: the pause of message {asked.MessageId} became a snooze");
-    }
-
-    /// <summary>
-    /// Drops causes and a trace if the broker does not know them, or its frames are too small for them. The outcome
-    /// matters more.
-    /// </summary>
-    private static void DropUnsupportedTraces(Entry entry, Session session, int room)
-    {
-        if (entry.Settlement.Trace is null) return;
-        if (session.Capabilities.HasFlag(Capability.JobHistory) && SizeOf(entry) <= room) return;
+        if (entry.Settlement.Trace is null || SizeOf(entry) <= room) return;
         entry.Settlement = entry.Settlement with { Causes = null, Trace = null };
     }
 
@@ -172,7 +116,7 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
         if (settlement is { Unstarted: true } or { Undecodable: true }) size += MarkBytes;
         if (settlement.Pause is not null) size += PauseBytes;
         if (settlement.Result is { } result) size += ResultBytes + result.Length;
-        if (HasLargeResult(settlement)) size += LargeResultBytes;
+        if (settlement is { ResultFile: not null } or { ResultDropped: true }) size += LargeResultBytes;
         if (settlement.Trace is { } trace) size += TracesBytes + Texts.Bytes(trace);
         if (settlement.Causes is { } causes) size += Texts.Bytes(causes);
         return size;
@@ -199,12 +143,8 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
 
     private async Task SendAsync(Session session, string route, List<Entry> batch)
     {
-        var request = new QueueSettleRequest
-        {
-            Route = route,
-            Settlements = batch.ConvertAll(one => Verdict.KnownTo(session, one.Settlement)),
-        };
-        if (batch.Exists(one => one.IsUnconfirmed) && session.Capabilities.HasFlag(Capability.Workers))
+        var request = new QueueSettleRequest { Route = route, Settlements = batch.ConvertAll(one => one.Settlement) };
+        if (batch.Exists(one => one.IsUnconfirmed))
         {
             ulong[] tokens = [.. batch.Where(one => one.IsUnconfirmed).Select(one => one.Settlement.Token)];
             request = request with { Unconfirmed = tokens };

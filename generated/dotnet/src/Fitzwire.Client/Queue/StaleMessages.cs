@@ -15,16 +15,12 @@ internal sealed class StaleMessages : Service
     /// <summary>Sends a release once, without waiting: in the open session, or else in the next one.</summary>
     public static void Release(Engine engine, QueueSettleRequest request)
     {
-        if (engine.Open is { } session) Send(session, request);
+        if (engine.Open is { } session) session.Insist(Operations.QueueSettle, request);
         else engine.State<StaleMessages>()._waiting.Enqueue(request);
     }
 
     public override void Opened(Session session, bool restarted)
     {
-        while (_waiting.TryDequeue(out QueueSettleRequest? request)) Send(session, request);
+        while (_waiting.TryDequeue(out QueueSettleRequest? request)) session.Insist(Operations.QueueSettle, request);
     }
-
-    private static void Send(Session session, QueueSettleRequest request) => session.Insist(
-        Operations.QueueSettle,
-        request with { Settlements = [.. request.Settlements.Select(one => Verdict.KnownTo(session, one))] });
 }

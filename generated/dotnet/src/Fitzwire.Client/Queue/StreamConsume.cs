@@ -142,7 +142,7 @@ public partial class StreamClient
             {
                 consumer.Fail(error);
             }
-            catch (FitzException error) // also conn.unsupported, because the broker may be upgraded
+            catch (FitzException error)
             {
                 if (error.FromBroker) consumer.Reporter.RequestFailed(queue, error);
                 await Engine.Clock.Delay(Engine.Delay(Defaults.GapBackoff, failures++), taking).Quietly();
@@ -151,9 +151,8 @@ public partial class StreamClient
     }
 
     /// <summary>
-    /// Creates the consumer, and returns the options of its watch, with the first receipt if the broker issues one. It
-    /// starts over after transient errors, and if the consumer is gone between the two requests, until the request
-    /// timeout (S-95).
+    /// Creates the consumer, and returns the options of its watch, with the first receipt. It starts over after
+    /// transient errors, and if the consumer is gone between the two requests, until the request timeout (S-95).
     /// </summary>
     private async Task<StreamWatchConsumerOptions> EnsureConsumerAsync(
         string queue, string selector, StreamConsumeOptions options, CancellationToken cancellationToken)
@@ -185,17 +184,10 @@ public partial class StreamClient
             {
                 await CreateConsumerAsync(queue, selector, definition, cancellationToken)
                     .ConfigureAwait(Loop.IsCurrent);
-                try
-                {
-                    ReadOnlyMemory<byte> receipt =
-                        await WatchConsumerAsync(queue, selector, TimeSpan.Zero, watch, cancellationToken)
-                            .ConfigureAwait(Loop.IsCurrent);
-                    return watch with { Receipt = receipt };
-                }
-                catch (FitzException error) when (error.Code is ErrorCodes.ConnUnsupported)
-                {
-                    return watch;
-                }
+                ReadOnlyMemory<byte> receipt =
+                    await WatchConsumerAsync(queue, selector, TimeSpan.Zero, watch, cancellationToken)
+                        .ConfigureAwait(Loop.IsCurrent);
+                return watch with { Receipt = receipt };
             }
             catch (FitzException error) when (Engine.Clock.Now < until
                 && (Failures.IsWorthResending(error) || error.Code is ErrorCodes.StreamConsumerNotFound))

@@ -74,8 +74,4 @@ internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = n
     /// <summary>Cuts a reason or a progress report to its limit, and replaces unpaired surrogates.</summary>
     public static string Fitted(string? text, int max = Bounds.QueueReasonBytesMax) =>
         Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(Texts.Cut(text ?? "", max)));
-
-    /// <summary>Returns a settlement without the marks that the broker of a session does not know.</summary>
-    public static QueueSettlement KnownTo(Session session, QueueSettlement settlement) =>
-        session.HasJobEndings ? settlement : settlement with { Unstarted = null, Undecodable = null };
 }

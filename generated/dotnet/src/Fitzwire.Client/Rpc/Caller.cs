@@ -59,7 +59,7 @@ internal sealed class Caller(Engine engine, string route, CallOptions? options, 
             while (true)
             {
                 await engine.WaitQueue.SendAsync(
-                    bytes, () => TrySend(request, traced, due), timeout, cancellationToken);
+                    bytes, () => TrySend(traced ?? request, due), timeout, cancellationToken);
                 _ = pipes?.WriteAsync(error => Cancel(error));
                 await AwaitEndAsync(due, cancellationToken);
                 if (_turnedAwayBy is not { } left) return true;
@@ -105,15 +105,13 @@ internal sealed class Caller(Engine engine, string route, CallOptions? options, 
     private void Late() =>
         Cancel(Failures.Of(ErrorCodes.RequestTimeout, "no reply in time"), RpcCallerReason.Deadline);
 
-    private bool TrySend(RpcCallRequest request, RpcCallRequest? traced, TimeSpan? due)
+    private bool TrySend(RpcCallRequest request, TimeSpan? due)
     {
         engine.ThrowIfClosed();
         TimeSpan? left = due - engine.Clock.Now;
         if (engine.Current is not { } session || left <= TimeSpan.Zero) return false; // timers may be late
         RpcSession rpc = RpcSession.Of(session);
         rpc.ThrowIfUnsupported();
-        if (request.Headers is not null) session.Require(Capability.CallHeaders);
-        if (traced is not null && session.Capabilities.HasFlag(Capability.CallHeaders)) request = traced;
         bool hasTail = request is not { Attachments: null, Files: null, Headers: null };
         if (hasTail) left ??= TimeSpan.MaxValue; // a tail follows the budget
         if (!session.Window.TrySend(Message)) return false;

@@ -27,10 +27,7 @@ public sealed record CallOptions
     /// </summary>
     public Stream? Download { get; init; }
 
-    /// <summary>
-    /// Strings that the handler gets with the call: at most 32 (<c>rpc_headers_max</c>) in 8 KiB. They need a broker
-    /// with the capability <c>call_headers</c>.
-    /// </summary>
+    /// <summary>Strings that the handler gets with the call: at most 32 (<c>rpc_headers_max</c>) in 8 KiB.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = Conversions.NoEntries;
 }
 

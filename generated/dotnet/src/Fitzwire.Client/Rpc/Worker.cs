@@ -156,7 +156,6 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
     {
         RpcSession rpc = RpcSession.Of(session);
         rpc.ThrowIfUnsupported();
-        if (TakesAttachments) engine.RequireTransfer();
         _session = session;
         _rpc = rpc;
         try

@@ -15,8 +15,7 @@ public sealed record StreamEntry(ReadOnlyMemory<byte> Body)
     public string Type { get; init; } = "";
 
     /// <summary>
-    /// Strings that readers and consumers get with the record: at most 24 (<c>stream_headers_max</c>) in 3 KiB. They
-    /// need a broker with the capability <c>stream_control</c>.
+    /// Strings that readers and consumers get with the record: at most 24 (<c>stream_headers_max</c>) in 3 KiB.
     /// </summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = Conversions.NoEntries;
 }
@@ -113,15 +112,12 @@ public partial class StreamClient
                 Propagation.Context() is { } context ? Propagation.Traced(plain, context) : plain;
             Task<ulong> appended = FitsOneRequest(traced)
                 ? Engine.Loop.Do(() => Writing.RetryAsync(
-                    Engine, Operations.StreamAppendBatch, plain, repeatable: false, SendAsync, cancellationToken))
-                : AppendInSessionAsync(plain, For, cancellationToken);
+                    Engine, Operations.StreamAppendBatch, traced, repeatable: false, SendAsync, cancellationToken))
+                : AppendInSessionAsync(traced, cancellationToken);
             return await appended.ConfigureAwait(Loop.IsCurrent);
 
-            StreamAppendBatchRequest For(Session session) => session.HasStreamControl ? traced : plain;
-
             async Task<ulong> SendAsync(Session session) =>
-                (await Writing.CallAsync(session, Operations.StreamAppendBatch, For(session), cancellationToken))
-                    .FirstOffset;
+                (await Writing.CallAsync(session, Operations.StreamAppendBatch, traced, cancellationToken)).FirstOffset;
         });
     }
 
@@ -150,10 +146,7 @@ public partial class StreamClient
             && size <= Math.Min(Bounds.RecordValueMax, Engine.FrameMax - Framing);
     }
 
-    private Task<ulong> AppendInSessionAsync(
-        StreamAppendBatchRequest batch,
-        Func<Session, StreamAppendBatchRequest> forBroker,
-        CancellationToken cancellationToken)
+    private Task<ulong> AppendInSessionAsync(StreamAppendBatchRequest batch, CancellationToken cancellationToken)
     {
         return Transaction.RunAsync(
             Engine,
@@ -175,7 +168,7 @@ public partial class StreamClient
                 throw Failures.Of(ErrorCodes.StreamConcurrencyConflict, $"the next offset is {first}, not {expected}");
             }
             ulong id = begun.AppendSession;
-            IReadOnlyList<StreamNewRecord> records = forBroker(transaction.Session).Records;
+            IReadOnlyList<StreamNewRecord> records = batch.Records;
             for (int i = 0; i < records.Count; i++)
             {
                 StreamAppendRequest append = Placed(records[i], Files.Of(batch.Files, i), id, first + (ulong)i);

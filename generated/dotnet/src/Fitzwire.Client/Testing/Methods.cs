@@ -9,19 +9,6 @@ namespace Fitzwire.Testing;
 /// <summary>Lets the conformance driver call the generated methods by name.</summary>
 public static partial class Methods
 {
-    /// <summary>
-    /// Calls <c>lease.query</c> with positional values. Prefer <see cref="CallNamedAsync"/>, which knows every
-    /// generated method.
-    /// </summary>
-    public static async Task<string?[]> CallAsync(
-        FitzClient client, string name, string[] v, CancellationToken cancellationToken)
-    {
-        if (name != "lease.query") throw new ArgumentException($"there is no method {name}", nameof(name));
-        JsonNode? info = await CallNamedAsync(client, name, new JsonObject { ["route"] = v[0] }, cancellationToken)
-            .ConfigureAwait(false);
-        return [.. info!.AsObject().Select(field => (string?)field.Value)];
-    }
-
     internal static T Parse<T>(JsonNode node)
         where T : IParsable<T> => T.Parse(node.GetValue<string>(), CultureInfo.InvariantCulture);
 

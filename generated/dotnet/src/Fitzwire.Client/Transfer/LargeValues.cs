@@ -12,17 +12,10 @@ internal static partial class LargeValues
 {
     public static bool IsLarge(byte[]? value) => value?.Length > Bounds.QueueResultBytesMax;
 
-    public static bool AreKnownTo(Session session) =>
-        session.Capabilities.HasFlag(Capability.JobHistory | Capability.Transfer);
-
-    /// <summary>Says why the latest broker cannot store a value. Null: it can.</summary>
-    public static string? Excess(Engine engine, byte[] value)
-    {
-        (int max, string limit) = AreKnownTo(engine.Latest!)
-            ? (Bounds.QueueValueBytesMax, "queue_value_bytes_max")
-            : (Bounds.QueueResultBytesMax, "queue_result_bytes_max");
-        return value.Length > max ? $"{value.Length} bytes, but at most {max} bytes fit ({limit})" : null;
-    }
+    /// <summary>Says why a value is too large to be stored. Null: it is not.</summary>
+    public static string? Excess(byte[] value) => value.Length > Bounds.QueueValueBytesMax
+        ? $"{value.Length} bytes, but at most {Bounds.QueueValueBytesMax} bytes fit (queue_value_bytes_max)"
+        : null;
 
     /// <summary>Returns the bytes of a file, without a download if the same call has uploaded it.</summary>
     public static async Task<byte[]> FetchAsync(

@@ -50,11 +50,7 @@ internal sealed class OfferedValue(Engine engine, string route, byte[] bytes)
         {
             Session.Encode(operation, naming(new() { Id = Payloads.Unassigned, Size = (ulong)bytes.Length }));
             await engine.KnownAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
-            // For an older broker, encoding the request reports the limit.
-            Task<TReply> asked = LargeValues.AreKnownTo(engine.Latest!)
-                ? SendAsync(file => ask(naming(file)), cancellationToken)
-                : ask(request);
-            return await asked.ConfigureAwait(Loop.IsCurrent);
+            return await SendAsync(file => ask(naming(file)), cancellationToken).ConfigureAwait(Loop.IsCurrent);
         }
         catch (FitzException error) when (error.Operation is null)
         {
@@ -81,7 +77,7 @@ internal sealed class OfferedValue(Engine engine, string route, byte[] bytes)
             try
             {
                 if (last is not null) await PauseAsync(last, failures - 1, stop.Token).ConfigureAwait(Loop.IsCurrent);
-                if (LargeValues.Excess(engine, bytes) is { } excess) throw Unstorable(excess, null);
+                if (LargeValues.Excess(bytes) is { } excess) throw Unstorable(excess, null);
                 file = await UploadAsync(last is null ? cancellationToken : stop.Token).ConfigureAwait(Loop.IsCurrent);
                 return await send(file).ConfigureAwait(Loop.IsCurrent);
             }

@@ -77,13 +77,6 @@ internal static class Packing
         if (Size(operation, planned) is null)
         {
             packed = Pack(operation, planned, blame);
-            if (!engine.Latest!.Capabilities.HasFlag(Capability.Workers | Capability.Transfer))
-            {
-                Check.Encoded(operation.Request, WithUpload(planned, null)); // its size may not be the problem
-                throw Failures.Invalid(
-                    $"a batch or commit must fit one record of {Bounds.RecordValueMax} bytes (record_value_max), "
-                    + "because the broker lacks the capability workers or transfer");
-            }
             planned = WithUpload(planned, Payloads.Unassigned);
         }
         engine.RequireFit(Check.Encoded(operation.Request, planned).Length);
@@ -140,7 +133,7 @@ internal static class Packing
         _ => throw new UnreachableException(),
     });
 
-    private static T WithUpload<T>(T request, string? id) => (T)(object)(request switch
+    private static T WithUpload<T>(T request, string id) => (T)(object)(request switch
     {
         QueueEnqueueBatchRequest batch => batch with { Entries = [], Upload = id },
         CommitApplyRequest commit => commit with { Parts = [], Upload = id },

@@ -46,7 +46,6 @@ internal static class Payloads
                     Check.Encoded(
                         Operations.StreamAppendBatch.Request,
                         batch with { Records = [record with { Body = [], Metadata = [] }], Files = null });
-                    engine.Latest!.Require(Capability.StreamControl);
                 }
             }
             else
@@ -59,8 +58,7 @@ internal static class Payloads
     }
 
     /// <summary>
-    /// Returns the payloads of each item: its attachment, and its body if that keeps the request from fitting. If the
-    /// broker has no attachments no body is moved, and encoding the request reports the limit.
+    /// Returns the payloads of each item: its attachment, and its body if that keeps the request from fitting.
     /// </summary>
     public static Files[] Plan<T>(
         Engine engine,
@@ -71,8 +69,6 @@ internal static class Payloads
     {
         Body[] bodies = [.. Enumerable.Range(0, Bodies.Count(request)).Select(i => Bodies.At(request, i))];
         Files[] items = [.. bodies.Select((_, i) => new Files(null, attachments.ElementAtOrDefault(i)?.Checked()))];
-        if (Array.Exists(items, item => !item.IsEmpty)) engine.RequireTransfer();
-        if (!engine.HasTransfer) return items;
         long inline = bodies.Sum(body => (long)body.Bytes.Length);
         IEnumerable<int> movable = Enumerable.Range(0, bodies.Length).Where(i => bodies[i].IsMovable);
         foreach (int i in movable.OrderByDescending(i => bodies[i].Bytes.Length))

@@ -12,18 +12,14 @@ internal static class Ticket
     {
         Session main = engine.Latest!;
         bool usesTicket = main.IssuesTickets;
-        Session session;
         try
         {
-            session = await engine.DialForTransfersAsync(usesTicket ? attempt => AskAsync(main, attempt) : null);
+            return await engine.DialForTransfersAsync(usesTicket ? attempt => AskAsync(main, attempt) : null);
         }
         catch (AuthException error) when (usesTicket) // its session has ended, and the next one will have another
         {
             throw Failures.Of(ErrorCodes.ConnRefused, $"the ticket was rejected: {error.Text}");
         }
-        if (session.Capabilities.HasFlag(Capability.Transfer)) return session;
-        session.End(Engine.LacksTransfer());
-        throw Engine.LacksTransfer();
     }
 
     /// <summary>Nothing holds a TICKET back, because the requests in flight may wait for a transfer.</summary>

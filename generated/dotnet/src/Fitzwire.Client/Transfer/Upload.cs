@@ -51,7 +51,6 @@ internal sealed class Upload(Transfer transfer, Session session, bool pipe, Atta
         for (int failures = 0; ; failures++)
         {
             Session session = await transfer.SessionAsync(until);
-            if (isValue) session.Require(Capability.JobHistory);
             try
             {
                 var request = new Request(Operations.AttachmentCreate, value) { Arrived = Arrived };

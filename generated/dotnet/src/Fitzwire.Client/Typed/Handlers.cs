@@ -33,12 +33,6 @@ internal static class Handlers
             {
                 message.SetResult(results.Encode(result, "result"));
             }
-            catch (FitzException error) when (error.Code == ErrorCodes.ConnUnsupported)
-            {
-                // The broker keeps no results, and the work is done.
-                if (!cancellationToken.IsCancellationRequested) await message.CompleteAsync(CancellationToken.None);
-                throw;
-            }
             catch (FitzException error)
             {
                 if (HasOutcome(message)) return;

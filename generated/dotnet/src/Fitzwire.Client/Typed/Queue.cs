@@ -41,12 +41,8 @@ public abstract class TypedSender<TJob>
     {
         byte[] body = Encode(job);
         options ??= new();
-        return await KeepingAsync(keep =>
-        {
-            (TimeSpan? own, TimeSpan byDefault) = keep(options.KeepFinished, options.DefaultKeepFinished);
-            return Client.SendAsync(
-                Route, body, options with { KeepFinished = own, DefaultKeepFinished = byDefault }, cancellationToken);
-        }).ConfigureAwait(Loop.IsCurrent);
+        options = options with { DefaultKeepFinished = DefaultKeep(options.KeepFinished, options.DefaultKeepFinished) };
+        return await Client.SendAsync(Route, body, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
     }
 
     /// <summary>Is <see cref="SendAsync"/>, and also reports whether the job was a duplicate.</summary>
@@ -55,12 +51,8 @@ public abstract class TypedSender<TJob>
     {
         byte[] body = Encode(job);
         options ??= new();
-        return await KeepingAsync(keep =>
-        {
-            (TimeSpan? own, TimeSpan byDefault) = keep(options.KeepFinished, options.DefaultKeepFinished);
-            return Client.SubmitAsync(
-                Route, body, options with { KeepFinished = own, DefaultKeepFinished = byDefault }, cancellationToken);
-        }).ConfigureAwait(Loop.IsCurrent);
+        options = options with { DefaultKeepFinished = DefaultKeep(options.KeepFinished, options.DefaultKeepFinished) };
+        return await Client.SubmitAsync(Route, body, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
     }
 
     /// <summary>Stores all jobs or none, as <see cref="QueueClient.SendManyAsync"/> does.</summary>
@@ -77,20 +69,13 @@ public abstract class TypedSender<TJob>
         CancellationToken cancellationToken = default)
     {
         QueueEntry[] entries = [.. jobs.Select(EntryOf)];
-        return await KeepingAsync(keep =>
-            Client.SendManyAsync(Route, [.. entries.Select(entry => Kept(entry, keep))], options, cancellationToken))
-            .ConfigureAwait(Loop.IsCurrent);
+        return await Client.SendManyAsync(Route, entries, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
 
         QueueEntry EntryOf(TJob job, int index)
         {
             var entry = new QueueEntry(Jobs.Encode(job, $"entry {index}"));
-            return configure?.Invoke(job, entry) ?? entry;
-        }
-
-        static QueueEntry Kept(QueueEntry entry, Keeper keep)
-        {
-            (TimeSpan? own, TimeSpan byDefault) = keep(entry.KeepFinished, entry.DefaultKeepFinished);
-            return entry with { KeepFinished = own, DefaultKeepFinished = byDefault };
+            entry = configure?.Invoke(job, entry) ?? entry;
+            return entry with { DefaultKeepFinished = DefaultKeep(entry.KeepFinished, entry.DefaultKeepFinished) };
         }
     }
 
@@ -160,36 +145,9 @@ public abstract class TypedSender<TJob>
             .ConfigureAwait(Loop.IsCurrent);
     }
 
-    /// <summary>Returns a job's <c>KeepFinished</c> and <c>DefaultKeepFinished</c> with the handle's default.</summary>
-    private delegate (TimeSpan? Own, TimeSpan ByDefault) Keeper(TimeSpan? own, TimeSpan byDefault);
-
-    /// <summary>
-    /// Sends jobs with the handle's default for keeping their records. A broker without the capability job_endings
-    /// knows no default, so there it becomes the job's own time, or the result would not be kept at all.
-    /// </summary>
-    private async Task<T> KeepingAsync<T>(Func<Keeper, Task<T>> send)
-    {
-        if (_keepFinished is not { } keep)
-        {
-            return await send((own, byDefault) => (own, byDefault)).ConfigureAwait(Loop.IsCurrent);
-        }
-        if (!Client.LacksJobEndings)
-        {
-            try
-            {
-                return await send((own, byDefault) => (own, own is null ? OrKeep(byDefault) : byDefault))
-                    .ConfigureAwait(Loop.IsCurrent);
-            }
-            catch (FitzException error) when (
-                error is { Code: ErrorCodes.ConnUnsupported, Outcome: Outcome.Rejected } && Client.LacksJobEndings)
-            {
-                // The call has waited for a session, and nothing was sent.
-            }
-        }
-        return await send((own, byDefault) => (own ?? OrKeep(byDefault), default)).ConfigureAwait(Loop.IsCurrent);
-
-        TimeSpan OrKeep(TimeSpan byDefault) => byDefault == TimeSpan.Zero ? keep : byDefault;
-    }
+    /// <summary>Returns a job's <c>DefaultKeepFinished</c>: the handle's time, unless the job has its own.</summary>
+    private TimeSpan DefaultKeep(TimeSpan? own, TimeSpan byDefault) =>
+        own is null && byDefault == TimeSpan.Zero ? _keepFinished ?? byDefault : byDefault;
 }
 
 /// <summary>A queue whose jobs have one type. Making the handle sends nothing.</summary>

@@ -71,7 +71,7 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
     {
         return engine.ScopeAsync(FitzTelemetry.CommitOperation, parts is [var first, ..] ? first.Route : "", async () =>
         {
-            CommitApplyRequest request = ForBroker(engine.Latest, Request(engine));
+            CommitApplyRequest request = Request(engine);
             Task<IReadOnlyList<ulong>> applied = result is null
                 ? ApplyAsync(request)
                 : result.SendAsync(file => ApplyAsync(WithResult(request, file)), cancellationToken, parts.Length - 1);
@@ -82,8 +82,7 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
         {
             string route = (Array.Find(parts, part => part.Part is not CommitPartCheck) ?? parts[0]).Route;
             Attachment?[] attachments = Array.ConvertAll(parts, part => part.Attachment);
-            if (Telemetry.Sender is not null) await engine.KnownAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
-            object? traced = Propagation.Traced(request, records: engine.Latest is { HasStreamControl: true });
+            object? traced = Propagation.Traced(request);
             request = await Packing
                 .FitAsync(
                     engine, Operations.CommitApply, request, traced, route, attachments, OfPart, cancellationToken)
@@ -93,10 +92,8 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
             Task<IReadOnlyList<ulong>> Send() => Writing.RetryAsync(
                 engine, Operations.CommitApply, request, repeatable: false, SendIn, cancellationToken);
 
-            async Task<IReadOnlyList<ulong>> SendIn(Session session) => Results(
-                session,
-                await Writing.CallAsync(
-                    session, Operations.CommitApply, ForBroker(session, request), cancellationToken));
+            async Task<IReadOnlyList<ulong>> SendIn(Session session) =>
+                Results(session, await Writing.CallAsync(session, Operations.CommitApply, request, cancellationToken));
         }
     }
 
@@ -106,12 +103,6 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
         CommitValueFile named = new() { Id = file.Id, Size = file.Size };
         return request with { Parts = [.. request.Parts.SkipLast(1), complete with { ResultFile = named }] };
     }
-
-    /// <summary>Leaves out the completion's token if a session's broker cannot read it .</summary>
-    private static CommitApplyRequest ForBroker(Session? session, CommitApplyRequest request) =>
-        request.Parts is [.., CommitPartComplete complete] && session is { HasJobControl: false }
-            ? request with { Parts = [.. request.Parts.SkipLast(1), complete with { Token = null }] }
-            : request;
 
     private CommitApplyRequest Request(Engine engine)
     {

@@ -48,7 +48,7 @@ internal sealed class Engine
         Address.CheckPlatform(addresses);
         _dial = Options.Dial ?? Network.Dial(Options.Tls);
         Telemetry = new(addresses[0].Endpoint, Options.Logger) { OmitsRouteInNames = Options.OmitRouteInSpanNames };
-        Loop = Options.Loop!;
+        Loop = (Options.TimeProvider as IHasLoop)?.Loop ?? new();
         Clock = new(Loop, Options.TimeProvider == TimeProvider.System ? new MachineTime() : Options.TimeProvider);
         Resolve? resolve = Options.Dial is null ? Network.Resolve(Options.Tls) : null;
         _targets = new(addresses, Clock, resolve, (target, attempt) => GreetAsync(target, _token, false, attempt));
@@ -86,9 +86,6 @@ internal sealed class Engine
 
     /// <summary>The latest session, also when it has ended. Any thread may read it.</summary>
     public Session? Latest => _latest;
-
-    /// <summary>Whether the broker of the latest session has attachments. Any thread may read it.</summary>
-    public bool HasTransfer => _latest?.Capabilities.HasFlag(Capability.Transfer) ?? false;
 
     /// <summary>Ends when the client is closed.</summary>
     public Life Life { get; } = new();
@@ -471,14 +468,6 @@ internal sealed class Engine
     {
         if (size > ValueMax) throw Failures.Invalid($"{size} bytes do not fit the broker's frame_recv_max");
     }
-
-    public void RequireTransfer()
-    {
-        if (!HasTransfer) throw LacksTransfer();
-    }
-
-    public static FitzException LacksTransfer() =>
-        Failures.Of(ErrorCodes.ConnUnsupported, "the broker lacks the capability transfer");
 
     public void ThrowIfClosed()
     {

@@ -25,7 +25,7 @@ internal static class LongPoll
             {
                 int bytes = engine.WaitingSize(operation, request);
                 Session session = await engine.ReadyAsync(cancellationToken, bytes, Left());
-                return await session.ExchangeAsync(operation, late ? Rest(session) : request, cancellationToken);
+                return await session.ExchangeAsync(operation, late ? Rest() : request, cancellationToken);
             }
             catch (FitzException error) when (Failures.IsUnsent(error))
             {
@@ -44,13 +44,11 @@ internal static class LongPoll
 
         TimeSpan Left() => ends - Units.Min(engine.Clock.Now, ends);
 
-        TRequest Rest(Session session)
+        TRequest Rest()
         {
             TRequest rest = operation.Shorten!(request, Left());
             ulong waited = (ulong)(engine.Clock.Now - began).TotalMilliseconds;
-            if (waited == 0 || operation.AddWaited is not { } add) return rest;
-            TRequest dated = add(rest, waited);
-            return session.Capabilities.HasFlag(operation.Needs?.Invoke(dated) ?? 0) ? dated : rest;
+            return waited > 0 && operation.AddWaited is { } add ? add(rest, waited) : rest;
         }
     }
 }

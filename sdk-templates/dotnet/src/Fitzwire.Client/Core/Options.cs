@@ -121,17 +121,10 @@ public sealed class FitzClientOptions
     /// <summary>Opens connections in place of the network.</summary>
     internal Dial? Dial { get; set; }
 
-    /// <summary>
-    /// Runs the client. Clients of a test that moves the time by hand share a loop, so that the test sees when nothing
-    /// is left to do.
-    /// </summary>
-    internal Loop? Loop { get; set; }
-
     /// <summary>Returns a copy that was checked.</summary>
     internal FitzClientOptions Checked()
     {
         var copy = (FitzClientOptions)MemberwiseClone();
-        copy.Loop ??= (TimeProvider as IHasLoop)?.Loop ?? new();
         string? fromEnvironment = Environment.GetEnvironmentVariable(Defaults.TokenFileEnvironment);
         bool useEnvironment = Token is null && TokenSource is null && !string.IsNullOrEmpty(fromEnvironment);
         string? file = TokenFile ?? (useEnvironment ? fromEnvironment : null);

@@ -90,14 +90,11 @@ internal sealed class Lane
 /// </summary>
 internal sealed class Session
 {
-    /// <summary>The capabilities that the SDK needs.</summary>
-    private const Capability Wanted = Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory;
-
     /// <summary>The capabilities that a client uses without asking for them.</summary>
     private const Capability Unasked =
         Capability.SessionMetadata | Capability.KvScanExclusive | Capability.RpcCancellation | Capability.Jobs;
 
-    /// <summary>The capabilities that it asks for. It connects without those that it does not need.</summary>
+    /// <summary>The capabilities that it asks for.</summary>
     private const Capability Asked = CapabilitySets.Announced & ~Unasked;
 
     /// <summary>How many heartbeats may pass without an answer.</summary>
@@ -158,13 +155,7 @@ internal sealed class Session
     public bool IsForTransfers { get; init; }
 
     /// <summary>Whether a second session gets its authority from this one, by a ticket (T-53).</summary>
-    public bool IssuesTickets => _token.Length > 0 && Capabilities.HasFlag(Capability.Tickets);
-
-    public bool HasJobControl => Capabilities.HasFlag(Capability.JobControl);
-
-    public bool HasJobEndings => Capabilities.HasFlag(Capability.JobEndings);
-
-    public bool HasStreamControl => Capabilities.HasFlag(Capability.StreamControl);
+    public bool IssuesTickets => _token.Length > 0;
 
     public Registrations Registrations { get; }
 
@@ -591,16 +582,17 @@ internal sealed class Session
     }
 
     /// <summary>Throws if the broker lacks a capability that a request needs.</summary>
-    public void Require<TRequest>(Operation<TRequest> operation, TRequest request) =>
-        Require(operation.Needs?.Invoke(request) ?? 0);
+    public void Require<TRequest>(Operation<TRequest> operation, TRequest request)
+    {
+        if (FirstMissing(operation.Needs?.Invoke(request) ?? 0) is not { } name) return;
+        throw Failures.Of(ErrorCodes.ConnUnsupported, $"the broker lacks the capability {name}");
+    }
 
-    /// <summary>Throws if the broker lacks one of some capabilities.</summary>
-    public void Require(Capability needed)
+    /// <summary>Returns the name of the lowest of some capabilities that the broker lacks. Null: it has all.</summary>
+    private string? FirstMissing(Capability needed)
     {
         Capability missing = needed & ~Capabilities;
-        if (missing == 0) return;
-        string name = Failures.Word(Enum.GetValues<Capability>().First(one => missing.HasFlag(one)));
-        throw Failures.Of(ErrorCodes.ConnUnsupported, $"the broker lacks the capability {name}");
+        return missing == 0 ? null : Failures.Word(Enum.GetValues<Capability>().First(one => missing.HasFlag(one)));
     }
 
     /// <summary>Returns a success and throws a refusal. A reply that is neither ends the session.</summary>
@@ -736,10 +728,11 @@ internal sealed class Session
         }
         ServerHello hello = Decode(Messages.ServerHello, first.Value, "hello");
         Capabilities = (Capability)(hello.Capabilities | ((ulong)(hello.Lifecycle?.MoreCapabilities ?? 0) << 32));
-        Capability missing = Wanted & ~Capabilities;
-        if (missing != 0)
+        if (FirstMissing(CapabilitySets.Required) is { } missing)
         {
-            throw Failures.Of(ErrorCodes.ConnUnsupported, $"the broker lacks {missing}, which this SDK needs");
+            throw Failures.Of(
+                ErrorCodes.ConnUnsupported,
+                $"the broker lacks the capability {missing}, which this SDK needs: upgrade the broker");
         }
         Hello = hello.Lifecycle!;
         Lifetime = Hello.BrokerLifetimeId;

@@ -16,8 +16,7 @@ public sealed record SubscribeOptions
 
     /// <summary>
     /// Leaves out the notices that this client publishes, also after a reconnect. Only a subscription to notices
-    /// accepts it. The subscription fails with <c>conn.unsupported</c> on a broker that lacks the capability
-    /// <c>no_echo</c>.
+    /// accepts it.
     /// </summary>
     public bool NoEcho { get; init; }
 
@@ -46,7 +45,7 @@ public sealed record Notice(string Route, ReadOnlyMemory<byte> Body) : NoticeEve
     /// <summary>Of a hint of a queue, else null.</summary>
     public QueueBacklog? Backlog { get; init; }
 
-    /// <summary>The minute for which a schedule fired. It is null for other notices and from a 0.1.0 broker.</summary>
+    /// <summary>The minute for which a schedule fired. It is null for other notices.</summary>
     public DateTimeOffset? Due { get; init; }
 
     /// <summary>The route of a push must be one of its domain.</summary>
@@ -81,21 +80,17 @@ public class NoticeSubscription : IAsyncEnumerable<NoticeEvent>, IAsyncDisposabl
     public NoticeSubscription(string pattern, ChannelReader<NoticeEvent> events, Action close) =>
         _events = new(pattern, events, close);
 
-    /// <summary>
-    /// Subscribes to a feed. Of a merged one an unread item stands for all behind it, because its reader only wants to
-    /// know when to read again.
-    /// </summary>
+    /// <summary>Subscribes to a feed.</summary>
     internal static Task<NoticeSubscription> OpenAsync<TRequest, TReply>(
         Engine engine,
         Feed<TRequest, TReply> feed,
         string pattern,
         SubscribeOptions? options,
-        bool merged,
         CancellationToken cancellationToken) =>
         engine.OperationAsync(feed.Subscribe, pattern, async () =>
         {
             Check.Subject(feed.Subscribe, pattern);
-            var buffer = new NoticeBuffer(engine, pattern, (options ?? new()).CheckedBuffer(feed), merged);
+            var buffer = new NoticeBuffer(engine, pattern, (options ?? new()).CheckedBuffer(feed));
             var watcher = new NoticeWatcher<TRequest, TReply>(engine, feed, pattern, buffer);
             await watcher.OpenAsync(cancellationToken);
             return new NoticeSubscription(pattern, buffer, () => engine.Loop.Do(() => watcher.Close(null)));
@@ -126,7 +121,7 @@ public class NoticeSubscription : IAsyncEnumerable<NoticeEvent>, IAsyncDisposabl
 /// <summary>
 /// What a subscription keeps for its reader (N-14). It has a lock of its own, because a burst keeps the loop busy.
 /// </summary>
-internal sealed class NoticeBuffer(Engine engine, string pattern, int size, bool merged) : ChannelReader<NoticeEvent>
+internal sealed class NoticeBuffer(Engine engine, string pattern, int size) : ChannelReader<NoticeEvent>
 {
     private readonly Channel<NoticeEvent> _items = Channel.CreateUnbounded<NoticeEvent>(); // it is the lock
     private NoticeGap? _dropped; // in front of the items
@@ -144,7 +139,6 @@ internal sealed class NoticeBuffer(Engine engine, string pattern, int size, bool
     {
         lock (_items)
         {
-            if (merged && _count > 0) return null;
             if (_count == size)
             {
                 NoticeGap gap = Shift() as NoticeGap ?? new(SubscriptionLostReason.Overflow, 1);

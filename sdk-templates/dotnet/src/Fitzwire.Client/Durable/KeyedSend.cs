@@ -21,15 +21,14 @@ internal static class KeyedSend
             operation, operation.Subject(request), () => ExchangeAsync(engine, operation, request, cancellationToken));
 
     /// <summary>
-    /// Drops the causes and the trace of a step's failure if the broker does not know them, or its frames are too small
-    /// for them. The failure matters more.
+    /// Drops the causes and the trace of a step's failure if they exceed the broker's frames. The failure matters more
+    ///
     /// </summary>
-    private static TRequest KnownTo<TRequest>(Session session, Operation<TRequest> operation, TRequest request)
+    private static TRequest Fitted<TRequest>(Engine engine, Operation<TRequest> operation, TRequest request)
     {
         if (request is not QueueFailStepRequest { Trace: not null } failed) return request;
-        bool isTaken = session.Capabilities.HasFlag(Capability.JobHistory)
-            && Packing.Size(operation, request) <= session.Engine.ValueMax;
-        return isTaken ? request : (TRequest)(object)(failed with { Causes = null, Trace = null });
+        bool fits = Packing.Size(operation, request) <= engine.ValueMax;
+        return fits ? request : (TRequest)(object)(failed with { Causes = null, Trace = null });
     }
 
     public static async Task<TReply> ExchangeAsync<TRequest, TReply>(
@@ -46,8 +45,8 @@ internal static class KeyedSend
             {
                 int bytes = engine.WaitingSize(operation, request);
                 Session session = await engine.ReadyAsync(cancellationToken, bytes, until: notAfter);
-                TRequest known = KnownTo(session, operation, request);
-                call = session.Submit(operation, known, cancellationToken, one => one with { NotAfter = notAfter });
+                TRequest fitted = Fitted(engine, operation, request);
+                call = session.Submit(operation, fitted, cancellationToken, one => one with { NotAfter = notAfter });
                 using IDisposable? late = lost is null ? null : clock.After(timeout - clock.Now, () =>
                     session.GiveUp(call, Failures.Of(ErrorCodes.RequestTimeout, "no reply in time")));
                 return session.Read(operation, await session.ReplyAsync(call, cancellationToken));

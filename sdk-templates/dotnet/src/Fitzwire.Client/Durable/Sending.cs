@@ -42,7 +42,7 @@ internal static class Sending
             ? engine.Loop.Do(() => ExchangeTracedAsync(engine, operation, traced, request, cancellationToken))
             : engine.Loop.Do(() => ExchangeAsync(engine, operation, request, cancellationToken));
 
-    /// <summary>Sends a request with trace headers, or without them if they do not fit or are not supported.</summary>
+    /// <summary>Sends a request with trace headers, or without them if they do not fit.</summary>
     private static async Task<TReply> ExchangeTracedAsync<TRequest, TReply>(
         Engine engine,
         Operation<TRequest, TReply> operation,
@@ -54,8 +54,7 @@ internal static class Sending
         {
             return await ExchangeAsync(engine, operation, traced, cancellationToken);
         }
-        catch (FitzException error) when (
-            error is { Code: ErrorCodes.ConfigInvalid or ErrorCodes.ConnUnsupported, Outcome: not Outcome.Unknown })
+        catch (FitzException error) when (error is { Code: ErrorCodes.ConfigInvalid, Outcome: not Outcome.Unknown })
         {
             return await ExchangeAsync(engine, operation, plain, cancellationToken); // nothing was sent
         }

@@ -123,7 +123,7 @@ internal sealed class FlowJournal(Job job)
     {
         // Off the loop, because an exception's text is code of the program.
         Traces? traces = error.Cause is { } cause ? await Task.Run(() => job.TracesOf(cause)) : null;
-        var checkpoint = new Checkpoint(Held, job, error.Step);
+        var checkpoint = new Checkpoint(job, error.Step);
         error.IsStored = await checkpoint.FailAsync(error.Failure, traces, follows, job.Working);
         if (error.IsStored) return;
         FitzException overtaken = Failures.Of(

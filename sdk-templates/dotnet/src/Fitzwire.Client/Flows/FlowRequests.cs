@@ -158,7 +158,7 @@ internal sealed class FlowRequests(FlowScope scope)
             Abandoned = false,
             RanFor = 0,
         };
-        await new Checkpoint(Held, scope.Job, IncompleteMark(call)).FailAsync(failure, null, null, scope.Working);
+        await new Checkpoint(scope.Job, IncompleteMark(call)).FailAsync(failure, null, null, scope.Working);
     }
 
     public async Task WaitAsync(FlowCall call, TimeSpan? timeout)
@@ -216,9 +216,7 @@ internal sealed class FlowRequests(FlowScope scope)
         if (Journal.Listed(call.Step) is not { State: Wire.QueueStepState.Done }) scope.WarnOfUnreachedStep();
         call.IsCancellable = Awaiters.IsCancelledBy(call.Task, scope.Job.Working);
         await StoreFailuresAsync(call);
-        // Only the handler's token cancels it: the answer decides whether the delivery still needs an outcome.
-        return await new StepWait(Held, scope.Job, call.Step) { Any = any, ResetsAttempts = true }
-            .RunAsync(timeout, scope.Job.Working);
+        return await new StepWait(scope.Job, call.Step) { Any = any }.RunAsync(timeout);
     }
 
     /// <summary>Reads a step before its function runs, and after the work that this function may undo.</summary>
@@ -235,7 +233,7 @@ internal sealed class FlowRequests(FlowScope scope)
         scope.CheckOpen();
     }
 
-    private Checkpoint CheckpointOf(FlowCall call) => new(Held, scope.Job, call.Step);
+    private Checkpoint CheckpointOf(FlowCall call) => new(scope.Job, call.Step);
 
     private StepValues ValuesOf(FlowCall call) => new(Held, scope.Job, call.Step);
 

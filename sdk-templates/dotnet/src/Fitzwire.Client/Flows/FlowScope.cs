@@ -58,9 +58,8 @@ internal sealed class FlowScope
     /// <summary>Runs the flow's code, and throws what leaves the scope.</summary>
     public async Task RunAsync(Func<Task> code)
     {
-        Job.Steps.CheckNoFlow();
-        Engine.Latest!.Require(Capability.FlowScope);
-        Job.Steps.RejectBesideFlow = RejectBesideFlow;
+        if (Job.Steps.RejectSecondFlow is { } reject) throw reject();
+        Job.Steps.RejectSecondFlow = RejectSecondFlow;
         // This outlasts the scope.
         _ = Job.Working.OnCancelled(Engine.Loop, () =>
         {
@@ -373,7 +372,7 @@ internal sealed class FlowScope
         if (Job.Reservation.IsSuspended) _codeEnded.TrySetResult();
         if (_open.IsOver) return;
         _reportsLateCode = Job.Reservation.IsSuspended && _wait is not { IsCancellable: true };
-        if (Job.Reservation.IsSuspended) End(null, StepWait.Suspension(Job.Reservation, Job, _wait?.Step ?? ""));
+        if (Job.Reservation.IsSuspended) End(null, StepWait.Suspension(Job, _wait?.Step ?? ""));
         else if (Job.Working.IsCancellationRequested) End(null, new OperationCanceledException(Job.Working));
         else if (Job.HasOutcome) End(null, Reservation.Stale());
     }
@@ -385,8 +384,8 @@ internal sealed class FlowScope
         if (!_open.IsOver) End(step, error);
     }
 
-    /// <summary>Rejects a second scope or a deprecated call, also after this scope has returned.</summary>
-    private Exception RejectBesideFlow()
+    /// <summary>Rejects a second scope, also after this scope has returned.</summary>
+    private Exception RejectSecondFlow()
     {
         NoticeEnd();
         End(null, FlowCall.Rejection(null, Defaults.FlowOpenedTwiceMessage));
@@ -404,7 +403,7 @@ internal sealed class FlowScope
             Job.Steps.RejectJob(rejection);
             error = rejection;
         }
-        else if (StepHistory.IsTransient(error))
+        else if (StepState.IsTransient(error))
         {
             Job.Steps.Interrupt(step, error);
         }

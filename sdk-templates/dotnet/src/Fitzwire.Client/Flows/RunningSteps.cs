@@ -9,10 +9,10 @@ namespace Fitzwire;
 /// does not overtake them. The oldest step is never at the barrier, which rules out a deadlock. A change takes
 /// logarithmic time for each step that it affects. All of it runs on the loop.
 /// </summary>
-/// <param name="history">Logs the warnings.</param>
+/// <param name="warnings">Logs the warnings.</param>
 /// <param name="clock">Limits how long a failure is held.</param>
 /// <param name="reachedLimit">Is called when a held failure has become due at its limit.</param>
-internal sealed class RunningSteps(StepHistory history, Clock clock, Action reachedLimit)
+internal sealed class RunningSteps(StepState warnings, Clock clock, Action reachedLimit)
 {
     private static readonly Comparer<Entry> OldestFirst =
         Comparer<Entry>.Create((one, other) => one.Number.CompareTo(other.Number));
@@ -138,13 +138,13 @@ internal sealed class RunningSteps(StepHistory history, Clock clock, Action reac
 
     private void WarnOfBusyStep()
     {
-        if (_busy.Min is { } oldest) history.DelaysFailure(oldest.Call.Step);
+        if (_busy.Min is { } oldest) warnings.DelaysFailure(oldest.Call.Step);
     }
 
     private void ReachLimit(Entry entry)
     {
         entry.IsAtLimit = true;
-        if (_busy.Count > 0) history.Outlasted("queue_wait_join_max");
+        if (_busy.Count > 0) warnings.Outlasted("queue_wait_join_max");
         foreach (Entry overdue in _busy.ToArray()) StopWaitingFor(overdue.Call);
         reachedLimit();
     }

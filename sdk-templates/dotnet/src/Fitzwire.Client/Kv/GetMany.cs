@@ -47,11 +47,9 @@ internal sealed class ManyKeys(
     {
         KvGetManyRequest request = Request(0);
         if (request.Keys.Count < _keys.Length) return null;
-        KvGetManyReply reply = await engine.Loop.Do(() =>
-        {
-            engine.Current?.Require(Operations.KvGetMany, request); // at once, and not after the retries of a read
-            return engine.ExchangeAsync(Operations.KvGetMany, request, cancellationToken);
-        }).ConfigureAwait(Loop.IsCurrent);
+        KvGetManyReply reply = await engine.Loop
+            .Do(() => engine.ExchangeAsync(Operations.KvGetMany, request, cancellationToken))
+            .ConfigureAwait(Loop.IsCurrent);
         if (reply.Entries.Count < _keys.Length) return null;
         List<KvEntry?> entries = [];
         await AddAsync(entries, request, reply).ConfigureAwait(Loop.IsCurrent);

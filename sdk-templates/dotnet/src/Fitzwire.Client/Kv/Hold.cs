@@ -201,7 +201,6 @@ internal sealed class Hold : Tenure<FitzException>
         Look();
         if (Lost is { } lost) throw lost;
         if (State == LeaseState.Released) throw Claim.Naming(Failures.Of(ErrorCodes.HandleStale, "it was released"));
-        Engine.Open?.Require(Capability.KvUpdates); // before a large value is uploaded
         try
         {
             await KvClient.SendWriteAsync(

@@ -10,29 +10,18 @@ internal sealed class PrefixWatch(
     private Dictionary<KvKey, KvPair?> _pending = []; // from pages that are not applied yet; null for an absent key
     private byte[] _cursor = [];
 
-    /// <summary>Yields the whole prefix and then its changes. A broker without kv_control is rescanned.</summary>
+    /// <summary>Yields the whole prefix and then its changes.</summary>
     public async IAsyncEnumerable<IReadOnlyList<KvChange>> RunAsync()
     {
-        bool first = true;
-        while (await NextAsync().ConfigureAwait(Loop.IsCurrent) is { } changes)
+        for (bool first = true; ; first = false)
         {
+            KvChange[] changes = await NextAsync().ConfigureAwait(Loop.IsCurrent);
             if (first || changes.Length > 0) yield return changes;
-            first = false;
         }
-        using NoticeSubscription subscription = await NoticeSubscription
-            .OpenAsync(engine, Feeds.Kv, route, null, merged: true, cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        await using IAsyncEnumerator<NoticeEvent> hints = subscription.GetAsyncEnumerator(cancellationToken);
-        do
-        {
-            KvChange[] changes = await PersistAsync(RescanAsync).ConfigureAwait(Loop.IsCurrent);
-            if (first || changes.Length > 0) yield return changes;
-            first = false;
-        }
-        while (await hints.MoveNextAsync().ConfigureAwait(Loop.IsCurrent));
     }
 
     /// <summary>Polls until that succeeds. A closed client ends the watch like a subscription.</summary>
-    private async Task<KvChange[]?> NextAsync()
+    private async Task<KvChange[]> NextAsync()
     {
         try
         {
@@ -49,15 +38,11 @@ internal sealed class PrefixWatch(
         () => engine.Telemetry.OperationAsync(Operations.KvChanges.Name, route, read, background: true),
         cancellationToken);
 
-    /// <summary>
-    /// Waits for changes and applies them. A failure leaves view and cursor as they were. Null: the broker lacks
-    /// CHANGES.
-    /// </summary>
-    private async Task<KvChange[]?> PollAsync()
+    /// <summary>Waits for changes and applies them. A failure leaves view and cursor as they were.</summary>
+    private async Task<KvChange[]> PollAsync()
     {
-        KvChangesReply? reply = await engine.Loop.Do(() => engine.InSessionAsync(AskAsync, cancellationToken))
+        KvChangesReply reply = await engine.Loop.Do(() => engine.InSessionAsync(AskAsync, cancellationToken))
             .ConfigureAwait(Loop.IsCurrent);
-        if (reply is null) return null;
         KvPair[]? pairs =
             reply.Reset || _cursor.Length == 0 ? null : await FetchAsync(reply).ConfigureAwait(Loop.IsCurrent);
         KvChange[] changes =
@@ -82,16 +67,15 @@ internal sealed class PrefixWatch(
         return Apply(pages.Values.OfType<KvPair>(), pages.Keys.Where(key => pages[key] is null));
     }
 
-    private async Task<KvChangesReply?> AskAsync(Session session)
+    private async Task<KvChangesReply> AskAsync(Session session)
     {
-        if (!session.Capabilities.HasFlag(Capability.KvControl)) return null;
         var request = new KvChangesRequest
         {
             Route = route,
             Prefix = prefix.ToArray(),
             Cursor = _cursor,
             Wait = Bounds.KvWaitMsMax,
-            Paged = Conversions.UnlessZero(session.Capabilities.HasFlag(Capability.KvUpdates)),
+            Paged = true,
         };
         KvChangesReply reply = await session.ExchangeAsync(
             Operations.KvChanges,

@@ -84,10 +84,5 @@ public partial class NoticeClient
     public virtual Task<NoticeSubscription> SubscribeAsync(
         string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
         NoticeSubscription.OpenAsync(
-            Engine,
-            options is { NoEcho: true } ? NoEchoFeed : Feeds.Notice,
-            pattern,
-            options,
-            merged: false,
-            cancellationToken);
+            Engine, options is { NoEcho: true } ? NoEchoFeed : Feeds.Notice, pattern, options, cancellationToken);
 }

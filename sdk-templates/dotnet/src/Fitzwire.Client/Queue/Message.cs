@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using Fitzwire.Wire;
 
@@ -14,8 +15,7 @@ public sealed record RetryOptions
 
     /// <summary>
     /// Reports that this worker cannot decode the body, which a newer one may. A message without a limit of attempts
-    /// becomes a dead letter after an hour of such retries (<c>queue_undecodable_ms</c>), or at its 24th attempt if the
-    /// broker lacks the capability <c>job_endings</c>.
+    /// becomes a dead letter after an hour of such retries (<c>queue_undecodable_ms</c>).
     /// </summary>
     public bool Undecodable { get; init; }
 }
@@ -50,10 +50,7 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
     /// <summary>The number of this attempt, from 1. The broker counts the attempts of all consumers.</summary>
     public uint Attempt { get; init; } = 1;
 
-    /// <summary>
-    /// The attempt whose failure makes the message a dead letter. It is null if there is no limit, or if the broker
-    /// lacks the capability <c>job_control</c>.
-    /// </summary>
+    /// <summary>The attempt whose failure makes the message a dead letter. It is null if there is no limit.</summary>
     public uint? MaxAttempts { get; init; }
 
     /// <summary>When the broker accepted the message, by the broker's clock.</summary>
@@ -65,19 +62,27 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
     /// <summary>Why the previous attempt failed. It is empty if none has.</summary>
     public string LastError { get; init; } = "";
 
-    /// <summary>
-    /// The job's group. It is empty if the job has none, or if the broker lacks the capability <c>job_steering</c>.
-    /// </summary>
+    /// <summary>The job's group. It is empty if the job has none.</summary>
     public string Group { get; init; } = "";
 
-    /// <summary>The job's unique key. It is empty in the same cases as <see cref="Group"/>.</summary>
+    /// <summary>The job's unique key. It is empty if the job has none.</summary>
     public string Unique { get; init; } = "";
 
-    /// <summary>The job's priority. It is 0 if the broker lacks the capability <c>job_steering</c>.</summary>
+    /// <summary>The job's priority.</summary>
     public int Priority { get; init; }
 
     /// <summary>The attachment that it was sent with. <see cref="FitzClient.DownloadAsync"/> reads it.</summary>
     public Attachment? Attachment { get; init; }
+
+    /// <summary>
+    /// Identifies this delivery's reservation for the queue client's <c>AwaitStepAsync</c>, which a program that uses
+    /// <c>ReceiveAsync</c> calls. A handler uses <c>FlowAsync</c> instead.
+    /// </summary>
+    /// <remarks>It is not serialized. It is 0 for a message that did not come from a broker.</remarks>
+    [System.Text.Json.Serialization.JsonIgnore]
+    [System.Runtime.Serialization.IgnoreDataMember]
+    [DebuggerBrowsable(DebuggerBrowsableState.Never)]
+    public virtual ulong ReservationToken => (Job?.Reservation ?? Reservation)?.Token ?? 0;
 
     /// <summary>Set after a receive: the program extends and completes the message.</summary>
     internal Reservation? Reservation { get; init; }
@@ -97,12 +102,11 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
     /// sends nothing: the last result travels with the message's completion or commit, and with no other outcome.
     /// </summary>
     /// <remarks>
-    /// A result above 16 KiB (<c>queue_result_bytes_max</c>) is uploaded first, and is too large for a broker without
-    /// the capability <c>job_history</c>. If storage has no room for it, a completion gives the record
-    /// <c>ResultDropped</c>, and a commit is not applied: in a handler it waits for room, and otherwise it fails.
-    /// It throws <c>config.invalid</c> above the limit, <c>handle.stale</c> once the delivery has an outcome, and
-    /// <c>conn.unsupported</c> if the broker lacks the capability <c>job_control</c>. If the first or the last of these
-    /// escapes a handler, its job becomes a dead letter, because a retry would repeat the work and fail again.
+    /// A result above 16 KiB (<c>queue_result_bytes_max</c>) is uploaded first. If storage has no room for it, a
+    /// completion gives the record <c>ResultDropped</c>, and a commit is not applied: in a handler it waits for room,
+    /// and otherwise it fails. It throws <c>handle.stale</c> once the delivery has an outcome, and
+    /// <c>config.invalid</c> above the limit. If that error escapes a handler, its job becomes a dead letter, because a
+    /// retry would repeat the work and fail again.
     /// </remarks>
     public virtual void SetResult(ReadOnlyMemory<byte> result)
     {
@@ -127,9 +131,8 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
     /// report until the reservation ends. It does not extend the reservation.
     /// </summary>
     /// <remarks>
-    /// It fails if the delivery has an outcome, the reservation has ended, or the broker lacks the capability
-    /// <c>job_control</c>. In a handler, a transient error, a lost connection or a missing capability is no failure:
-    /// the text is dropped, and the event <c>fitz.queue.request_failed</c> reports it.
+    /// It fails if the delivery has an outcome or the reservation has ended. In a handler, a transient error or a lost
+    /// connection is no failure: the text is dropped, and the event <c>fitz.queue.request_failed</c> reports it.
     /// </remarks>
     /// <param name="text">Any text. It is cut to 256 bytes of UTF-8 (<c>queue_progress_bytes_max</c>).</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -156,11 +159,8 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
         string reason, RetryOptions? options = null, CancellationToken cancellationToken = default) =>
         SettleAsync(() => RetryOf(reason, options ?? new()), cancellationToken);
 
-    private Verdict RetryOf(string reason, RetryOptions options)
-    {
-        var retry = Verdict.Retry(reason, options.Delay);
-        return options.Undecodable && (Job?.Reservation ?? Reservation) is { } held ? held.Undecodable(retry) : retry;
-    }
+    private static Verdict RetryOf(string reason, RetryOptions options) =>
+        Verdict.Retry(reason, options.Delay) with { IsUndecodable = options.Undecodable };
 
     /// <summary>Makes the message a dead letter, however many attempts it has left.</summary>
     /// <param name="reason">Stored with the dead letter. It is cut to 1,024 bytes of UTF-8.</param>
@@ -187,23 +187,13 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
     /// without a group pauses its queue. The job keeps its position, running handlers continue, and a longer pause is
     /// never shortened.
     /// </summary>
-    /// <remarks>
-    /// It is the delivery's outcome, like a snooze. It fails with <c>conn.unsupported</c> if the broker lacks the
-    /// capability <c>job_steering</c>.
-    /// </remarks>
+    /// <remarks>It is the delivery's outcome, like a snooze.</remarks>
     /// <param name="duration">Rounded up to milliseconds, and at most a day (<c>queue_worker_pause_ms_max</c>).</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait. The outcome may still take effect.</param>
     public virtual Task PauseAsync(
         TimeSpan duration, PauseOptions? options = null, CancellationToken cancellationToken = default) =>
-        SettleAsync(() => PauseOf(duration, options ?? new()), cancellationToken);
-
-    private Verdict PauseOf(TimeSpan duration, PauseOptions options)
-    {
-        var pause = Verdict.Pause(duration, options.WholeQueue);
-        (Job?.Reservation ?? Reservation)?.Session.Engine.Latest?.Require(Capability.JobSteering);
-        return pause;
-    }
+        SettleAsync(() => Verdict.Pause(duration, options?.WholeQueue ?? false), cancellationToken);
 
     /// <summary>
     /// Is <see cref="FitzClient.CommitAsync"/> with a last part that completes this message, so that the job's effects
@@ -219,6 +209,17 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
         ?? Reservation?.CommitAsync(commit, cancellationToken)
         ?? Task.FromException<IReadOnlyList<ulong>>(
             Failures.Named(FitzTelemetry.CommitOperation, route, NotFromABroker()));
+
+    /// <summary>
+    /// Lists the jobs of a step with their states and results, in the order of sending. It does not wait for them, so
+    /// in a flow use the flow's own method. An unknown step is <c>queue.bad_request</c>. It needs await or consume
+    /// access to their queues. If a large result cannot be fetched in a handler, the job is redelivered after 5 seconds
+    /// without using an attempt.
+    /// </summary>
+    public virtual IAsyncEnumerable<QueueStepJob> ResultsAsync(
+        string name, CancellationToken cancellationToken = default) =>
+        new StepValues(Job?.Reservation ?? Reservation ?? throw NotFromABroker(), Job, name)
+            .JobsAsync(cancellationToken);
 
     private static FitzException NotFromABroker() => Failures.Invalid("the message did not come from a broker");
 

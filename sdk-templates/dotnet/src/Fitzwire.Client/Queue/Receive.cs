@@ -18,7 +18,6 @@ internal sealed class Receive
     {
         _session = session;
         _request = request;
-        if (request.Attachments is not null) session.Engine.RequireTransfer();
         Request encoded = session.Prepare(Operations.QueueTake, request);
         _call = session.Submit(
             encoded with { Wait = TimeSpan.FromSeconds(request.Wait), Arrived = Arrived }, cancellationToken);

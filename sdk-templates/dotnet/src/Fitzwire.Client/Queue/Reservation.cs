@@ -8,7 +8,6 @@ internal sealed class Reservation(
 {
     private byte[]? _body = delivery.Body;
     private byte[]? _result; // travels with the completion
-    private StepCalls? _stepCalls;
     private bool _settled; // a SETTLE is in flight or answered
     private bool _completed;
     private bool _released; // an outcome has failed with its session, so a later session releases the message
@@ -43,16 +42,7 @@ internal sealed class Reservation(
     public Task Committing { get; private set; } = Task.CompletedTask;
 
     /// <summary>Completed when no wait for a step is in flight.</summary>
-    public Task Waiting => _stepCalls?.Waiting ?? Task.CompletedTask;
-
-    /// <summary>Its steps and waits in flight. It is made on first use.</summary>
-    public StepCalls StepCalls =>
-        _stepCalls
-        ?? Interlocked.CompareExchange(ref _stepCalls, new(Session.Engine.Loop, Session.Engine.Clock), null)
-        ?? _stepCalls;
-
-    /// <summary>Whether a step or a wait has been called.</summary>
-    public bool HasStepCalls => _stepCalls is not null;
+    public Task Waiting { get; set; } = Task.CompletedTask;
 
     /// <summary>
     /// Whether a wait may be suspending the job. No other outcome is sent meanwhile, because the broker accepts a
@@ -70,7 +60,7 @@ internal sealed class Reservation(
     public Attachment? LargeBody { get; private set; } = files.Body;
 
     /// <summary>Whether a received message has an outcome. A handler's job keeps track of its own.</summary>
-    public bool HasOutcome => _settled || _completed || IsSuspended;
+    public bool HasOutcome => _settled || _completed;
 
     /// <summary>Whether its result must be uploaded before its completion.</summary>
     public bool HasLargeResult => LargeValues.IsLarge(_result);
@@ -102,12 +92,8 @@ internal sealed class Reservation(
         Release([this], Verdict.Release);
     }
 
-    /// <summary>Gives the delivery the outcome release, which does nothing to a suspended job.</summary>
-    public void Abandon()
-    {
-        _settled = true;
-        Release([this], Verdict.Release);
-    }
+    /// <summary>Releases the message without waiting, which does nothing to a suspended job.</summary>
+    public void Abandon() => Release([this], Verdict.Release);
 
     /// <summary>Reads a body that did not fit its delivery. It stays absent if the message is gone.</summary>
     public async Task FetchBodyAsync(CancellationToken cancellationToken)
@@ -194,17 +180,6 @@ internal sealed class Reservation(
             ? new(session.Engine, route, result) { Name = "result", Handler = handler, IsDroppable = isDroppable }
             : null;
 
-    /// <summary>
-    /// Returns the outcome of a message that does not decode. A broker without job_endings would retry it forever, so
-    /// one without a limit of attempts is rejected after many.
-    /// </summary>
-    public Verdict Undecodable(Verdict retry)
-    {
-        if (session.HasJobEndings) return retry with { IsUndecodable = true };
-        bool exhausted = delivery.MaxAttempts is null && Attempt >= Defaults.QueueUndecodableAttempts;
-        return exhausted ? Verdict.Reject(retry.Reason) : retry;
-    }
-
     /// <summary>Keeps the result of a received message.</summary>
     public void SetResult(byte[] result) => SetResult(result, () => HasOutcome);
 
@@ -213,15 +188,15 @@ internal sealed class Reservation(
     {
         if (isSettled()) throw Stale();
         Engine engine = session.Engine;
-        if (LargeValues.IsLarge(result) && LargeValues.AreKnownTo(engine.Latest!))
+        if (LargeValues.IsLarge(result))
         {
-            if (LargeValues.Excess(engine, result) is { } excess) throw Failures.Invalid($"the result has {excess}");
+            if (LargeValues.Excess(result) is { } excess) throw Failures.Invalid($"the result has {excess}");
         }
         else
         {
             QueueSettlement completion = Settlement(Verdict.Complete) with { Result = result, ResultDropped = null };
             var alone = new QueueSettleRequest { Route = route, Settlements = [completion] };
-            engine.RequireFit(engine.Latest!.Prepare(Operations.QueueSettle, alone).Value.Length);
+            engine.RequireFit(Session.Encode(Operations.QueueSettle, alone).Length);
         }
         _result = result;
     });
@@ -261,7 +236,7 @@ internal sealed class Reservation(
     private Task CompleteWithoutResultAsync(CancellationToken cancellationToken) =>
         session.Engine.OperationAsync(Operations.QueueComplete, route, async () =>
         {
-            if (_settled || IsSuspended || IsWaiting) throw Stale();
+            if (_settled) throw Stale();
             var request = new QueueCompleteRequest { Route = route, MessageId = Id, Token = Token };
             try
             {
@@ -331,7 +306,7 @@ internal sealed class Reservation(
     public Task SettleAsync(Verdict verdict, CancellationToken cancellationToken) =>
         session.Engine.OperationAsync(Operations.QueueSettle, route, async () =>
         {
-            if (HasOutcome || IsWaiting) throw Stale();
+            if (HasOutcome) throw Stale();
             _settled = true;
             QueueSettleReply reply;
             try

@@ -31,7 +31,7 @@ internal sealed class Invocation(Session session, RpcInvoke call)
         {
             ReadOnlyMemory<byte> returned = await worker.Handler(await RequestAsync(headers), _working.Token);
             if (IsLarge(returned)) await SendAsync(returned, _working.Token); // so that the slot and a drain cover it
-            else result = Checked(returned);
+            else result = returned.ToArray();
             if (session.TooLong(Frame(result, last: true)) is { } tooLong) throw tooLong; // it would end the session
             failure = null;
         }
@@ -76,25 +76,17 @@ internal sealed class Invocation(Session session, RpcInvoke call)
     }
 
     /// <summary>Whether the body of a frame travels through a pipe.</summary>
-    private bool IsLarge(ReadOnlyMemory<byte> body) =>
-        body.Length > Bounds.RpcResponseBodyMax && session.Capabilities.HasFlag(Capability.Transfer);
-
-    private static byte[] Checked(ReadOnlyMemory<byte> body) => body.Length <= Bounds.RpcResponseBodyMax
-        ? body.ToArray()
-        : throw Failures.Invalid($"a frame has at most {Bounds.RpcResponseBodyMax} bytes, not {body.Length}");
+    private static bool IsLarge(ReadOnlyMemory<byte> body) => body.Length > Bounds.RpcResponseBodyMax;
 
     private Task SendAsync(ReadOnlyMemory<byte> body, CancellationToken token) => SendAsync(() =>
     {
-        if (!IsLarge(body)) return SendInTurnAsync(Checked(body), null, token);
+        if (!IsLarge(body)) return SendInTurnAsync(body.ToArray(), null, token);
         if (Payloads.TooLarge(Engine, body.Length) is { } error) throw error;
         return SendPipeAsync(new MemoryStream(body.ToArray(), writable: false), (ulong)body.Length, token);
     });
 
-    public Task UploadAsync(Stream source, CancellationToken token) => SendAsync(() =>
-    {
-        Engine.RequireTransfer();
-        return SendPipeAsync(source ?? throw Failures.Invalid("no stream"), null, token);
-    });
+    public Task UploadAsync(Stream source, CancellationToken token) =>
+        SendAsync(() => SendPipeAsync(source ?? throw Failures.Invalid("no stream"), null, token));
 
     private Task SendAsync(Func<Task> send) => Engine.Loop.CallAsync(async () =>
     {

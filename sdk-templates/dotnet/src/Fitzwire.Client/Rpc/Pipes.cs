@@ -13,7 +13,6 @@ internal sealed class Pipes(Engine engine, string route, CancellationToken cance
     {
         Check.Subject(Operations.RpcCall, route);
         await engine.KnownAsync(cancellationToken);
-        if (request.Attachments is not null) engine.RequireTransfer();
         request = request with { Ext = new() { Budget = 0 } }; // takes its room until the call is sent
         // A download takes as much off the inline limit as an upload.
         Attachment? attachment = upload is null && request.Attachments is null ? null : new(Payloads.Unassigned, 0);

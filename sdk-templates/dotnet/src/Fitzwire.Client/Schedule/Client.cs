@@ -37,5 +37,5 @@ public partial class ScheduleClient
     /// </summary>
     public virtual Task<NoticeSubscription> SubscribeAsync(
         string selector, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
-        NoticeSubscription.OpenAsync(Engine, Feeds.Schedule, selector, options, merged: false, cancellationToken);
+        NoticeSubscription.OpenAsync(Engine, Feeds.Schedule, selector, options, cancellationToken);
 }

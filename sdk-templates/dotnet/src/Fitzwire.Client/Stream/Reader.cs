@@ -38,7 +38,7 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
     /// <summary>The attachment that it was appended with.</summary>
     public Attachment? Attachment { get; init; }
 
-    /// <summary>Its type. It is empty if it has none, or the broker lacks <c>stream_control</c>.</summary>
+    /// <summary>Its type. It is empty if it has none.</summary>
     public string Type { get; init; } = "";
 
     /// <summary>The headers that it was appended with.</summary>

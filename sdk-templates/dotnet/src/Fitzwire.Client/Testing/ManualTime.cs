@@ -11,16 +11,8 @@ public sealed class ManualTime : TimeProvider, IHasLoop
     private long _changes; // of timers
     private TimeSpan _shift;
 
-    /// <summary>Makes a clock that stands still.</summary>
-    public ManualTime()
-        : this(new())
-    {
-    }
-
-    internal ManualTime(Loop loop) => Loop = loop;
-
     /// <summary>Runs the clients of this clock.</summary>
-    internal Loop Loop { get; }
+    internal Loop Loop { get; } = new();
 
     Loop IHasLoop.Loop => Loop;
 

@@ -1,0 +1,93 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>
+/// What the steps of one handler's run mean for its outcome, and the warnings about them. A handler that catches an
+/// outage's error would take it for its step's failure, so the SDK chooses the outcome then. All of it
+/// runs on the loop.
+/// </summary>
+/// <param name="job">The handler's run.</param>
+/// <param name="reporter">The log of its consumer.</param>
+internal sealed class StepState(Job job, Reporter reporter)
+{
+    /// <summary>The first rejection or interruption. From then on the SDK chooses the outcome.</summary>
+    public FitzException? Rejection { get; private set; }
+
+    /// <summary>Whether that outcome is a dead letter, because a flow could not be replayed .</summary>
+    public bool RejectsJob { get; private set; }
+
+    /// <summary>Set once a flow has opened. It rejects a second one, and returns the error.</summary>
+    public Func<Exception>? RejectSecondFlow { get; set; }
+
+    /// <summary>Whether a request's error says nothing about its step, and a later delivery may not meet it.</summary>
+    public static bool IsTransient(Exception error) =>
+        Failures.Passes(error) && error is not FitzException { Code: ErrorCodes.ConnUnsupported };
+
+    /// <summary>Makes a dead letter the only outcome, unless a step was interrupted first.</summary>
+    public void RejectJob(FitzException error)
+    {
+        if (Rejection is null) (Rejection, RejectsJob) = (error, true);
+    }
+
+    /// <summary>Makes a snooze the only outcome.</summary>
+    public void Interrupt(string? step, Exception cause)
+    {
+        string what = step is null ? "the flow" : $"step \"{step}\"";
+        Rejection ??= Failures.Of(
+            ErrorCodes.HandleStale,
+            $"{what} was interrupted and has not failed, so no other step begins in this delivery",
+            cause);
+    }
+
+    /// <summary>How many fetches of large values have begun.</summary>
+    public int FetchesBegun { get; set; }
+
+    /// <summary>How many fetches of large values have ended.</summary>
+    public int FetchesEnded { get; set; }
+
+    /// <summary>Throws after a rejection or an interruption.</summary>
+    public void ThrowIfRejected()
+    {
+        if (Rejection is not null) throw Rejection;
+    }
+
+    /// <summary>Decides the outcome after a failed fetch of a value. No later fetch repairs a corrupt one.</summary>
+    public void FetchFailed(string name, Exception error)
+    {
+        if (error is FitzException { Code: ErrorCodes.AttachmentCorrupt } corrupt) RejectJob(corrupt);
+        else if (error is not OperationCanceledException) Interrupt(name, error);
+    }
+
+    /// <summary>Warns that a step has outlasted the limit of this name.</summary>
+    public void Outlasted(string limit) => Warn(
+        FitzTelemetry.QueueStepOverdueEvent,
+        $"a step has outlasted {limit}",
+        "step still runs, but its job no longer waits for it; it may run again");
+
+    /// <summary>Warns that a failure is held for this step. That does not suppress <see cref="Outlasted"/>.</summary>
+    public void DelaysFailure(string step) => Warn(
+        FitzTelemetry.QueueStepOverdueEvent,
+        $"step \"{step}\" {Defaults.FlowFailureHeldMessage}",
+        "step delays the failure of another step",
+        key: nameof(DelaysFailure));
+
+    /// <summary>Warns of every function that ignores its cancellation, because its job may need a repair.</summary>
+    public void StillRuns(string step) => reporter.Add(
+        EventOf(
+            FitzTelemetry.QueueStepOverdueEvent,
+            $"step \"{step}\" has outlasted queue_timeout_grace. {Defaults.FlowStillRunningMessage}"),
+        "step still runs after its cancellation",
+        key: nameof(StillRuns));
+
+    /// <summary>Warns of every flow that skips a stored step, because it may need a repair.</summary>
+    public void NotReached(string step) => reporter.Add(
+        EventOf(FitzTelemetry.QueueStepUnreachedEvent, $"step \"{step}\" {Defaults.FlowNotReachedMessage}"),
+        "flow has skipped a stored step");
+
+    private void Warn(string name, string problem, string text, string? key = null) =>
+        reporter.AddOnce(EventOf(name, problem), text, key);
+
+    private FitzEvent EventOf(string name, string problem) =>
+        new(name, job.Reservation.Route, Error: Failures.Invalid($"job {job.Reservation.Id}: {problem}"));
+}
