@@ -1768,7 +1768,7 @@ layouts["queue.key_limits.reply"] = {
   {name = "window", kind = "number", size = 8, unit = "ms",
     doc = "How long a key without a lifetime is remembered: the broker's queue_key_ms."},
   {name = "longest_lifetime", kind = "number", size = 8, unit = "s",
-    doc = "The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete."},
+    doc = "The longest key lifetime that a send may name."},
 }
 layouts["queue.configure.request"] = {
   {name = "route", kind = "route",

@@ -7277,7 +7277,7 @@ func (v *QueueKeyLimitsRequestView) read(r *codec.Reader) {
 type QueueKeyLimitsReply struct {
 	// How long a key without a lifetime is remembered: the broker's queue_key_ms; in milliseconds.
 	Window uint64
-	// The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete; in seconds.
+	// The longest key lifetime that a send may name; in seconds.
 	LongestLifetime uint64
 }
 

@@ -2779,7 +2779,7 @@ var layoutQueueKeyLimitsReply = codec.Layout{
 			Name:  "longest_lifetime",
 			Field: &fieldQueueKeyLimitsReply_LongestLifetime,
 			Type:  codec.TypeU64,
-			Doc:   "The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete.",
+			Doc:   "The longest key lifetime that a send may name.",
 			Unit:  "s",
 		},
 	},

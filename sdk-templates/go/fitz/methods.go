@@ -299,7 +299,7 @@ func _decodeQueueMessageInfo(r wire.QueueMessageInfo) (v QueueMessageInfo) {
 type QueueKeyLimits struct {
 	// How long a key without a lifetime is remembered: the broker's queue_key_ms.
 	Window time.Duration
-	// The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete.
+	// The longest key lifetime that a send may name.
 	LongestLifetime time.Duration
 }
 

@@ -468,7 +468,7 @@ pub(crate) fn decode_queue_message_info(r: super::queue::QueueMessageInfo) -> Qu
 pub struct QueueKeyLimits {
     /// How long a key without a lifetime is remembered: the broker's queue_key_ms.
     pub window: std::time::Duration,
-    /// The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete.
+    /// The longest key lifetime that a send may name.
     pub longest_lifetime: std::time::Duration,
 }
 

@@ -3122,8 +3122,7 @@ impl Record for QueueKeyLimitsRequest {
 pub struct QueueKeyLimitsReply {
     /// How long a key without a lifetime is remembered: the broker's queue_key_ms; in milliseconds.
     pub window: u64,
-    /// The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete; in
-    /// seconds.
+    /// The longest key lifetime that a send may name; in seconds.
     pub longest_lifetime: u64,
     pub _extensible: (),
 }

@@ -2867,9 +2867,7 @@ function readQueueKeyLimitsRequest(r: Reader): QueueKeyLimitsRequest {
 export interface QueueKeyLimitsReply {
   /** How long a key without a lifetime is remembered: the broker's queue_key_ms; in milliseconds. */
   readonly window: bigint;
-  /**
-   * The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete; in seconds.
-   */
+  /** The longest key lifetime that a send may name; in seconds. */
   readonly longestLifetime: bigint;
 }
 

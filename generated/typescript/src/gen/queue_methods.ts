@@ -373,7 +373,7 @@ export function decodeQueueMessageInfo($engine: Engine, $r: Wire_QueueMessageInf
 export interface QueueKeyLimits {
   /** How long a key without a lifetime is remembered: the broker's queue_key_ms. */
   readonly windowMs: number;
-  /** The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete. */
+  /** The longest key lifetime that a send may name. */
   readonly longestLifetimeMs: number;
 }
 

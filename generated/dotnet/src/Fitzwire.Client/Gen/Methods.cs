@@ -210,9 +210,7 @@ public sealed record QueueKeyLimits
     /// <summary>How long a key without a lifetime is remembered: the broker's queue_key_ms.</summary>
     public required TimeSpan Window { get; init; }
 
-    /// <summary>
-    /// The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete.
-    /// </summary>
+    /// <summary>The longest key lifetime that a send may name.</summary>
     public required TimeSpan LongestLifetime { get; init; }
 }
 

@@ -3771,10 +3771,7 @@ internal sealed record QueueKeyLimitsReply
     /// <summary>How long a key without a lifetime is remembered: the broker's queue_key_ms; in milliseconds.</summary>
     public required ulong Window { get; init; }
 
-    /// <summary>
-    /// The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete; in
-    /// seconds.
-    /// </summary>
+    /// <summary>The longest key lifetime that a send may name; in seconds.</summary>
     public required ulong LongestLifetime { get; init; }
 }
 

@@ -3040,7 +3040,7 @@ class QueueKeyLimitsReply:
     window: int
     """How long a key without a lifetime is remembered: the broker's queue_key_ms; in milliseconds."""
     longest_lifetime: int
-    """The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete; in seconds."""
+    """The longest key lifetime that a send may name; in seconds."""
 
 
 def write_queue_key_limits_reply(w: Writer, v: QueueKeyLimitsReply) -> None:

@@ -456,7 +456,7 @@ class QueueKeyLimits:
     window: Seconds
     """How long a key without a lifetime is remembered: the broker's queue_key_ms."""
     longest_lifetime: Seconds
-    """The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete."""
+    """The longest key lifetime that a send may name."""
 
 
 def decode_queue_key_limits(r: WireQueueKeyLimitsReply) -> QueueKeyLimits:
