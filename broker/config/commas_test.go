@@ -3,6 +3,7 @@ package config_test
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 )
 

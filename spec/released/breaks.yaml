@@ -35,3 +35,37 @@
 
 - step: "After a crash, a broker that had granted a lease"
   scenarios: [CLIENT-RESTART, HANDLE-WAIT-AWAY, OBS-041, PAGER-CURSOR]
+
+- step: "The other deprecated names are gone"
+  go: [Class.Is, ClientStats.Subscriptions, Error.Message, Limits.Settle, Pager.Close, Selector.Exact, Selector.Route,
+    Selector.Select]
+  dotnet: [Fitzwire.Testing.Methods.CallAsync]
+
+- step: "A message's `step`, `wait`, `sleep` and `as_parent` are gone"
+  go: [QueueMessage.AsParent, QueueMessage.Sleep, QueueMessage.Step, QueueMessage.Wait, typed.Step, typed.StepWith,
+    typed.Wait]
+  typescript: [QueueMessage.asParent, QueueMessage.sleep, QueueMessage.step, QueueMessage.wait, typed.step,
+    typed.wait]
+  python: [QueueMessage.as_parent, QueueMessage.sleep, QueueMessage.step, QueueMessage.wait,
+    sync.QueueMessage.as_parent, sync.QueueMessage.sleep, sync.QueueMessage.step, sync.QueueMessage.wait,
+    typed.Signal, typed.step, typed.sync.step, typed.sync.wait, typed.wait]
+  rust: [QueueMessage.as_parent, QueueMessage.sleep, QueueMessage.step, QueueMessage.wait, typed.step, typed.wait]
+  dotnet: [QueueMessage.AsParent, QueueMessage.SleepAsync, QueueMessage.StepAsync, QueueMessage.WaitAsync]
+
+- step: "Python does not convert the pickles"
+  python: [Address.__setstate__, ClientStats.__setstate__, KvChange.__setstate__, KvPair.__setstate__,
+    LeaseInfo.__setstate__, Notice.__setstate__, OperationInfo.__setstate__, OutboxCounts.__setstate__,
+    QueueBatchSubmission.__setstate__, QueueDuplicate.__setstate__, QueueEntry.__setstate__,
+    QueueHeldSlot.__setstate__, QueueInfo.__setstate__, QueueJobFailure.__setstate__, QueueJobRecord.__setstate__,
+    QueueJobWait.__setstate__, QueueKeyLimits.__setstate__, QueueLargeGroup.__setstate__,
+    QueueLargestGroups.__setstate__, QueueMessageInfo.__setstate__, QueueParent.__setstate__,
+    QueuePolicy.__setstate__, QueueReceipt.__setstate__, QueueRerunReceipt.__setstate__,
+    QueueSignalReceipt.__setstate__, QueueStall.__setstate__, QueueStep.__setstate__, QueueStepFailure.__setstate__,
+    QueueStepJob.__setstate__, QueueStepValue.__setstate__, QueueStoppedGroup.__setstate__,
+    QueueStoppedGroups.__setstate__, QueueSubmission.__setstate__, ScheduleEntry.__setstate__,
+    ScheduleInfo.__setstate__, ScheduleReceipt.__setstate__, StreamConsumerInfo.__setstate__,
+    StreamEntry.__setstate__, StreamLocation.__setstate__, StreamRecord.__setstate__, StreamRetention.__setstate__,
+    typed.Job.__setstate__, typed.StepJob.__setstate__]
+
+- step: "`TestBroker` is gone"
+  rust: [ConnectOptions.broker]

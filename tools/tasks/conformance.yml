@@ -65,11 +65,6 @@ tasks:
     cmds:
       - '{{.GO_TEST}} ./conformance -ginkgo.label-filter "lease || vectors"'
 
-  conformance:run:
-    desc: Deprecated name of the task conformance
-    cmds:
-      - task: conformance
-
   conformance:browser:
     desc: Test the TypeScript SDK's leases, observers and transfers in headless Chromium (must be on PATH)
     vars:

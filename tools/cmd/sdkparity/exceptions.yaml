@@ -58,10 +58,6 @@
   spelled:
     python: {send_options.after: commit_send_options.after}
 
-- why: In TypeScript the timeout of a message's wait is an option, next to its signal, and the union that a step's function
-    returns has a name.
-  only: {typescript: [wait_options.timeout, step_function]}
-
 - why: Go's methods cannot be generic, so a flow's calls with a value are functions, and its untyped job has a generic twin.
     Go and Rust have no overloads for a codec or for options.
   only:
@@ -83,9 +79,6 @@
   spelled:
     go: {final: final_error}
     dotnet: {step_failed_error: step_failed}
-
-- why: Rust has no overloads, so a trait lets a step's function return bytes, a string or nothing.
-  only: {rust: [into_step_value]}
 
 - why: The matrix drops the prefix Get of .NET methods, but in GetEntryAsync, GetManyAsync and GetUniqueAsync it is part
     of the name in every language.
@@ -150,7 +143,6 @@
     go typescript python: [connect_options.dial, clock.*]
     go: [timer, wall_clock]
     typescript python: [address.*, dial, dial_options.*, receiver.*, transport.*]
-    rust: [connect_options.broker]
   spelled:
     go: {connect_options.dialer: connect_options.dial}
     python: {dialling: dial_options}
@@ -200,18 +192,6 @@
 
 - why: Go marshals a value as text through two methods.
   only: {go: [selector.marshal_text, selector.unmarshal_text]}
-
-- why: Deprecated names of an earlier Go SDK.
-  only:
-    go: [
-      client_stats.observers, client_stats.sockets, client_stats.subscriptions, client_stats.timers,
-      connect_options.ping_interval, connect_options.ping_timeout, connect_options.settle,
-      error.message, observe_options.coalesce, observe_options.list_timeout, observe_options.repair_limit,
-      observer_status.repairs, pager.close, selector.exact, selector.masks, selector.route, selector.select,
-      spec.ping_interval, spec.ping_timeout, spec.settle,
-      spec.failure_backoff.cap, spec.failure_backoff.factor, spec.failure_backoff.first,
-      spec.pass_backoff.cap, spec.pass_backoff.factor, spec.pass_backoff.first,
-    ]
 
 - why: The command line is written in Go, and calls operations by name with it.
   only: {go: [client.request]}

@@ -82,8 +82,7 @@ func (m *matrix) reference(comments map[string]string) (string, error) {
 		return groups[name]
 	}
 	for _, k := range m.keys() {
-		r := m.rows[k]
-		if k.section != options || r.note != 0 && strings.HasPrefix(m.exceptions[r.note-1].Why, "Deprecated") {
+		if k.section != options {
 			continue
 		}
 		for _, name := range m.optionTypes(k) {
