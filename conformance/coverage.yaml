@@ -169,7 +169,7 @@ inside:
   - clauses: [Q-154]
     reason: "drivers send bytes and have no tracer; each SDK's own tests cover typed steps and the trace"
   - clauses: [job.suspended]
-    reason: "drivers report it as the state suspended, like the language's own cancellation"
+    reason: "drivers report it as the state suspended"
     tests: [sdk-templates/go/package/tests TestSwallowedSuspensionSettlesAndRenewsNothing]
   - clauses: [payload.invalid]
     reason: "only a typed handle fails with it, and drivers send bytes"

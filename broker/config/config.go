@@ -287,7 +287,7 @@ func (b *builder) pairsOf(s settings.Setting) []pair {
 	for i, p := range v.pairs {
 		switch {
 		case p.name == "":
-			b.problem(p.from, "%s: entry %d is not NAME=VALUE", s.Name, i+1)
+			b.problem(p.from, "%s: entry %d is not NAME=VALUE; in a flag or variable, every comma separates entries", s.Name, i+1)
 			continue
 		case seen[p.name]:
 			b.problem(p.from, "%s: %q is listed twice", s.Name, p.name)

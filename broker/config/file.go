@@ -328,6 +328,9 @@ func (r *reader) list(key string, n *yaml.Node) (given, bool) {
 	case n.Kind != yaml.SequenceNode:
 		r.problem(n, "%s must be a list, such as [a, b]", key)
 		return given{}, false
+	case n.Style == yaml.FlowStyle && len(items) > 1 && slices.ContainsFunc(items, mayBePartOfAName):
+		r.problem(n, `%s has both "=" and a comma, so it could be one name or several: put each name in quotes`, key)
+		return given{}, false
 	}
 	v := given{from: r.place(n)}
 	for _, item := range items {
@@ -337,6 +340,11 @@ func (r *reader) list(key string, n *yaml.Node) (given, bool) {
 	}
 	v.text = strings.Join(v.list, ",")
 	return v, true
+}
+
+// mayBePartOfAName reports whether YAML may have cut an item out of a name such as CN=idp,O=acme.
+func mayBePartOfAName(item *yaml.Node) bool {
+	return item.Style == 0 && strings.Contains(item.Value, "=")
 }
 
 func (r *reader) listenerList(n *yaml.Node) {

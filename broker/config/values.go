@@ -37,7 +37,7 @@ func (b *builder) items(typ, text, from string) []string {
 		}
 	}
 	if err := input.CheckNames(items); err != nil && typ == typeList {
-		problem := Problem{from, err.Error() + ": list the names in the configuration file"}
+		problem := Problem{from, err.Error() + `: list the names in the configuration file, each in quotes, as in ["CN=idp,O=acme"]`}
 		if !slices.Contains(b.problems, problem) { // a setting may be looked up more than once
 			b.problems = append(b.problems, problem)
 		}

@@ -160,6 +160,10 @@ func TestNameWithAnEqualsSignAndACommaBelongsInTheFile(t *testing.T) {
 			}
 		}
 	}
+	unquoted := problems(t, []string{"--config", written(t, `issuers: [CN=idp,O=acme]`)}, nil)
+	if len(unquoted) != 1 || !strings.Contains(unquoted[0], "put each name in quotes") {
+		t.Errorf("a name without quotes: %q", unquoted)
+	}
 	c := load(t, []string{"--config", written(t, `issuers: ["CN=idp,O=acme"]`)}, nil)
 	if len(c.Auth.Issuers) != 1 || c.Auth.Issuers[0] != "CN=idp,O=acme" {
 		t.Errorf("issuers %q", c.Auth.Issuers)

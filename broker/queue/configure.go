@@ -51,7 +51,7 @@ func (f *family) policyChange(batch store.Batch) change {
 func (f *family) configure(r pattern.Route, req *wire.QueueConfigureRequest) (batch store.Batch, _ *domain.Rejection) {
 	q := f.Jobs.Queue(r.Path())
 	p := changedPolicy(*q.Policy(), req, clock.Latest(f.Clock, f.Clock.Wall()))
-	switch err, unavailable := p.Validate(), f.domain.Require(p.Needs()); {
+	switch err, unavailable := p.Validate(), f.domain.Require(p.Stored.Needs()); {
 	case err != nil:
 		return nil, reject(wire.CodeQueueBadRequest, err.Error())
 	case p == *q.Policy():

@@ -216,7 +216,7 @@ func (f *family) readClock() time.Time {
 // job, so that it counts again if the clock returns. The first pass after the pause corrects the stored one.
 func (f *family) continueFrom(present second) {
 	f.rewindServed(&f.minutes, present.floor(minute))
-	if f.seconds.served != 0 { // or its row could be written before format 12
+	if f.seconds.served != 0 { // or a tenant without schedules in seconds would get a row for them
 		f.rewindServed(&f.seconds, present)
 	}
 	rewind := func(_ string, def *definition) bool {

@@ -48,8 +48,7 @@ func (t Tenant) Import(ctx context.Context, r *backup.Reader, from uint32) (Impo
 }
 
 // leaveTrace gives a family without rows one that changes nothing: its schedules have served no minute yet. A thaw tells a completed
-// import from a failed one by finding a row. Unlike a flag in the state, this row needs no new data format, so a leader of
-// release 0.3.0 honours it too.
+// import from a failed one by finding a row.
 func (m *importer) leaveTrace() error {
 	m.batch.Set(ScheduleClaims.Key(m.family, "", nil), AppendNumbers(nil, 0))
 	return m.write()

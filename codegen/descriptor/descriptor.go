@@ -66,6 +66,9 @@ type Enum struct {
 	*model.Enum
 	Domain *Domain
 	Bits   int // width of its numbers
+
+	Partial bool  // it is a public form that lacks the values for which its methods fail
+	public  *Enum // that form, once a method has needed it
 }
 
 // Operation is a request with what answers it.

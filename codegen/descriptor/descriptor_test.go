@@ -143,6 +143,35 @@ func TestMisusedFractionsNeedsAndOmitsAreReported(t *testing.T) {
 	}
 }
 
+func TestValueThatFailsIsNoPartOfTheResult(t *testing.T) {
+	p, err := New(project(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := methodOf(t, p, "queue.await_step")
+	if failures := m.Failures(); len(failures) != 1 || failures[0].Name != "suspended" || failures[0].Field.Name != "state" {
+		t.Errorf("the failures are %+v", failures)
+	}
+	if public, wire := m.Result.Fields[0].Type.Enum, m.Reply.Find("state").Enum; len(public.Values) != 2 || len(wire.Values) != 3 {
+		t.Errorf("%d public values and %d on the wire", len(public.Values), len(wire.Values))
+	}
+
+	for _, c := range []struct{ enum, failsWith, want string }{
+		{"await_state", "job.nothing", "there is no local error job.nothing"},
+		{"step_state", "job.suspended", "needs a field that a reply always has"},
+	} {
+		spec := project(t)
+		for _, e := range spec.Domain("queue").Enums {
+			if e.Name == c.enum {
+				e.Values[0].FailsWith = c.failsWith
+			}
+		}
+		if _, err := New(spec); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("got %v, want an error with %q", err, c.want)
+		}
+	}
+}
+
 // Nothing would check the capability before a request with such a struct is sent.
 func TestTrailingFieldOfASentStructCannotNeedACapability(t *testing.T) {
 	spec := project(t)

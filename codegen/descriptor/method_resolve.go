@@ -377,8 +377,12 @@ func (v *Value) resolveEnum(dir direction) error {
 		return Errorf(v.Pos, "%s: an open enumeration has no public form in a generated method", v.Name)
 	}
 	if !slices.Contains(v.Owner.method.AsBool, v.Name) || v.Field != v.Owner.Find(v.Name) {
+		public, err := v.publicEnum()
+		if err != nil {
+			return err
+		}
 		v.Shape = Word
-		v.Type = e.Domain.declare(&Type{Name: e.Domain.Full(e.Name), Doc: Sentence(e.Doc), Enum: e}, dir)
+		v.Type = e.Domain.declare(&Type{Name: e.Domain.Full(e.Name), Doc: Sentence(e.Doc), Enum: public}, dir)
 		return nil
 	}
 	if len(e.Values) != 2 || e.Values[0].Value+e.Values[1].Value != 1 || v.Optional() {

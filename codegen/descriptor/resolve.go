@@ -17,7 +17,7 @@ func Layouts(spec *model.Spec) (*Protocol, error) {
 			d.Client = &Client{Client: md.Client}
 		}
 		for _, e := range md.Enums {
-			d.Enums = append(d.Enums, &Enum{e, d, widths[e.Type]})
+			d.Enums = append(d.Enums, &Enum{Enum: e, Domain: d, Bits: widths[e.Type]})
 		}
 		for _, s := range md.Structs {
 			p.declare(d, &Record{Part: StructPart, Doc: s.Doc, Clauses: s.Clauses, source: s.Fields, later: s.Later,

@@ -109,6 +109,13 @@ func (f *file) method(m *descriptor.Method) {
 	switch {
 	case m.Pager != nil:
 		f.pages(m, operation)
+	case len(m.Failures()) > 0:
+		f.P("        Wire.%s _reply = %s;", typeName(m.Reply), ask)
+		for _, failure := range m.Failures() {
+			f.P("        if ((ulong)_reply.%s == %d) throw Failures.Named(%s, %s, Failures.Of(%s, %s));", wireProperty(failure.Field),
+				failure.Value, quoted(m.Text()), subjectOf(m), quoted(failure.FailsWith), quoted(failure.Text()))
+		}
+		f.P("        return Conversions.%s(_reply);", decoderName(m.Result))
 	case m.Result != nil:
 		f.P("        return Conversions.%s(%s);", decoderName(m.Result), ask)
 	case m.Returns != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
@@ -123,6 +130,14 @@ func (f *file) method(m *descriptor.Method) {
 		f.P("        %s;", ask)
 	}
 	f.P("    }")
+}
+
+// subjectOf returns the expression for the route that a method's errors name.
+func subjectOf(m *descriptor.Method) string {
+	if m.Subject() == nil || m.Spread {
+		return `""`
+	}
+	return parameter(m.Subject().Name)
 }
 
 // asking returns the call that sends a request of a method.
@@ -166,10 +181,7 @@ func (f *file) stringOverload(m *descriptor.Method) {
 
 // request writes the local function that checks the arguments and builds the request.
 func (f *file) request(m *descriptor.Method) {
-	subject, operation, typ := `""`, quoted(m.Text()), "Wire."+typeName(m.Request)
-	if m.Subject() != nil && !m.Spread {
-		subject = parameter(m.Subject().Name)
-	}
+	subject, operation, typ := subjectOf(m), quoted(m.Text()), "Wire."+typeName(m.Request)
 	if len(m.Options) > 0 {
 		f.P("        options ??= new();")
 	}

@@ -275,6 +275,11 @@ func (g *lines) exchange(m *descriptor.Method) {
 	g.P("}")
 	g.reuseUpload(m)
 	g.fetchValues(m.Reply, "r")
+	for _, failure := range m.Failures() {
+		g.P("if r.%s == %d {", g.fieldName(failure.Field), failure.Value)
+		g.P("return v, in(e.op.Name, e.route, local(%q, %q, nil))", failure.FailsWith, failure.Text())
+		g.P("}")
+	}
 	if m.Result != nil {
 		g.P("return _decode%s(r), nil", g.exported(m.Result.Name))
 		return

@@ -83,7 +83,7 @@ func enum(k, v node) *model.Enum {
 		Type:   v.get("type").str(),
 		Closed: v.get("closed").boolean(),
 		Values: rows(v.get("values"), func(k, v node) *model.EnumValue {
-			return &model.EnumValue{Named: named(k.str(), k, v), Value: v.get("value").uint(64)}
+			return &model.EnumValue{Named: named(k.str(), k, v), Value: v.get("value").uint(64), FailsWith: v.get("fails_with").str()}
 		}),
 	}
 }

@@ -295,7 +295,8 @@ type Enum struct {
 // EnumValue is one member of an Enum.
 type EnumValue struct {
 	Named
-	Value uint64
+	Value     uint64
+	FailsWith string // the local error with which a generated method fails in place of returning it, "" for none
 }
 
 // Struct is a group of fields used by messages.

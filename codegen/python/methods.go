@@ -167,6 +167,14 @@ func (f *file) method(m *descriptor.Method) {
 	switch {
 	case m.Pager != nil:
 		f.pages(m.Pager, operation)
+	case len(m.Failures()) > 0:
+		f.P("        _reply = %s", f.ask(m, operation))
+		for _, failure := range m.Failures() {
+			f.P("        if _reply.%s == %d:", local(failure.Field.Name), failure.Value)
+			f.P("            with %s(%s, %[2]s.subject(_request)):", f.helper(".._base.failures", "naming"), operation)
+			f.P("                raise %s(%s, %s)", f.helper(".._base.failures", "failure"), quoted(failure.FailsWith), quoted(failure.Text()))
+		}
+		f.P("        return %s(_reply)", f.converter("decode", m.Result))
 	case m.Result != nil:
 		f.P("        return %s(%s)", f.converter("decode", m.Result), f.ask(m, operation))
 	case m.Returns != nil:

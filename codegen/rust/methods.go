@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // methods writes the generated methods of all clients, and their public types.
@@ -114,6 +115,11 @@ func (f *file) method(m *descriptor.Method) {
 	switch {
 	case movesValues(m):
 		f.askWithValues(m)
+		f.failures(m)
+		f.P("        Ok(%s)", f.returned(m))
+	case len(m.Failures()) > 0:
+		f.P("        let r = %s?;", ask)
+		f.failures(m)
 		f.P("        Ok(%s)", f.returned(m))
 	case m.Result != nil:
 		f.P("        %s.map(self::decode_%s)", ask, m.Result.Name)
@@ -128,6 +134,20 @@ func (f *file) method(m *descriptor.Method) {
 		f.P("        %s.map(|_| ())", ask)
 	}
 	f.P("    }")
+}
+
+// failures writes the statements that fail for some values of the reply r.
+func (f *file) failures(m *descriptor.Method) {
+	route := `""`
+	if m.Subject() != nil && !m.Spread {
+		route = variable(m.Subject().Name) + ".as_ref()"
+	}
+	for _, failure := range m.Failures() {
+		f.P("        if matches!(r.%s, %s::%s) {", member(failure.Field.Name), wireEnum(failure.Field.Enum), variant(failure.Name))
+		f.P("            return Err(crate::base::error::failure(crate::Code::%s, %s).named(%s, %s));",
+			source.Pascal(failure.FailsWith), quoted(failure.Text()), f.operationName(m), route)
+		f.P("        }")
+	}
 }
 
 // ask returns the future that sends a method's request.

@@ -176,6 +176,9 @@ func (f *file) publicEnum(t *descriptor.Type) {
 		for _, word := range t.Enum.Values {
 			f.P("        %s::%s => %s::%[2]s,", from, variant(word.Name), to)
 		}
+		if t.Enum.Partial {
+			f.P(`        _ => unreachable!("the method has failed for this value"),`)
+		}
 		f.P("    }")
 		f.P("}")
 	}

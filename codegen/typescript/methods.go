@@ -117,6 +117,14 @@ func (f *file) method(m *descriptor.Method) {
 	case m.Returns != nil && m.Returns.Shape == descriptor.Struct && largeValueKey(m.Returns.Record) != "":
 		f.P("    const $r = %s;", ask)
 		f.P("    return %s;", f.decode(m.Returns, f.withValue(m.Returns.Record, "$r."+property(m.Returns.Field), subject), "this.#engine"))
+	case len(m.Failures()) > 0:
+		f.P("    const $r = %s;", ask)
+		for _, failure := range m.Failures() {
+			f.P("    if ($r.%s === %d) throw %s(%s, %s, %s(%s, %s));", property(failure.Field), failure.Value,
+				f.use("../base/failures.js", "named"), quoted(m.Text()), subject,
+				f.use("../base/failures.js", "failure"), quoted(failure.FailsWith), quoted(failure.Text()))
+		}
+		f.P("    return %s(this.#engine, $r);", f.converter("decode", m.Result))
 	case m.Result != nil:
 		f.P("    return %s(this.#engine, %s);", f.converter("decode", m.Result), ask)
 	case m.Returns != nil:

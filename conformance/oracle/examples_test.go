@@ -9,9 +9,16 @@ import (
 	"testing"
 )
 
+// trialOfOptionalCapabilities is the trial spec, whose SDKs would connect without the capabilities of its fields.
+func trialOfOptionalCapabilities(t *testing.T) *Spec {
+	spec := trial(t)
+	spec.wire.required = spec.wire.bits["lifecycle"]
+	return spec
+}
+
 func TestExamplesOfMethodsHaveEdgesAndLaterFields(t *testing.T) {
 	found := map[string]string{}
-	for _, m := range trial(t).Methods() {
+	for _, m := range trialOfOptionalCapabilities(t).Methods() {
 		for key, cases := range m.(map[string]any) {
 			text, err := json.Marshal(cases)
 			if err != nil {
@@ -41,7 +48,7 @@ func TestExamplesOfMethodsHaveEdgesAndLaterFields(t *testing.T) {
 
 func TestOnlyCapabilitiesOfLaterFieldsGetExamples(t *testing.T) {
 	var names, high []string
-	spec := trial(t)
+	spec := trialOfOptionalCapabilities(t)
 	for _, c := range spec.laterCapabilities() {
 		c := c.(map[string]any)
 		name := c["name"].(string)
@@ -56,6 +63,9 @@ func TestOnlyCapabilitiesOfLaterFieldsGetExamples(t *testing.T) {
 	}
 	if !slices.Equal(names, []string{"jobs", "workers"}) || !slices.Contains(high, "job_starts") {
 		t.Errorf("got %v and %v, want jobs and workers, and job_starts among the high bits", names, high)
+	}
+	if required := trial(t).laterCapabilities(); len(required) > 0 {
+		t.Errorf("required capabilities have examples: %.200v", required)
 	}
 }
 

@@ -340,6 +340,9 @@ func enumOf(n node) *enum {
 	for name, v := range n.get("values").pairs() {
 		e.names[v.get("value").num()] = name
 		e.values = append(e.values, v.get("value").num())
+		if !v.get("fails_with").has() {
+			e.lastReturned = max(e.lastReturned, v.get("value").num())
+		}
 	}
 	slices.Sort(e.values)
 	return e

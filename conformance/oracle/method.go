@@ -268,7 +268,7 @@ func (k *maker) distinctValue(f *field, d *domain, index int) any {
 	case f.kind == listKind:
 		return []any{k.distinctValue(f.elem, d, 0), k.distinctValue(f.elem, d, 1)}
 	case f.enum != nil:
-		return f.enum.values[len(f.enum.values)-1]
+		return f.enum.lastReturned
 	case f.format == "unix_ms": // past for the real and the virtual clock, so that an outbox accepts it as run_at
 		return uint64(1_693_456_000_123 + index)
 	}

@@ -118,6 +118,8 @@ type enum struct {
 	closed bool
 	names  map[uint64]string
 	values []uint64
+
+	lastReturned uint64 // the highest value for which a generated method does not fail
 }
 
 type union struct {

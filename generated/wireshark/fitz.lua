@@ -447,7 +447,7 @@ layouts["lease.lease_cursor"] = {
 }
 layouts["lease.live_page"] = {
   {name = "revision", kind = "number", size = 8,
-    doc = "Revision of the family at the snapshot."},
+    doc = "Revision of the tenant at the snapshot."},
 }
 layouts["lease.change.released"] = {
   {name = "route", kind = "route",
@@ -557,7 +557,7 @@ layouts["lease.changed"] = {
   {name = "subscription_id", kind = "number", size = 8,
     doc = "The registration that matched."},
   {name = "revision", kind = "number", size = 8,
-    doc = "The family's revision after this change."},
+    doc = "The tenant's revision after this change."},
   {name = "change", kind = "union", of = "lease.change", size = 1,
     doc = "What changed."},
 }
@@ -2298,7 +2298,7 @@ layouts["stream.global_entry"] = {
   {name = "realm_offset", kind = "number", size = 8, presence = "flag",
     doc = "Offset in its realm."},
   {name = "global_offset", kind = "number", size = 8, presence = "flag",
-    doc = "Offset in its family."},
+    doc = "Offset in its tenant."},
   {name = "body", kind = "bytes",
     doc = "The body."},
   {name = "metadata", kind = "bytes", presence = "flag",
@@ -2322,7 +2322,7 @@ layouts["stream.global_page"] = {
   {name = "last_realm", kind = "number", size = 8, presence = "flag",
     doc = "The same in its realm."},
   {name = "last_global", kind = "number", size = 8, presence = "flag",
-    doc = "The same in its family."},
+    doc = "The same in its tenant."},
   {name = "has_more", kind = "bool",
     doc = "Whether more may remain."},
   {name = "fingerprint", kind = "number", size = 8, presence = "flag",
@@ -2384,7 +2384,7 @@ layouts["stream.fetched_record"] = {
   {name = "realm_offset", kind = "number", size = 8,
     doc = "Offset in its realm."},
   {name = "global_offset", kind = "number", size = 8, presence = "flag",
-    doc = "Offset in its family, if the scope is global."},
+    doc = "Offset in its tenant, if the scope is global."},
   {name = "created_at", kind = "number", size = 8,
     doc = "Time of its commit."},
   {name = "body", kind = "bytes",
@@ -3282,11 +3282,11 @@ layouts["attachment.create.request"] = {
   {name = "pipe", kind = "bool",
     doc = "Hand each block to one reader instead of storing it."},
   {name = "value", kind = "bool", presence = "tail_flag",
-    doc = "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the family's limits."},
+    doc = "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the tenant's limits."},
 }
 layouts["attachment.create.reply"] = {
   {name = "id", kind = "uuid",
-    doc = "Names the payload and permits reading it, within the family."},
+    doc = "Names the payload and permits reading it, within the tenant."},
   {name = "key", kind = "uuid",
     doc = "Permits writing it."},
 }

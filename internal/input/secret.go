@@ -26,10 +26,12 @@ func Blank(content []byte) bool {
 // SecretWarning returns a warning if a secret differs from the text that an editor shows, and otherwise "". It reveals
 // nothing of the secret. A binary secret gets no warning.
 func SecretWarning(secret []byte) string {
-	if text, err := decode(secret); err == nil && (!utf8.Valid(text) || Clean(string(text)) == string(secret)) {
+	text, err := decode(secret)
+	asShown := Clean(string(text)) == string(secret) && bytes.IndexByte(text, 0) < 0
+	if err == nil && (asShown || !utf8.Valid(text)) {
 		return ""
 	}
-	return "the secret has a byte order mark, or white space or quotes around it; these bytes count as part of it, so " +
+	return "the secret has a byte order mark, NUL bytes, or white space or quotes around it; these bytes count as part of it, so " +
 		"it differs from the visible text, and removing them invalidates the tokens that were signed with it"
 }
 

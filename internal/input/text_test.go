@@ -134,6 +134,7 @@ func TestSecretKeepsItsBytesAndWarns(t *testing.T) {
 		{"hush \t\n", "hush \t", true},
 		{"\"hush\"\r\n", "\"hush\"", true},
 		{"\xff\xfeh\x00\r\x00\n\x00", "\xff\xfeh\x00\r\x00\n\x00", true},
+		{"h\x00u\x00", "h\x00u\x00", true},
 		{"\xfe\xff\x00h\x00\n", "\xfe\xff\x00h\x00", true},
 	} {
 		secret, warning := input.Secret([]byte(c.file))
@@ -155,6 +156,8 @@ func TestSyntaxErrorsGiveTheirPlace(t *testing.T) {
 		{"a: 1\nb: \"open\nc: 1\n", 2, "end of stream"},
 		{"a:\n\tb: 1\nc: 1\n", 2, "tab"},
 		{"a: 1\n# caf\xe9 noir\nb: 1\n", 2, "not UTF-8"},
+		{"a:\u00a01\nb: 1\n", 1, "no-break space"},
+		{"a: 1\nb:\u00a01\nc: 1\n", 2, "no-break space"},
 		{"a: 1\nb: *hush\nc: 1\n", 2, "aliases"},
 		{"a: \"C:\\data\"\n", 1, "single quotes"},
 	} {

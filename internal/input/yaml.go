@@ -26,6 +26,11 @@ func YAMLKeys(mapping *yaml.Node) error {
 
 var yamlPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
 
+// noBreakSpace follows the colon in text that was copied from a web page.
+var noBreakSpace = []byte(":\u00a0")
+
+const causeNoBreakSpace = "a no-break space (U+00A0) after the colon: YAML needs an ordinary space"
+
 // YAMLSyntax returns the line and the cause of the first syntax error in text, or 0 if there is none. The cause quotes
 // nothing of text.
 //
@@ -46,6 +51,10 @@ func YAMLSyntax(text []byte) (line int, cause string) {
 		cause = "anchors and aliases are not supported: quote a text that begins with *" // it could be a secret
 	case bytes.HasPrefix(bytes.TrimLeft(content, " "), []byte("\t")):
 		cause = "a tab in the indentation: YAML needs spaces"
+	case bytes.Contains(content, noBreakSpace):
+		return at + 1, causeNoBreakSpace
+	case at > 0 && bytes.Contains(lines[at-1], noBreakSpace): // the parser took that line for the start of a value
+		return at, causeNoBreakSpace
 	case strings.Contains(cause, "escape"), strings.Contains(cause, "hexdecimal"):
 		cause += ": put a value with backslashes in single quotes"
 	}

@@ -36,9 +36,9 @@ operations:
     request:
       - {name: route, type: string, bound: route_bytes_max, doc: "The queue, keyspace, stream or call that the payload is for."}
       - {name: pipe, type: bool, doc: Hand each block to one reader instead of storing it.}
-      - {name: value, type: bool, needs: job_history, presence: tail_flag, doc: "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the family's limits."}
+      - {name: value, type: bool, needs: job_history, presence: tail_flag, doc: "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the tenant's limits."}
     reply:
-      - {name: id, type: uuid, role: capability, doc: "Names the payload and permits reading it, within the family."}
+      - {name: id, type: uuid, role: capability, doc: "Names the payload and permits reading it, within the tenant."}
       - {name: key, type: uuid, role: capability, doc: Permits writing it.}
     errors: [ATTACHMENT_BAD_REQUEST, ATTACHMENT_BUSY, ATTACHMENT_FULL, ATTACHMENT_BACKEND_ERROR, ATTACHMENT_UNAUTHORIZED]
     envelope: coded

@@ -40,7 +40,7 @@ structs:
   live_page:
     doc: Extra page fields in a session with live inventory.
     fields:
-      - {name: revision, type: u64, doc: Revision of the family at the snapshot.}
+      - {name: revision, type: u64, doc: Revision of the tenant at the snapshot.}
     clauses: [LI-01, LI-03]
 
 unions:
@@ -200,7 +200,7 @@ messages:
     doc: "One grant or release; replaces notify in sessions with live inventory."
     fields:
       - {name: subscription_id, type: u64, role: registration, doc: The registration that matched.}
-      - {name: revision, type: u64, doc: The family's revision after this change.}
+      - {name: revision, type: u64, doc: The tenant's revision after this change.}
       - {name: change, type: change, doc: What changed.}
     overflow: end_registration
     clauses: [LI-05, LI-06]
@@ -213,8 +213,8 @@ reasons:
     values:
       exact_selector: {text: exact selector, clause: LC-01, doc: A point selector has no pages.}
       broker_lifetime: {text: broker lifetime, clause: LC-02, doc: The cursor is of another broker process.}
-      unknown_snapshot: {text: unknown snapshot, clause: LC-03, doc: "Never issued, forgotten, or of another family."}
-      other_session: {text: other session, clause: LC-05, doc: Another session of the family took the snapshot.}
+      unknown_snapshot: {text: unknown snapshot, clause: LC-03, doc: "Never issued, forgotten, or of another tenant."}
+      other_session: {text: other session, clause: LC-05, doc: Another session of the tenant took the snapshot.}
       finished: {text: finished, clause: LC-06, doc: Its last page was served.}
       evicted: {text: evicted, clause: LC-07, doc: It was evicted by a limit.}
       expired: {text: expired, clause: LC-08, doc: Idle or too old.}

@@ -44,7 +44,7 @@ enums:
     values:
       reading: {value: 0, doc: It makes a job of each new record.}
       window_full: {value: 1, doc: Its queue has as many unfinished jobs or bytes as its window allows.}
-      queue_full: {value: 2, doc: "The disk is full, or its queue or its family's quota is and leaves it only a small window."}
+      queue_full: {value: 2, doc: "The disk is full, or its queue or its tenant's quota is and leaves it only a small window."}
       corrupt: {value: 3, doc: The next record cannot be read. Seek past it.}
   skip_reason:
     type: u8
@@ -85,7 +85,7 @@ structs:
       - {name: resource_offset, type: u64, doc: Offset in its resource.}
       - {name: area_offset, type: u64, presence: flag, doc: Offset in its area.}
       - {name: realm_offset, type: u64, presence: flag, doc: Offset in its realm.}
-      - {name: global_offset, type: u64, presence: flag, doc: Offset in its family.}
+      - {name: global_offset, type: u64, presence: flag, doc: Offset in its tenant.}
       - {name: body, type: bytes, bound: record_value_max, doc: The body.}
       - {name: metadata, type: bytes, bound: record_value_max, presence: flag, doc: The metadata.}
       - {name: created_at, type: u64, format: unix_ms, doc: Time of its commit.}
@@ -101,7 +101,7 @@ structs:
       - {name: last_resource, type: u64, doc: Offset of the last examined record in its resource.}
       - {name: last_area, type: u64, presence: flag, doc: The same in its area.}
       - {name: last_realm, type: u64, presence: flag, doc: The same in its realm.}
-      - {name: last_global, type: u64, presence: flag, doc: The same in its family.}
+      - {name: last_global, type: u64, presence: flag, doc: The same in its tenant.}
       - {name: has_more, type: bool, doc: Whether more may remain.}
       - {name: fingerprint, type: u64, role: opaque, presence: flag, doc: For the next page.}
       - {name: watermark, type: u64, presence: flag, doc: Offset at which the read ends.}
@@ -146,7 +146,7 @@ structs:
       - {name: resource_offset, type: u64, doc: Offset in its resource.}
       - {name: area_offset, type: u64, doc: Offset in its area.}
       - {name: realm_offset, type: u64, doc: Offset in its realm.}
-      - {name: global_offset, type: u64, presence: flag, doc: "Offset in its family, if the scope is global."}
+      - {name: global_offset, type: u64, presence: flag, doc: "Offset in its tenant, if the scope is global."}
       - {name: created_at, type: u64, format: unix_ms, doc: Time of its commit.}
       - {name: body, type: bytes, bound: record_value_max, doc: The body.}
       - {name: metadata, type: bytes, bound: record_value_max, doc: "The metadata, or nothing."}

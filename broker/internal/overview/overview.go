@@ -250,7 +250,7 @@ func familyFindings[T any](kind, also string, families []T, describe func(T) (fa
 	return found
 }
 
-// nameFamilies returns "family 1" or "families 1, 2 and 3" for at least one number.
+// nameFamilies returns "tenant 1" or "tenants 1, 2 and 3" for at least one number.
 func nameFamilies(numbers []uint32) string {
 	var names []string
 	for _, number := range numbers[:min(len(numbers), familiesNamed)] {

@@ -1607,7 +1607,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0xb459947ac7aed788n;
+var specFingerprint = 0x9ad42a35579d9b67n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -3422,7 +3422,7 @@ var Engine = class {
     } catch (error) {
       transport.close();
       if (codeOf(error) !== "conn.lost") throw error;
-      const causes2 = "a listener with TLS, no broker behind a proxy, another service at this port, a frozen family, or a broker older than this SDK";
+      const causes2 = "a listener with TLS, no broker behind a proxy, another service at this port, a frozen tenant, or a broker older than this SDK";
       throw failure("conn.refused", `${causes2}: ${error.text}`, error);
     }
   }

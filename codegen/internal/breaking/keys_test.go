@@ -27,7 +27,7 @@ var harmless = map[string][]string{
 		"sdk", "broker", "admin", "answer", "metrics", "errors.local", "bounds.bounds.least", "bounds.bounds.operator_may_change",
 		"method", "domain.operations.method", "domain.client", "field.nullable", "field.fraction_of",
 		"domain.operations.other_methods", "domain.operations.sdk_name", "domain.structs.method",
-		"wire.capabilities.required"},
+		"wire.capabilities.required", "domain.enums.values.fails_with"},
 	"its rows join those of the shared files, where their keys are compared": {
 		"domain.declares"},
 	"it shapes the HTTP API, which TestEndpointsKeepWhatHTTPClientsUse compares": {

@@ -14,11 +14,10 @@ import (
 )
 
 var (
-	kvGetOperation     = sdk.KVReadOperation.Named(sdk.OpKVGet)
-	kvSetHeldOperation = sdk.KVWriteOperation.Named(sdk.OpKVPut)
-	kvPutOperation     = sdk.KVWriteOperation.Named(sdk.OpKVPut)
-	kvInsertOperation  = sdk.KVWriteOperation.Named(sdk.OpKVInsert)
-	kvDeleteOperation  = sdk.KVWriteOperation.Named(sdk.OpKVDelete)
+	kvGetOperation    = sdk.KVReadOperation.Named(sdk.OpKVGet)
+	kvPutOperation    = sdk.KVWriteOperation.Named(sdk.OpKVPut)
+	kvInsertOperation = sdk.KVWriteOperation.Named(sdk.OpKVInsert)
+	kvDeleteOperation = sdk.KVWriteOperation.Named(sdk.OpKVDelete)
 )
 
 // KVEntry is the value of a key with its version.

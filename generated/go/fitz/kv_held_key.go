@@ -171,7 +171,7 @@ func (h *HeldKey) SetValue(ctx context.Context, value []byte) error {
 		return err
 	}
 	cl := h.claim
-	_, err := cl.kv.write(ctx, kvSetHeldOperation, nil, &wire.KVWriteRequest{
+	_, err := cl.kv.write(ctx, kvPutOperation, nil, &wire.KVWriteRequest{
 		Route: cl.route, Key: cl.key, Value: value, Verb: wire.KVVerbPut, Sync: true, Holder: cl.holder, HasHolder: true,
 	})
 	if CodeOf(err) == sdk.CodeKVHoldLost && h.lose("the broker rejected a new value", err) {

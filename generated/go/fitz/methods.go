@@ -870,14 +870,11 @@ const (
 	QueueAwaitStateDone QueueAwaitState = "done"
 	// The step's deadline has passed, and the handler continues.
 	QueueAwaitStateTimedOut QueueAwaitState = "timed_out"
-	// The reservation has ended, and the handler must stop without an outcome.
-	QueueAwaitStateSuspended QueueAwaitState = "suspended"
 )
 
 var _numbersOfQueueAwaitState = map[QueueAwaitState]wire.QueueAwaitState{
-	QueueAwaitStateDone:      0,
-	QueueAwaitStateTimedOut:  1,
-	QueueAwaitStateSuspended: 2,
+	QueueAwaitStateDone:     0,
+	QueueAwaitStateTimedOut: 1,
 }
 
 // QueueAwaitedStep is the result of queue.await_step.
@@ -1176,7 +1173,7 @@ const (
 	StreamConsumerStateReading StreamConsumerState = "reading"
 	// Its queue has as many unfinished jobs or bytes as its window allows.
 	StreamConsumerStateWindowFull StreamConsumerState = "window_full"
-	// The disk is full, or its queue or its family's quota is and leaves it only a small window.
+	// The disk is full, or its queue or its tenant's quota is and leaves it only a small window.
 	StreamConsumerStateQueueFull StreamConsumerState = "queue_full"
 	// The next record cannot be read. Seek past it.
 	StreamConsumerStateCorrupt StreamConsumerState = "corrupt"
@@ -2626,9 +2623,9 @@ type QueueAwaitStepOptions struct {
 	ResetAttempts bool
 }
 
-// AwaitStep returns a step of a received job if that is done or has timed out. Otherwise the state is suspended:
-// the reservation has ended without using an attempt, and the job is redelivered when the step is done. Leave a
-// suspended job's message without an outcome. A worker's handler uses flow instead.
+// AwaitStep returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and
+// fails with job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the
+// step is done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
@@ -2663,6 +2660,9 @@ func (c *QueueClient) AwaitStep(ctx context.Context, route string, messageID uin
 	}
 	if err := c.engine.fetchValue(ctx, e.route, valueFields{&r.Value, &r.ValueFile, &r.HasValueFile}); err != nil {
 		return v, err
+	}
+	if r.State == 2 {
+		return v, in(e.op.Name, e.route, local("job.suspended", "the job waits for the step, so its reservation has ended. Stop without an outcome", nil))
 	}
 	return _decodeQueueAwaitedStep(r), nil
 }

@@ -17,7 +17,7 @@ type AttachmentCreateRequest struct {
 	// Hand each block to one reader instead of storing it.
 	Pipe bool
 	// The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the
-	// family's limits; on the wire only with HasValue.
+	// tenant's limits; on the wire only with HasValue.
 	Value    bool
 	HasValue bool
 }
@@ -99,7 +99,7 @@ func (v *AttachmentCreateRequestView) read(r *codec.Reader) {
 //
 // Rules: T-01.
 type AttachmentCreateReply struct {
-	// Names the payload and permits reading it, within the family.
+	// Names the payload and permits reading it, within the tenant.
 	ID [16]byte
 	// Permits writing it.
 	Key [16]byte

@@ -30,7 +30,7 @@ var layoutAttachmentCreateRequest = codec.Layout{
 			Name:     "value",
 			Field:    &fieldAttachmentCreateRequest_Value,
 			Type:     codec.TypeBool,
-			Doc:      "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the family's limits.",
+			Doc:      "The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the tenant's limits.",
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -52,7 +52,7 @@ var layoutAttachmentCreateReply = codec.Layout{
 			Name:  "id",
 			Field: &fieldAttachmentCreateReply_ID,
 			Type:  codec.TypeUUID,
-			Doc:   "Names the payload and permits reading it, within the family.",
+			Doc:   "Names the payload and permits reading it, within the tenant.",
 		},
 		{
 			Name:  "key",

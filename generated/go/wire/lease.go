@@ -55,9 +55,9 @@ const (
 	LeaseCursorMisuseExactSelector LeaseCursorMisuse = iota + 1
 	// LeaseCursorMisuseBrokerLifetime: the cursor is of another broker process. (LC-02)
 	LeaseCursorMisuseBrokerLifetime
-	// LeaseCursorMisuseUnknownSnapshot: never issued, forgotten, or of another family. (LC-03)
+	// LeaseCursorMisuseUnknownSnapshot: never issued, forgotten, or of another tenant. (LC-03)
 	LeaseCursorMisuseUnknownSnapshot
-	// LeaseCursorMisuseOtherSession: another session of the family took the snapshot. (LC-05)
+	// LeaseCursorMisuseOtherSession: another session of the tenant took the snapshot. (LC-05)
 	LeaseCursorMisuseOtherSession
 	// LeaseCursorMisuseFinished: its last page was served. (LC-06)
 	LeaseCursorMisuseFinished
@@ -284,7 +284,7 @@ func (v *LeaseCursorView) read(r *codec.Reader) {
 //
 // Rules: LI-01, LI-03.
 type LeaseLivePage struct {
-	// Revision of the family at the snapshot.
+	// Revision of the tenant at the snapshot.
 	Revision uint64
 }
 
@@ -1712,7 +1712,7 @@ func AppendLeaseNotifyEncoded(dst []byte, subscriptionID uint64, encodedRoute []
 type LeaseChanged struct {
 	// The registration that matched.
 	SubscriptionID uint64
-	// The family's revision after this change.
+	// The tenant's revision after this change.
 	Revision uint64
 	// What changed.
 	Change LeaseChange

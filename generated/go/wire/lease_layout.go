@@ -84,7 +84,7 @@ var layoutLeaseLivePage = codec.Layout{
 			Name:  "revision",
 			Field: &fieldLeaseLivePage_Revision,
 			Type:  codec.TypeU64,
-			Doc:   "Revision of the family at the snapshot.",
+			Doc:   "Revision of the tenant at the snapshot.",
 		},
 	},
 }
@@ -538,7 +538,7 @@ var layoutLeaseChanged = codec.Layout{
 			Name:  "revision",
 			Field: &fieldLeaseChanged_Revision,
 			Type:  codec.TypeU64,
-			Doc:   "The family's revision after this change.",
+			Doc:   "The tenant's revision after this change.",
 		},
 		{
 			Name:   "change",

@@ -298,7 +298,7 @@ const (
 	QueueAwaitStateDone QueueAwaitState = 0
 	// QueueAwaitStateTimedOut: the step's deadline has passed, and the handler continues.
 	QueueAwaitStateTimedOut QueueAwaitState = 1
-	// QueueAwaitStateSuspended: the reservation has ended, and the handler must stop without an outcome.
+	// QueueAwaitStateSuspended: the job waits for the step, so its reservation has ended. Stop without an outcome.
 	QueueAwaitStateSuspended QueueAwaitState = 2
 )
 

@@ -76,7 +76,7 @@ const (
 	StreamConsumerStateReading StreamConsumerState = 0
 	// StreamConsumerStateWindowFull: its queue has as many unfinished jobs or bytes as its window allows.
 	StreamConsumerStateWindowFull StreamConsumerState = 1
-	// StreamConsumerStateQueueFull: the disk is full, or its queue or its family's quota is and leaves it only a small
+	// StreamConsumerStateQueueFull: the disk is full, or its queue or its tenant's quota is and leaves it only a small
 	// window.
 	StreamConsumerStateQueueFull StreamConsumerState = 2
 	// StreamConsumerStateCorrupt: the next record cannot be read. Seek past it.
@@ -422,7 +422,7 @@ type StreamGlobalEntry struct {
 	// Offset in its realm; on the wire only with HasRealmOffset.
 	RealmOffset    uint64
 	HasRealmOffset bool
-	// Offset in its family; on the wire only with HasGlobalOffset.
+	// Offset in its tenant; on the wire only with HasGlobalOffset.
 	GlobalOffset    uint64
 	HasGlobalOffset bool
 	// The body; at most record_value_max bytes.
@@ -614,7 +614,7 @@ type StreamGlobalPage struct {
 	// The same in its realm; on the wire only with HasLastRealm.
 	LastRealm    uint64
 	HasLastRealm bool
-	// The same in its family; on the wire only with HasLastGlobal.
+	// The same in its tenant; on the wire only with HasLastGlobal.
 	LastGlobal    uint64
 	HasLastGlobal bool
 	// Whether more may remain.
@@ -1138,7 +1138,7 @@ type StreamFetchedRecord struct {
 	AreaOffset uint64
 	// Offset in its realm.
 	RealmOffset uint64
-	// Offset in its family, if the scope is global; on the wire only with HasGlobalOffset.
+	// Offset in its tenant, if the scope is global; on the wire only with HasGlobalOffset.
 	GlobalOffset    uint64
 	HasGlobalOffset bool
 	// Time of its commit.

@@ -153,7 +153,7 @@ var layoutStreamGlobalEntry = codec.Layout{
 			Name:     "global_offset",
 			Field:    &fieldStreamGlobalEntry_GlobalOffset,
 			Type:     codec.TypeU64,
-			Doc:      "Offset in its family.",
+			Doc:      "Offset in its tenant.",
 			Presence: codec.Flagged,
 		},
 		{
@@ -241,7 +241,7 @@ var layoutStreamGlobalPage = codec.Layout{
 			Name:     "last_global",
 			Field:    &fieldStreamGlobalPage_LastGlobal,
 			Type:     codec.TypeU64,
-			Doc:      "The same in its family.",
+			Doc:      "The same in its tenant.",
 			Presence: codec.Flagged,
 		},
 		{
@@ -458,7 +458,7 @@ var layoutStreamFetchedRecord = codec.Layout{
 			Name:     "global_offset",
 			Field:    &fieldStreamFetchedRecord_GlobalOffset,
 			Type:     codec.TypeU64,
-			Doc:      "Offset in its family, if the scope is global.",
+			Doc:      "Offset in its tenant, if the scope is global.",
 			Presence: codec.Flagged,
 		},
 		{

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0xb459947ac7aed788
+	SpecFingerprint uint64 = 0x9ad42a35579d9b67
 	HelloVersion           = 1
 )
 

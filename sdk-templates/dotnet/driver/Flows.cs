@@ -30,24 +30,32 @@ internal static partial class Commands
 
     private static async Task<JsonObject?> WaitStepAsync(Call call)
     {
-        QueueAwaitedStep step = await AwaitStepAsync(call, call.Args.TimeoutMs is { } ms ? Arguments.Time(ms) : null);
-        var result = new JsonObject { ["state"] = Driver.Word(step.State) };
-        if (step.State == QueueAwaitState.Done) result["bytes"] = Hex(step.Value);
+        QueueAwaitedStep? step = await AwaitStepAsync(call, call.Args.TimeoutMs is { } ms ? Arguments.Time(ms) : null);
+        var result = new JsonObject { ["state"] = step is null ? "suspended" : Driver.Word(step.State) };
+        if (step?.State == QueueAwaitState.Done) result["bytes"] = Hex(step.Value);
         return result;
     }
 
     private static async Task<JsonObject?> SleepAsync(Call call)
     {
-        QueueAwaitedStep step = await AwaitStepAsync(call, Arguments.Time(call.Args.DelayMs));
-        return new() { ["state"] = step.State == QueueAwaitState.Suspended ? "suspended" : "done" };
+        QueueAwaitedStep? step = await AwaitStepAsync(call, Arguments.Time(call.Args.DelayMs));
+        return new() { ["state"] = step is null ? "suspended" : "done" };
     }
 
-    private static Task<QueueAwaitedStep> AwaitStepAsync(Call call, TimeSpan? timeout)
+    /// <summary>Returns the step, or null if the job is suspended.</summary>
+    private static async Task<QueueAwaitedStep?> AwaitStepAsync(Call call, TimeSpan? timeout)
     {
         (QueueMessage job, QueueClient queue) = Delivery(call);
         var options = new QueueAwaitStepOptions { Timeout = timeout };
-        return queue.AwaitStepAsync(
-            job.Route, job.Id, job.ReservationToken, call.Args.Name, options, call.CancellationToken);
+        try
+        {
+            return await queue.AwaitStepAsync(
+                job.Route, job.Id, job.ReservationToken, call.Args.Name, options, call.CancellationToken);
+        }
+        catch (FitzException error) when (error.Code == ErrorCodes.JobSuspended)
+        {
+            return null;
+        }
     }
 
     private static async Task<JsonObject?> ResultsAsync(Call call)

@@ -120,7 +120,8 @@ public sealed class FlowTests : IAsyncLifetime
     {
         QueueMessage job = await ReceiveNewAsync();
         Assert.Equal(QueueAwaitState.TimedOut, (await AwaitAsync("now", TimeSpan.Zero)).State);
-        Assert.Equal(QueueAwaitState.Suspended, (await AwaitAsync("go", Hour)).State);
+        FitzException suspended = await Assert.ThrowsAnyAsync<FitzException>(() => AwaitAsync("go", Hour));
+        Assert.Equal(ErrorCodes.JobSuspended, suspended.Code);
         await Queue.SetStepAsync(Jobs, job.Id, "go", "yes");
         job = Assert.Single(await Queue.ReceiveAsync(Jobs));
         QueueAwaitedStep done = await AwaitAsync("go", Hour);

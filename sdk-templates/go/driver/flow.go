@@ -3,6 +3,7 @@ package driver
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -36,17 +37,22 @@ func waitForStep(ctx context.Context, d delivery, a *args) (result, error) {
 	}
 	step, err := d.await(ctx, a.Name, timeout)
 	if step.State != fitz.QueueAwaitStateDone {
-		return result{"state": step.State}, err
+		return unlessSuspended(step.State, err)
 	}
-	return result{"state": step.State, "bytes": hex.EncodeToString(step.Value)}, err
+	return result{"state": step.State, "bytes": hex.EncodeToString(step.Value)}, nil
 }
 
 func sleepInStep(ctx context.Context, d delivery, a *args) (result, error) {
-	step, err := d.await(ctx, a.Name, new(a.DelayMs.duration()))
-	if step.State == fitz.QueueAwaitStateTimedOut {
-		step.State = fitz.QueueAwaitStateDone
+	_, err := d.await(ctx, a.Name, new(a.DelayMs.duration()))
+	return unlessSuspended(fitz.QueueAwaitStateDone, err)
+}
+
+// unlessSuspended returns the result of a wait that has ended in a state, or with an error.
+func unlessSuspended(state fitz.QueueAwaitState, err error) (result, error) {
+	if errors.Is(err, fitz.ErrJobSuspended) {
+		return result{"state": "suspended"}, nil
 	}
-	return result{"state": step.State}, err
+	return result{"state": state}, err
 }
 
 func stepResults(ctx context.Context, d delivery, a *args) (result, error) {

@@ -132,7 +132,7 @@ func (c *engine) openSession(t transport, token string) (*session, error) {
 		err = codec.CheckRecords(received, bounds.RecordsPerFrameMax)
 	}
 	if err != nil {
-		const causes = "a listener with TLS, no broker behind a proxy, another service at this port, a frozen family, " +
+		const causes = "a listener with TLS, no broker behind a proxy, another service at this port, a frozen tenant, " +
 			"or a broker older than this SDK"
 		return nil, fmt.Errorf(causes+": %w", err)
 	}
@@ -165,7 +165,7 @@ func (s *session) greeted(typ wire.MessageType, value []byte) error {
 		return violation("the first record is neither a hello nor a rejection", nil)
 	}
 	if missing := wire.RequiredCapabilities &^ s.hello.AllCapabilities(); missing != 0 {
-		text := "the broker lacks the capability " + missing.Names()[0] + ", which this SDK requires: upgrade the broker"
+		text := "the broker lacks the capability " + missing.Names()[0] + ", which this SDK needs: upgrade the broker"
 		return local(sdk.CodeConnUnsupported, text, nil)
 	}
 	s.heartbeat = time.Duration(s.hello.Lifecycle.HeartbeatMs) * time.Millisecond

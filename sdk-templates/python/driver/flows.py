@@ -6,7 +6,7 @@ from call import Call, Result
 from commands import body_of, command
 from durable import message_of
 
-from fitzwire import QueueAwaitedStep, QueueClient, QueueParent
+from fitzwire import JobSuspended, QueueAwaitedStep, QueueClient, QueueParent
 
 
 def name_of(call: Call) -> str:
@@ -30,21 +30,27 @@ async def queue_step(call: Call) -> Result:
     return {"bytes": stored.value.hex(), "ran": True}
 
 
-async def await_step(call: Call, timeout: float | None) -> QueueAwaitedStep:
-    message, queue = message_of(call), queue_of(call)
-    return await queue.await_step(message.route, message.id, message.reservation_token, name_of(call), timeout=timeout)
+async def await_step(call: Call, timeout: float | None) -> QueueAwaitedStep | None:
+    """Returns the step, or None if the job is suspended."""
+    message, queue, name = message_of(call), queue_of(call), name_of(call)
+    try:
+        return await queue.await_step(message.route, message.id, message.reservation_token, name, timeout=timeout)
+    except JobSuspended:
+        return None
 
 
 @command("queue.wait_step")
 async def queue_wait_step(call: Call) -> Result:
     step = await await_step(call, call.given("timeout_ms").get("timeout"))
+    if step is None:
+        return {"state": "suspended"}
     return {"state": "done", "bytes": step.value.hex()} if step.state == "done" else {"state": step.state}
 
 
 @command("queue.sleep")
 async def queue_sleep(call: Call) -> Result:
     step = await await_step(call, int(call.args.get("delay_ms") or 0) / 1000)
-    return {"state": "suspended" if step.state == "suspended" else "done"}
+    return {"state": "suspended" if step is None else "done"}
 
 
 @command("queue.results")

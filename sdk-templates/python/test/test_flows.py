@@ -151,7 +151,8 @@ async def test_a_signal_without_its_type_says_what_to_pass(broker: dict[str, str
 async def test_await_step_suspends_a_received_job_until_its_step_is_set(broker: dict[str, str], value: bytes) -> None:
     async with fitzwire.connect(broker["tcp"]) as client:
         m = await received(client)
-        assert (await client.queue.await_step(m.route, m.id, m.reservation_token, "go")).state == "suspended"
+        with pytest.raises(fitzwire.JobSuspended, match=m.route):
+            await client.queue.await_step(m.route, m.id, m.reservation_token, "go")
         await client.queue.set_step(m.route, m.id, "go", value)
         [m] = await client.queue.receive(m.route, wait=30)
         done = await client.queue.await_step(m.route, m.id, m.reservation_token, "go")
@@ -165,7 +166,8 @@ def test_a_blocking_await_step_suspends_a_received_job(broker: dict[str, str], v
     with sync.connect(broker["tcp"]) as client:
         client.queue.send(jobs := route("queue"), "")
         [m] = client.queue.receive(jobs)
-        assert client.queue.await_step(jobs, m.id, m.reservation_token, "go", timeout=600).state == "suspended"
+        with pytest.raises(fitzwire.JobSuspended):
+            client.queue.await_step(jobs, m.id, m.reservation_token, "go", timeout=600)
         client.queue.set_step(jobs, m.id, "go", value)
         [m] = client.queue.receive(jobs, wait=30)
         done = client.queue.await_step(jobs, m.id, m.reservation_token, "go", timeout=600)

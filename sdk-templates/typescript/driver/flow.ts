@@ -1,5 +1,6 @@
+import { FitzError } from '@fitzwire/client';
 import type { CommitSendOptions } from '@fitzwire/client/commit';
-import { type QueueClient, queue } from '@fitzwire/client/queue';
+import { type QueueAwaitedStep, queue } from '@fitzwire/client/queue';
 import { type Arguments, argumentsOf, bodyOf, hex } from './arguments.js';
 import type { Call, Commands, Result } from './call.js';
 import { deliveryOf, messageOf } from './queue.js';
@@ -17,13 +18,10 @@ export const flowCommands: Commands = {
     return { bytes: hex(value), ran: true };
   },
   'queue.wait_step': async (call) => {
-    const { state, value } = await awaitStep(call, call.args.timeoutMs);
-    return state === 'done' ? { state, bytes: hex(value) } : { state };
+    const step = await awaitStep(call, call.args.timeoutMs);
+    return step?.state === 'done' ? { state: 'done', bytes: hex(step.value) } : { state: step?.state ?? 'suspended' };
   },
-  'queue.sleep': async (call) => {
-    const { state } = await awaitStep(call, call.args.delayMs ?? 0);
-    return { state: state === 'suspended' ? state : 'done' };
-  },
+  'queue.sleep': async (call) => ({ state: (await awaitStep(call, call.args.delayMs ?? 0)) ? 'done' : 'suspended' }),
   'queue.results': async (call) => {
     const items: Result[] = [];
     for await (const { route, id, state, result, lastError } of messageOf(call).results(call.args.name ?? '', call)) {
@@ -39,10 +37,16 @@ export const flowCommands: Commands = {
   },
 };
 
-function awaitStep(call: Call, timeoutMs: number | undefined): ReturnType<QueueClient['awaitStep']> {
+/** Returns the step, or nothing if the job is suspended. */
+async function awaitStep(call: Call, timeoutMs: number | undefined): Promise<QueueAwaitedStep | undefined> {
   const { message, jobs } = deliveryOf(call);
   const options = { timeoutMs, signal: call.signal };
-  return jobs.awaitStep(message.route, message.id, message.reservationToken, call.args.name ?? '', options);
+  try {
+    return await jobs.awaitStep(message.route, message.id, message.reservationToken, call.args.name ?? '', options);
+  } catch (error) {
+    if (error instanceof FitzError && error.code === 'job.suspended') return undefined;
+    throw error;
+  }
 }
 
 /** Returns the options of a commit's send. */

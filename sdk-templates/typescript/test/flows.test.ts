@@ -214,8 +214,9 @@ for (const { count, size } of [
     assert.deepEqual(Object.fromEntries(steps), { many: count, one: 1, chain: count + 1 });
     assert.deepEqual(await all(job.results('chain'), ({ state }) => state), ['ready', ...Array(count).fill('blocked')]);
     assert.equal(Number((await jobs.info(children)).ready), count + 2);
-    const { state } = await jobs.awaitStep(job.route, job.id, job.reservationToken, 'many');
-    assert.equal(state, count === 0 ? 'done' : 'suspended');
+    const waiting = jobs.awaitStep(job.route, job.id, job.reservationToken, 'many');
+    if (count === 0) assert.equal((await waiting).state, 'done');
+    else await assert.rejects(waiting, { code: 'job.suspended' });
   });
 }
 
@@ -225,7 +226,7 @@ test('a program that uses receive waits with the token of its reservation', asyn
     jobs.awaitStep(job.route, job.id, job.reservationToken, name, options);
   const job = await receive();
   assert.equal((await waitFor(job, 'late', { timeoutMs: 0 })).state, 'timed_out');
-  assert.equal((await waitFor(job, 'go')).state, 'suspended');
+  await assert.rejects(waitFor(job, 'go'), { code: 'job.suspended', route: job.route });
   await signal('go');
   const { state, value } = await waitFor(await receive(), 'go');
   assert.deepEqual([state, text(value)], ['done', 'go']);

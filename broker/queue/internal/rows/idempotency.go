@@ -33,8 +33,7 @@ type Idempotency struct {
 
 // A stamp is the third number of the row. For an ordinary key it is the time of use in Unix
 // milliseconds. For a key with a lifetime it has the bit longStamp, below that the lifetime, and in
-// the lowest stampTimeBits that time in seconds. Release 0.2.0 reads this as a time far ahead, and
-// so keeps the key for queue_key_ms from its start.
+// the lowest stampTimeBits that time in seconds.
 const (
 	longStamp     = 1 << 62
 	stampTimeBits = 36

@@ -21,21 +21,9 @@ type Policy struct {
 	KeepDeadSinceMs uint64 // Unix time at which KeepDead was first set
 }
 
-// longestOldPeriodMs is the longest period of a rate that a program of format 11 accepts in a row.
-const longestOldPeriodMs = 3_600_000
-
 // hasSteering reports whether the policy has a setting of data format 12. A row without one ends before them.
 func (p *Policy) hasSteering() bool {
 	return p.GroupRate > 0 || p.GroupRatePeriod > 0 || p.HoldOnDead || p.Endings != ""
-}
-
-// Needs returns the capabilities whose data format the policy's row needs.
-func (p *Policy) Needs() wire.Capabilities {
-	needs := wire.CapJobControl | p.Stored.Needs()
-	if p.hasSteering() || p.RatePeriod > longestOldPeriodMs {
-		needs |= wire.CapJobSteering
-	}
-	return needs
 }
 
 // ParseEndings returns the stream that the setting endings names.

@@ -88,7 +88,7 @@ pub struct Notice {
     pub body: Vec<u8>,
     /// Of the hint of a queue.
     pub backlog: Option<QueueBacklog>,
-    /// The minute for which a schedule fired. Other notices, and occurrences from a 0.1.0 broker, have none.
+    /// The minute for which a schedule fired. Other notices have none.
     pub due: Option<SystemTime>,
 }
 

@@ -92,7 +92,7 @@ impl<'a> Dialer<'a> {
         if self.address.quic {
             return "a rejected client certificate, a full broker, or a cluster without a leader that has QUIC";
         }
-        "a listener with TLS, no broker behind a proxy, another service at this port, a frozen family, \
+        "a listener with TLS, no broker behind a proxy, another service at this port, a frozen tenant, \
          or a broker older than this SDK"
     }
 

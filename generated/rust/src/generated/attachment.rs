@@ -15,7 +15,7 @@ pub struct AttachmentCreateRequest {
     /// Hand each block to one reader instead of storing it.
     pub pipe: bool,
     /// The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed
-    /// the family's limits.
+    /// the tenant's limits.
     pub value: Option<bool>,
     pub _extensible: (),
 }
@@ -44,7 +44,7 @@ impl Record for AttachmentCreateRequest {
 /// Rules: T-01.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentCreateReply {
-    /// Names the payload and permits reading it, within the family.
+    /// Names the payload and permits reading it, within the tenant.
     pub id: [u8; 16],
     /// Permits writing it.
     pub key: [u8; 16],

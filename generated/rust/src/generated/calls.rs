@@ -796,7 +796,6 @@ fn show_queue_await_state(r: crate::QueueAwaitState) -> NamedValue {
     NamedValue::text(match r {
         crate::QueueAwaitState::Done => "done",
         crate::QueueAwaitState::TimedOut => "timed_out",
-        crate::QueueAwaitState::Suspended => "suspended",
     })
 }
 

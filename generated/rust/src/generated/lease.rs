@@ -107,7 +107,7 @@ impl Record for LeaseCursor {
 /// Rules: LI-01, LI-03.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseLivePage {
-    /// Revision of the family at the snapshot.
+    /// Revision of the tenant at the snapshot.
     pub revision: u64,
     pub _extensible: (),
 }
@@ -610,7 +610,7 @@ impl Message for LeaseNotify {
 pub struct LeaseChanged {
     /// The registration that matched.
     pub subscription_id: u64,
-    /// The family's revision after this change.
+    /// The tenant's revision after this change.
     pub revision: u64,
     /// What changed.
     pub change: LeaseChange,

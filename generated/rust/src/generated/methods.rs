@@ -1198,8 +1198,6 @@ pub enum QueueAwaitState {
     Done,
     /// The step's deadline has passed, and the handler continues.
     TimedOut,
-    /// The reservation has ended, and the handler must stop without an outcome.
-    Suspended,
 }
 
 impl std::fmt::Display for QueueAwaitState {
@@ -1207,7 +1205,6 @@ impl std::fmt::Display for QueueAwaitState {
         f.pad(match self {
             Self::Done => "done",
             Self::TimedOut => "timed_out",
-            Self::Suspended => "suspended",
         })
     }
 }
@@ -1216,7 +1213,7 @@ fn decode_queue_await_state(v: super::queue::QueueAwaitState) -> QueueAwaitState
     match v {
         super::queue::QueueAwaitState::Done => QueueAwaitState::Done,
         super::queue::QueueAwaitState::TimedOut => QueueAwaitState::TimedOut,
-        super::queue::QueueAwaitState::Suspended => QueueAwaitState::Suspended,
+        _ => unreachable!("the method has failed for this value"),
     }
 }
 
@@ -1661,7 +1658,7 @@ pub enum StreamConsumerState {
     Reading,
     /// Its queue has as many unfinished jobs or bytes as its window allows.
     WindowFull,
-    /// The disk is full, or its queue or its family's quota is and leaves it only a small window.
+    /// The disk is full, or its queue or its tenant's quota is and leaves it only a small window.
     QueueFull,
     /// The next record cannot be read. Seek past it.
     Corrupt,
@@ -3788,9 +3785,9 @@ impl QueueAwaitStepOptions {
 }
 
 impl crate::QueueClient {
-    /// Returns a step of a received job if that is done or has timed out. Otherwise the state is suspended: the
-    /// reservation has ended without using an attempt, and the job is redelivered when the step is done. Leave a
-    /// suspended job's message without an outcome. A worker's handler uses flow instead.
+    /// Returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and fails with
+    /// job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the step is
+    /// done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
     ///
     /// route: The job's queue.
     ///
@@ -3820,6 +3817,9 @@ impl crate::QueueClient {
         });
         let mut r = crate::queue::send::ask_resending(self.0.engine(), names::operation::QUEUE_AWAIT_STEP, request?, 0).await?;
         crate::transfer::values::fetch_into(self.0.engine(), route.as_ref(), &mut r).await?;
+        if matches!(r.state, super::queue::QueueAwaitState::Suspended) {
+            return Err(crate::base::error::failure(crate::Code::JobSuspended, "the job waits for the step, so its reservation has ended. Stop without an outcome").named(names::operation::QUEUE_AWAIT_STEP, route.as_ref()));
+        }
         Ok(self::decode_queue_awaited_step(r))
     }
 }

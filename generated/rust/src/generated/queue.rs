@@ -262,7 +262,7 @@ pub enum QueueAwaitState {
     Done = 0,
     /// The step's deadline has passed, and the handler continues.
     TimedOut = 1,
-    /// The reservation has ended, and the handler must stop without an outcome.
+    /// The job waits for the step, so its reservation has ended. Stop without an outcome.
     Suspended = 2,
 }
 

@@ -69,7 +69,7 @@ pub enum StreamConsumerState {
     Reading = 0,
     /// Its queue has as many unfinished jobs or bytes as its window allows.
     WindowFull = 1,
-    /// The disk is full, or its queue or its family's quota is and leaves it only a small window.
+    /// The disk is full, or its queue or its tenant's quota is and leaves it only a small window.
     QueueFull = 2,
     /// The next record cannot be read. Seek past it.
     Corrupt = 3,
@@ -247,7 +247,7 @@ pub struct StreamGlobalEntry {
     pub area_offset: Option<u64>,
     /// Offset in its realm.
     pub realm_offset: Option<u64>,
-    /// Offset in its family.
+    /// Offset in its tenant.
     pub global_offset: Option<u64>,
     /// The body; at most record_value_max bytes.
     pub body: Vec<u8>,
@@ -327,7 +327,7 @@ pub struct StreamGlobalPage {
     pub last_area: Option<u64>,
     /// The same in its realm.
     pub last_realm: Option<u64>,
-    /// The same in its family.
+    /// The same in its tenant.
     pub last_global: Option<u64>,
     /// Whether more may remain.
     pub has_more: bool,
@@ -546,7 +546,7 @@ pub struct StreamFetchedRecord {
     pub area_offset: u64,
     /// Offset in its realm.
     pub realm_offset: u64,
-    /// Offset in its family, if the scope is global.
+    /// Offset in its tenant, if the scope is global.
     pub global_offset: Option<u64>,
     /// Time of its commit.
     pub created_at: u64,

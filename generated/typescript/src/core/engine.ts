@@ -390,7 +390,7 @@ export class Engine {
       transport.close();
       if (codeOf(error) !== 'conn.lost') throw error;
       const causes =
-        'a listener with TLS, no broker behind a proxy, another service at this port, a frozen family, ' +
+        'a listener with TLS, no broker behind a proxy, another service at this port, a frozen tenant, ' +
         'or a broker older than this SDK';
       throw failure('conn.refused', `${causes}: ${(error as FitzError).text}`, error);
     }

@@ -16,7 +16,7 @@ export interface AttachmentCreateRequest {
   readonly pipe: boolean;
   /**
    * The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed the
-   * family's limits.
+   * tenant's limits.
    */
   readonly value?: boolean | undefined;
 }
@@ -43,7 +43,7 @@ function readAttachmentCreateRequest(r: Reader): AttachmentCreateRequest {
  * Rules: T-01.
  */
 export interface AttachmentCreateReply {
-  /** Names the payload and permits reading it, within the family. */
+  /** Names the payload and permits reading it, within the tenant. */
   readonly id: string;
   /** Permits writing it. */
   readonly key: string;

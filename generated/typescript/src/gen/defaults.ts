@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0xb459947ac7aed788n;
+export const specFingerprint = 0x9ad42a35579d9b67n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -93,7 +93,7 @@ export function readLeaseCursor(r: Reader): LeaseCursor {
  * Rules: LI-01, LI-03.
  */
 export interface LeaseLivePage {
-  /** Revision of the family at the snapshot. */
+  /** Revision of the tenant at the snapshot. */
   readonly revision: bigint;
 }
 
@@ -532,7 +532,7 @@ function readLeaseNotify(r: Reader): LeaseNotify {
 export interface LeaseChanged {
   /** The registration that matched. */
   readonly subscriptionId: bigint;
-  /** The family's revision after this change. */
+  /** The tenant's revision after this change. */
   readonly revision: bigint;
   /** What changed. */
   readonly change: LeaseChange;

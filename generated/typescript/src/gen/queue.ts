@@ -165,7 +165,7 @@ export const QueueAwaitState = {
   done: 0,
   /** The step's deadline has passed, and the handler continues. */
   timedOut: 1,
-  /** The reservation has ended, and the handler must stop without an outcome. */
+  /** The job waits for the step, so its reservation has ended. Stop without an outcome. */
   suspended: 2,
 } as const;
 export type QueueAwaitState = (typeof QueueAwaitState)[keyof typeof QueueAwaitState];

@@ -51,7 +51,7 @@ export const StreamConsumerState = {
   reading: 0,
   /** Its queue has as many unfinished jobs or bytes as its window allows. */
   windowFull: 1,
-  /** The disk is full, or its queue or its family's quota is and leaves it only a small window. */
+  /** The disk is full, or its queue or its tenant's quota is and leaves it only a small window. */
   queueFull: 2,
   /** The next record cannot be read. Seek past it. */
   corrupt: 3,
@@ -176,7 +176,7 @@ export interface StreamGlobalEntry {
   readonly areaOffset?: bigint | undefined;
   /** Offset in its realm. */
   readonly realmOffset?: bigint | undefined;
-  /** Offset in its family. */
+  /** Offset in its tenant. */
   readonly globalOffset?: bigint | undefined;
   /** The body; at most record_value_max bytes. */
   readonly body: Uint8Array;
@@ -244,7 +244,7 @@ export interface StreamGlobalPage {
   readonly lastArea?: bigint | undefined;
   /** The same in its realm. */
   readonly lastRealm?: bigint | undefined;
-  /** The same in its family. */
+  /** The same in its tenant. */
   readonly lastGlobal?: bigint | undefined;
   /** Whether more may remain. */
   readonly hasMore: boolean;
@@ -431,7 +431,7 @@ export interface StreamFetchedRecord {
   readonly areaOffset: bigint;
   /** Offset in its realm. */
   readonly realmOffset: bigint;
-  /** Offset in its family, if the scope is global. */
+  /** Offset in its tenant, if the scope is global. */
   readonly globalOffset?: bigint | undefined;
   /** Time of its commit. */
   readonly createdAt: bigint;

@@ -70,7 +70,7 @@ export const numbersOfStreamConsumerStart = { first: 0, end: 1 } as const;
  * Whether a consumer reads, or why it has stopped.
  * reading: It makes a job of each new record.
  * window_full: Its queue has as many unfinished jobs or bytes as its window allows.
- * queue_full: The disk is full, or its queue or its family's quota is and leaves it only a small window.
+ * queue_full: The disk is full, or its queue or its tenant's quota is and leaves it only a small window.
  * corrupt: The next record cannot be read. Seek past it.
  */
 export type StreamConsumerState = 'reading' | 'window_full' | 'queue_full' | 'corrupt';

@@ -100,7 +100,7 @@ func TestOnlyThePublicKit(t *testing.T) {
 				t.Fatal(err)
 			}
 			first, _, _ := strings.Cut(path, "/")
-			ok := !strings.Contains(first, ".") // the standard library
+			ok := !strings.Contains(first, ".")                            // the standard library
 			ok = ok || path == "github.com/fitzwire/fitz/sdk-templates/go" // which only checks the copy
 			for _, prefix := range allowed {
 				ok = ok || strings.HasPrefix(path, prefix)

@@ -2,6 +2,7 @@ package tests
 
 import (
 	"bytes"
+	"errors"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -18,17 +19,17 @@ import (
 func TestAwaitStepSuspendsAReceivedJobAndReturnsALargeValue(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
 		q := x.client.Queue()
-		await := func() fitz.QueueAwaitedStep {
+		await := func() (fitz.QueueAwaitedStep, error) {
 			m := receiveJob(x.T, q)
-			step, err := q.AwaitStep(x.Context(), m.Route, m.ID, m.ReservationToken(), "review", nil)
-			must(x.T, err)
-			return step
+			return q.AwaitStep(x.Context(), m.Route, m.ID, m.ReservationToken(), "review", nil)
 		}
-		if step := await(); step.State != fitz.QueueAwaitStateSuspended {
-			x.Fatalf("the first wait is %s", step.State)
+		if step, err := await(); !errors.Is(err, fitz.ErrJobSuspended) {
+			x.Fatalf("the first wait returned %+v, %v", step, err)
 		}
 		signalJob(x.T, q, x.id, "review", string(largeValue))
-		if step := await(); step.State != fitz.QueueAwaitStateDone || !bytes.Equal(step.Value, largeValue) {
+		step, err := await()
+		must(x.T, err)
+		if step.State != fitz.QueueAwaitStateDone || !bytes.Equal(step.Value, largeValue) {
 			x.Errorf("the second wait is %s with %d bytes", step.State, len(step.Value))
 		}
 	})
@@ -47,7 +48,7 @@ func TestAwaitStepIsResentAfterALostSession(t *testing.T) {
 		})
 		must(x.T, lost.Await(x.Context(), 1))
 		network.Cut()
-		if err := <-awaited; err != nil || step.State != fitz.QueueAwaitStateSuspended {
+		if err := <-awaited; !errors.Is(err, fitz.ErrJobSuspended) {
 			x.Errorf("%+v, %v", step, err)
 		}
 		x.wantRequests(wire.TypeQueueAwaitStep, 2)

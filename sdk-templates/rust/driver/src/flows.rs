@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use fitzwire::{
-    CommitSendOptions, QueueAwaitState, QueueAwaitStepOptions, QueueAwaitedStep, QueueClient, QueueMessage,
+    Code, CommitSendOptions, QueueAwaitState, QueueAwaitStepOptions, QueueAwaitedStep, QueueClient, QueueMessage,
     QueueParent, QueueSetStepOptions, QueueStepState, QueueStepsOptions, SendOptions,
 };
 use serde_json::json;
@@ -29,25 +29,30 @@ pub async fn step(queue: &QueueClient, message: &QueueMessage, call: &Call) -> O
 
 pub async fn wait(queue: &QueueClient, message: &QueueMessage, call: &Call) -> Outcome {
     let awaited = await_step(queue, message, call, call.ms("timeout_ms")?).await?;
-    Ok(match awaited.state {
-        QueueAwaitState::Done => json!({ "state": "done", "bytes": hex(&awaited.value) }),
-        state => json!({ "state": state.to_string() }),
+    Ok(match awaited {
+        None => json!({ "state": "suspended" }),
+        Some(step) if step.state == QueueAwaitState::Done => json!({ "state": "done", "bytes": hex(&step.value) }),
+        Some(step) => json!({ "state": step.state.to_string() }),
     })
 }
 
 pub async fn sleep(queue: &QueueClient, message: &QueueMessage, call: &Call) -> Outcome {
     let awaited = await_step(queue, message, call, Some(call.ms("delay_ms")?.unwrap_or_default())).await?;
-    Ok(json!({ "state": if awaited.state == QueueAwaitState::Suspended { "suspended" } else { "done" } }))
+    Ok(json!({ "state": if awaited.is_none() { "suspended" } else { "done" } }))
 }
 
+/// Returns the step, or `None` if the job is suspended.
 async fn await_step(
     queue: &QueueClient,
     message: &QueueMessage,
     call: &Call,
     timeout: Option<Duration>,
-) -> Result<QueueAwaitedStep, Failure> {
+) -> Result<Option<QueueAwaitedStep>, Failure> {
     let options = timeout.into_iter().fold(QueueAwaitStepOptions::default(), QueueAwaitStepOptions::timeout);
-    Ok(queue.await_step(&message.route, message.id, message.reservation_token(), call.word("name"), options).await?)
+    match queue.await_step(&message.route, message.id, message.reservation_token(), call.word("name"), options).await {
+        Err(error) if error.code() == Code::JobSuspended => Ok(None),
+        awaited => Ok(Some(awaited?)),
+    }
 }
 
 pub async fn results(message: &QueueMessage, call: &Call) -> Outcome {

@@ -71,7 +71,7 @@ async fn a_received_job_waits_with_its_reservation_token() {
         assert_eq!(format!("{message:#?}"), format!("QueueMessage({JOBS} {})", message.id));
         assert_eq!(await_step(&message, "now", Some(Duration::ZERO)).await, Ok((QueueAwaitState::TimedOut, vec![])));
         assert_eq!(await_step(&message, "long", Some(Duration::MAX)).await, Err(Code::ConfigInvalid));
-        assert_eq!(await_step(&message, "go", None).await, Ok((QueueAwaitState::Suspended, vec![])));
+        assert_eq!(await_step(&message, "go", None).await, Err(Code::JobSuspended));
 
         queue.set_step(JOBS, message.id, "go", "yes", QueueSetStepOptions::default()).await.unwrap();
         let again = queue.receive(JOBS, ReceiveOptions::default().wait(HOUR / 60)).await.unwrap().remove(0);

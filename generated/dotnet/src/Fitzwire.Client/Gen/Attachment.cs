@@ -17,7 +17,7 @@ internal sealed record AttachmentCreateRequest
 
     /// <summary>
     /// The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed
-    /// the family's limits.
+    /// the tenant's limits.
     /// </summary>
     public bool? Value { get; init; }
 }
@@ -50,7 +50,7 @@ internal static partial class Codecs
 /// </summary>
 internal sealed record AttachmentCreateReply
 {
-    /// <summary>Names the payload and permits reading it, within the family.</summary>
+    /// <summary>Names the payload and permits reading it, within the tenant.</summary>
     public required string Id { get; init; }
 
     /// <summary>Permits writing it.</summary>

@@ -536,7 +536,6 @@ public static partial class Methods
     {
         [QueueAwaitState.Done] = "done",
         [QueueAwaitState.TimedOut] = "timed_out",
-        [QueueAwaitState.Suspended] = "suspended",
     };
 
     private static JsonNode Show(QueueAwaitedStep r) => new JsonObject

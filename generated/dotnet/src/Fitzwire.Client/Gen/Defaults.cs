@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0xb459947ac7aed788;
+    public const ulong SpecFingerprint = 0x9ad42a35579d9b67;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

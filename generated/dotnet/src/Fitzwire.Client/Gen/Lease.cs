@@ -103,7 +103,7 @@ internal static partial class Codecs
 /// </summary>
 internal sealed record LeaseLivePage
 {
-    /// <summary>Revision of the family at the snapshot.</summary>
+    /// <summary>Revision of the tenant at the snapshot.</summary>
     public required ulong Revision { get; init; }
 }
 
@@ -686,7 +686,7 @@ internal sealed record LeaseChanged
     /// <summary>The registration that matched.</summary>
     public required ulong SubscriptionId { get; init; }
 
-    /// <summary>The family's revision after this change.</summary>
+    /// <summary>The tenant's revision after this change.</summary>
     public required ulong Revision { get; init; }
 
     /// <summary>What changed.</summary>

@@ -614,9 +614,6 @@ public enum QueueAwaitState : byte
 
     /// <summary>The step's deadline has passed, and the handler continues.</summary>
     TimedOut = 1,
-
-    /// <summary>The reservation has ended, and the handler must stop without an outcome.</summary>
-    Suspended = 2,
 }
 
 /// <summary>The result of queue.await_step.</summary>
@@ -801,7 +798,7 @@ public enum StreamConsumerState : byte
     /// <summary>Its queue has as many unfinished jobs or bytes as its window allows.</summary>
     WindowFull = 1,
 
-    /// <summary>The disk is full, or its queue or its family's quota is and leaves it only a small window.</summary>
+    /// <summary>The disk is full, or its queue or its tenant's quota is and leaves it only a small window.</summary>
     QueueFull = 2,
 
     /// <summary>The next record cannot be read. Seek past it.</summary>
@@ -2483,9 +2480,9 @@ public sealed record QueueAwaitStepOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Returns a step of a received job if that is done or has timed out. Otherwise the state is suspended: the
-    /// reservation has ended without using an attempt, and the job is redelivered when the step is done. Leave a
-    /// suspended job's message without an outcome. A worker's handler uses flow instead.
+    /// Returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and fails with
+    /// job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the step is
+    /// done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
     /// </summary>
@@ -2512,7 +2509,9 @@ public partial class QueueClient
             };
         });
         Wire.QueueAwaitStepReply _named = await Engine.AskResendingAsync(Wire.Operations.QueueAwaitStep, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        return Conversions.DecodeQueueAwaitedStep(await LargeValues.WholeAsync(Engine, route, _named, null, cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        Wire.QueueAwaitStepReply _reply = await LargeValues.WholeAsync(Engine, route, _named, null, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        if ((ulong)_reply.State == 2) throw Failures.Named("queue.await_step", route, Failures.Of("job.suspended", "the job waits for the step, so its reservation has ended. Stop without an outcome"));
+        return Conversions.DecodeQueueAwaitedStep(_reply);
     }
 }
 

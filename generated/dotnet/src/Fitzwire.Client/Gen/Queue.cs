@@ -159,7 +159,7 @@ internal enum QueueAwaitState : byte
     /// <summary>The step's deadline has passed, and the handler continues.</summary>
     TimedOut = 1,
 
-    /// <summary>The reservation has ended, and the handler must stop without an outcome.</summary>
+    /// <summary>The job waits for the step, so its reservation has ended. Stop without an outcome.</summary>
     Suspended = 2,
 }
 

@@ -32,7 +32,7 @@ internal enum StreamConsumerState : byte
     /// <summary>Its queue has as many unfinished jobs or bytes as its window allows.</summary>
     WindowFull = 1,
 
-    /// <summary>The disk is full, or its queue or its family's quota is and leaves it only a small window.</summary>
+    /// <summary>The disk is full, or its queue or its tenant's quota is and leaves it only a small window.</summary>
     QueueFull = 2,
 
     /// <summary>The next record cannot be read. Seek past it.</summary>
@@ -202,7 +202,7 @@ internal sealed record StreamGlobalEntry
     /// <summary>Offset in its realm.</summary>
     public ulong? RealmOffset { get; init; }
 
-    /// <summary>Offset in its family.</summary>
+    /// <summary>Offset in its tenant.</summary>
     public ulong? GlobalOffset { get; init; }
 
     /// <summary>The body; at most record_value_max bytes.</summary>
@@ -298,7 +298,7 @@ internal sealed record StreamGlobalPage
     /// <summary>The same in its realm.</summary>
     public ulong? LastRealm { get; init; }
 
-    /// <summary>The same in its family.</summary>
+    /// <summary>The same in its tenant.</summary>
     public ulong? LastGlobal { get; init; }
 
     /// <summary>Whether more may remain.</summary>
@@ -557,7 +557,7 @@ internal sealed record StreamFetchedRecord
     /// <summary>Offset in its realm.</summary>
     public required ulong RealmOffset { get; init; }
 
-    /// <summary>Offset in its family, if the scope is global.</summary>
+    /// <summary>Offset in its tenant, if the scope is global.</summary>
     public ulong? GlobalOffset { get; init; }
 
     /// <summary>Time of its commit.</summary>

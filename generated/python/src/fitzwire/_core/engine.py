@@ -348,7 +348,7 @@ class Engine:
             if code_of(error) != "conn.lost":
                 raise
             causes = (
-                "a listener with TLS, no broker behind a proxy, another service at this port, a frozen family, "
+                "a listener with TLS, no broker behind a proxy, another service at this port, a frozen tenant, "
                 "or a broker older than this SDK"
             )
             raise failure("conn.refused", f"{causes}: {cast(FitzError, error).text}", error) from error

@@ -24,7 +24,7 @@ class AttachmentCreateRequest:
     """Hand each block to one reader instead of storing it."""
     value: bool | None = None
     """The file is a step's value, a signal or a result in that queue. It needs consume access instead, and may exceed
-    the family's limits.
+    the tenant's limits.
     """
 
 
@@ -50,7 +50,7 @@ class AttachmentCreateReply:
     """
 
     id: str
-    """Names the payload and permits reading it, within the family."""
+    """Names the payload and permits reading it, within the tenant."""
     key: str
     """Permits writing it."""
 

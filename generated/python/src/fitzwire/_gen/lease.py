@@ -112,7 +112,7 @@ class LeaseLivePage:
     """
 
     revision: int
-    """Revision of the family at the snapshot."""
+    """Revision of the tenant at the snapshot."""
 
 
 def write_lease_live_page(w: Writer, v: LeaseLivePage) -> None:
@@ -567,7 +567,7 @@ class LeaseChanged:
     subscription_id: int
     """The registration that matched."""
     revision: int
-    """The family's revision after this change."""
+    """The tenant's revision after this change."""
     change: LeaseChange
     """What changed."""
 

@@ -173,7 +173,7 @@ class QueueAwaitState(IntEnum):
     TIMED_OUT = 1
     """The step's deadline has passed, and the handler continues."""
     SUSPENDED = 2
-    """The reservation has ended, and the handler must stop without an outcome."""
+    """The job waits for the step, so its reservation has ended. Stop without an outcome."""
 
 
 @dataclass(slots=True, kw_only=True)

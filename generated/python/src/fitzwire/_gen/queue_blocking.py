@@ -457,9 +457,9 @@ class BlockingQueueMethods(Domain):
         return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value))
 
     def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False) -> QueueAwaitedStep:
-        """Returns a step of a received job if that is done or has timed out. Otherwise the state is suspended: the
-        reservation has ended without using an attempt, and the job is redelivered when the step is done. Leave a
-        suspended job's message without an outcome. A worker's handler uses flow instead.
+        """Returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and fails
+        with job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the
+        step is done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
         route: The job's queue.

@@ -10,7 +10,7 @@ from datetime import timedelta
 from typing import Literal, TYPE_CHECKING, TypeAlias
 
 from .._base.clock import Seconds
-from .._base.failures import naming as _naming
+from .._base.failures import failure as _failure, naming as _naming
 from .._base.operation import Named
 from .._core.method import (
     Instant,
@@ -937,11 +937,10 @@ def decode_queue_step_value(r: WireQueueSetStepReply) -> QueueStepValue:
 _queue_step_value_decode = decode_queue_step_value
 
 
-QueueAwaitState: TypeAlias = Literal["done", "timed_out", "suspended"]
+QueueAwaitState: TypeAlias = Literal["done", "timed_out"]
 """The result of waiting for a step.
 done: The step has a value or its jobs have ended, and the handler continues.
 timed_out: The step's deadline has passed, and the handler continues.
-suspended: The reservation has ended, and the handler must stop without an outcome.
 """
 
 
@@ -1876,9 +1875,9 @@ class QueueMethods:
         return _queue_step_value_decode(await _fetched(self._engine, QUEUE_SET_STEP.subject(_request), await _ask_uploading(self._engine, QUEUE_SET_STEP, _request, "value", WireQueueValueFile, lambda _request: _ask_resending(self._engine, QUEUE_SET_STEP, _request)), "value"))
 
     async def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False) -> QueueAwaitedStep:
-        """Returns a step of a received job if that is done or has timed out. Otherwise the state is suspended: the
-        reservation has ended without using an attempt, and the job is redelivered when the step is done. Leave a
-        suspended job's message without an outcome. A worker's handler uses flow instead.
+        """Returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and fails
+        with job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the
+        step is done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
         route: The job's queue.
@@ -1903,7 +1902,11 @@ class QueueMethods:
                 any=tuple(_one for _one in _encode_items("any", (() if any is None else any))) or None,
                 reset_attempts=reset_attempts or None,
             )
-        return _queue_awaited_step_decode(await _fetched(self._engine, QUEUE_AWAIT_STEP.subject(_request), await _ask_resending(self._engine, QUEUE_AWAIT_STEP, _request), "value"))
+        _reply = await _fetched(self._engine, QUEUE_AWAIT_STEP.subject(_request), await _ask_resending(self._engine, QUEUE_AWAIT_STEP, _request), "value")
+        if _reply.state == 2:
+            with _naming(QUEUE_AWAIT_STEP, QUEUE_AWAIT_STEP.subject(_request)):
+                raise _failure("job.suspended", "the job waits for the step, so its reservation has ended. Stop without an outcome")
+        return _queue_awaited_step_decode(_reply)
 
     async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None) -> AsyncGenerator[QueueStep, None]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands

@@ -61,7 +61,7 @@ class StreamConsumerState(IntEnum):
     WINDOW_FULL = 1
     """Its queue has as many unfinished jobs or bytes as its window allows."""
     QUEUE_FULL = 2
-    """The disk is full, or its queue or its family's quota is and leaves it only a small window."""
+    """The disk is full, or its queue or its tenant's quota is and leaves it only a small window."""
     CORRUPT = 3
     """The next record cannot be read. Seek past it."""
 
@@ -206,7 +206,7 @@ class StreamGlobalEntry:
     realm_offset: int | None = None
     """Offset in its realm."""
     global_offset: int | None = None
-    """Offset in its family."""
+    """Offset in its tenant."""
     body: bytes
     """The body; at most record_value_max bytes."""
     metadata: bytes | None = None
@@ -286,7 +286,7 @@ class StreamGlobalPage:
     last_realm: int | None = None
     """The same in its realm."""
     last_global: int | None = None
-    """The same in its family."""
+    """The same in its tenant."""
     has_more: bool
     """Whether more may remain."""
     fingerprint: int | None = None
@@ -502,7 +502,7 @@ class StreamFetchedRecord:
     realm_offset: int
     """Offset in its realm."""
     global_offset: int | None = None
-    """Offset in its family, if the scope is global."""
+    """Offset in its tenant, if the scope is global."""
     created_at: int
     """Time of its commit."""
     body: bytes

@@ -87,7 +87,7 @@ StreamConsumerState: TypeAlias = Literal["reading", "window_full", "queue_full",
 """Whether a consumer reads, or why it has stopped.
 reading: It makes a job of each new record.
 window_full: Its queue has as many unfinished jobs or bytes as its window allows.
-queue_full: The disk is full, or its queue or its family's quota is and leaves it only a small window.
+queue_full: The disk is full, or its queue or its tenant's quota is and leaves it only a small window.
 corrupt: The next record cannot be read. Seek past it.
 """
 

@@ -370,7 +370,7 @@ internal sealed class Engine
             session.End(error);
             if (error is not FitzException { Code: ErrorCodes.ConnLost } lost) throw;
             const string Causes = "a listener with TLS, no broker behind a proxy, another service at this port, "
-                + "a frozen family, or a broker older than this SDK";
+                + "a frozen tenant, or a broker older than this SDK";
             throw Failures.Of(ErrorCodes.ConnRefused, $"{Causes}: {lost.Text}", error);
         }
     }

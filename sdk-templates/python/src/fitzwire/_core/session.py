@@ -545,7 +545,8 @@ class Session:
         self.capabilities = self.hello.capabilities | (upper or 0) << HALF_BITS
         if missing := REQUIRED_CAPABILITIES & ~self.capabilities:
             lowest = str(Capability(missing & -missing).name).lower()
-            raise failure("conn.unsupported", f"the broker lacks the capability {lowest}: upgrade the broker")
+            text = f"the broker lacks the capability {lowest}, which this SDK needs: upgrade the broker"
+            raise failure("conn.unsupported", text)
         if self.hello.lifecycle is not None:
             self._heartbeat = self.hello.lifecycle.heartbeat_ms / 1000
             self._timeout = SILENCE * self._heartbeat or inf

@@ -14,7 +14,7 @@ enums:
     closed: true
     doc: How a door stands.
     values:
-      shut: {value: 0, doc: Shut.}
+      shut: {value: 0, doc: Shut., fails_with: conn.lost}
       ajar: {value: 1, doc: Between.}
 structs:
   item:
