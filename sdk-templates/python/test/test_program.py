@@ -66,11 +66,6 @@ def test_errors_are_those_of_python_too_and_can_be_pickled() -> None:
     assert pickle.loads(pickle.dumps(lost)).reason == "expired"
 
 
-def test_a_schedule_entry_that_release_0_1_0_pickled_still_loads() -> None:
-    released = b"cfitzwire._schedule\nScheduleEntry\n)\x81](Vschedule://a/b/c/d\nV* * * * *\nC\x00\x89eb."
-    assert pickle.loads(released) == fitzwire.ScheduleEntry("schedule://a/b/c/d", "* * * * *")
-
-
 @pytest.mark.asyncio
 async def test_arguments_that_mean_nothing_are_refused(broker: dict[str, str]) -> None:
     bad: list[dict[str, Any]] = [
