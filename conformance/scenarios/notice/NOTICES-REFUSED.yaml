@@ -18,7 +18,7 @@ steps:
   # Once the client has the first rejection, a second publish to that route fails at once (N-19).
   - hold: {link: c1, dir: down, message: notice.publish, as: rejections}
   - each: {in: [a, open, "b: c", a, $long], var: leaf, steps: [{do: notice.publish, on: c1, args: {route: $R/$leaf}}]}
-  - release: rejections
+  - lift: rejections # the first may still be on its way
   - do: notice.flush
     on: c1
     ok: {refusals: [{route: $R/a, code: notice.unauthorized, count: 2}, {route: "$R/b: c", count: 1}, {route: "", count: 1}]}
