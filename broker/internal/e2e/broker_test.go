@@ -32,7 +32,8 @@ func TestMain(m *testing.M) {
 	if addresses := os.Getenv(besiegedEnv); addresses != "" {
 		os.Exit(besiegedBroker(addresses, os.Getenv(besiegedEnv+"_ARGS")))
 	}
-	goleak.VerifyTestMain(m)
+	// After a rejected request, net/http keeps its connection for half a second, which is longer than goleak waits.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }
 
 // Short names of the helpers that most files use.
