@@ -70,9 +70,14 @@ internal sealed class RealBroker : IDisposable
 
     private string SocketPath => Path.Combine(_folder.FullName, "socket");
 
-    /// <summary>Starts a fitzd-test on a Unix socket, where a thousand callers can wait for one lease.</summary>
-    public static RealBroker StartOnSocket() =>
-        new("fitzd-test", onSocket: true, ["--limit=lease_waiters_per_key_max=1000"]);
+    /// <summary>
+    /// Starts a fitzd-test on a Unix socket. A thousand callers can wait there for one lease, and it holds all answers
+    /// of a test, so that it fails no call if the worker outruns the caller's socket.
+    /// </summary>
+    public static RealBroker StartOnSocket() => new(
+        "fitzd-test",
+        onSocket: true,
+        ["--limit=lease_waiters_per_key_max=1000", "--limit=session_rpc_bytes_max=67108864"]);
 
     /// <summary>Opens a blocking connection to the Unix socket.</summary>
     public NetworkStream Connect()

@@ -16,8 +16,11 @@ const folder = mkdtempSync(join(tmpdir(), 'fitz-'));
 /** What the broker has written to a Unix socket can be read at once, which loopback TCP does not promise. */
 const socket = join(folder, 'socket');
 
+/** Lets the broker hold all answers of a test, so that it fails no call if the worker outruns the caller's socket. */
+const roomForAnswers = '--limit=session_rpc_bytes_max=67108864';
+
 async function launch(): Promise<{ control: Control; stop(): Promise<void> }> {
-  const broker = await startBroker('fitzd-test', `--unix=${socket}`);
+  const broker = await startBroker('fitzd-test', `--unix=${socket}`, roomForAnswers);
   const control = new Control(Number(broker.addresses.control.split(':').at(-1)));
   const stop = (): Promise<void> => {
     control.close();

@@ -18,6 +18,8 @@ const ROUTE: &str = "rpc://a/b";
 /// With `sdk_frame_overhead`, so many frames of this size are exactly `sdk_answer_bytes_max`.
 const FRAMES: usize = 512;
 const SIZE: usize = 32 * 1024 - 64;
+/// Lets the broker hold all answers of a test, so that it fails no call if the worker outruns the caller's socket.
+const ROOM_FOR_ANSWERS: &str = "--limit=session_rpc_bytes_max=67108864";
 
 type Handled = Result<Vec<u8>, Box<dyn std::error::Error + Send + Sync>>;
 
@@ -32,7 +34,7 @@ struct World {
 impl World {
     /// Starts a broker and a worker. No time passes for the clients.
     async fn new<F: Future<Output = Handled> + Send + 'static>(handler: impl fitzwire::RpcHandler<F>) -> Self {
-        let (broker, options) = (broker(&[]), ConnectOptions::new().clock(&ManualClock::default()));
+        let (broker, options) = (broker(&[ROOM_FOR_ANSWERS]), ConnectOptions::new().clock(&ManualClock::default()));
         let connect = async || options.clone().connect(broker.url()).await.unwrap();
         let world = Self::of(connect().await, connect().await, handler).await;
         Self { _broker: Some(broker), ..world }
