@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -72,11 +73,14 @@ func TestCommandsExitWhenTheirFixedJWTHasExpired(t *testing.T) {
 			f.end(c.code)
 			messages := f.messages.rest()
 			t.Log(strings.Join(messages, "\n"))
-			if len(messages) == 0 || !strings.Contains(messages[len(messages)-1], c.last) {
-				t.Errorf("the last message lacks %q", c.last)
-			}
 			if all := strings.Join(messages, "\n"); strings.Contains(all, "trying again") || strings.Contains(all, "the client is closed") {
 				t.Error("the rejection is reported twice")
+			}
+			if c.code == exitLost { // a loss is reported at once, so it can overtake the client's warnings
+				messages = slices.DeleteFunc(messages, func(line string) bool { return strings.Contains(line, " WARN ") })
+			}
+			if len(messages) == 0 || !strings.Contains(messages[len(messages)-1], c.last) {
+				t.Errorf("the last message lacks %q", c.last)
 			}
 		})
 	}
