@@ -25,8 +25,8 @@ variables: [CI, FITZ_, RAPID_, GODEBUG, GORACE, GOMAXPROCS, NODE_OPTIONS, PYTEST
 programs: [age, cc, chromium, curl, fish, git, groff, ip, java, jq, luacheck, mandoc, micromamba, mosquitto, mvn, nft,
   nginx, openssl, promtool, redis-server, shellcheck, systemd-analyze, tshark, wine, x86_64-w64-mingw32-ld, zsh]
 
-# The most that the parts' minutes may add up to, which keeps .ci/run at 65 minutes. A new part replaces or shortens
-# another.
+# The most that the parts' minutes may add up to. The goal is a .ci/run of 65 minutes, so a new part replaces or
+# shortens another.
 minutes: 121
 
 # The parts of ./task test:ci. On a new machine they start in this order, two at a time.
