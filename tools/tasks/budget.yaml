@@ -197,6 +197,7 @@ slow:
     - TestPinnedBytesMatchTheHeap
   broker/queue:
     - TestChargesOfJobsMatchTheHeap
+    - TestControlModel
     - TestEveryActionInEveryState
     - TestManyDeadLettersAreSupersededAcrossACrash
   broker/schedule:
@@ -214,20 +215,27 @@ slow:
     - TestGenerateIsDeterministic
     - TestGeneratedGoReadsWell
     - TestMethodsThatCannotBeGenerated
+  codegen/descriptor:
+    - TestMisusedFractionsNeedsAndOmitsAreReported
   codegen/internal/breaking:
     - TestBreakingChangesAreFound
     - TestEveryKeyIsComparedOrHarmless
     - TestVerdictAgreesWithCodecs
   codegen/internal/wireshark:
     - TestGoldenVectors
+  codegen/typescript:
+    - TestFindings
   conformance/coverage:
     - TestRead
+  conformance/kit:
+    - TestScenarioWithoutExamplesHasNoCases
   conformance/oracle:
     - TestEveryFieldIsShown
     - TestEveryPresence
     - TestVectorsAreDeterministic
     - TestVectorsAreWhole
   conformance/vectors:
+    - FuzzAgree
     - TestGoByteByByte
     - TestGoCut
     - TestGoPairs
