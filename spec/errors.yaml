@@ -45,7 +45,7 @@ errors:
   STREAM_RECORD_TOO_LARGE: {code: 2013, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 413, doc: "a record is too large for a READ reply, or the uncommitted batch is over its limit"}
   STREAM_BUSY: {code: 2014, domain: stream, retry: backoff, outcome: rejected, class: BrokerUnavailable, http_status: 429, doc: "not accepted, mailbox or session table full"}
   STREAM_LOG_REPLACED: {code: 2015, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 409, doc: "the data was restored or replaced, so the reader's position is not valid"}
-  STREAM_RECORDS_REMOVED: {code: 2016, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 410, doc: "records at the reader's position were removed, and it asked to fail then"}
+  STREAM_RECORDS_REMOVED: {code: 2016, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 410, doc: "records at the reader's position were removed before it read them"}
   STREAM_CONSUMER_NOT_FOUND: {code: 2017, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 404, doc: "no consumer feeds the queue"}
   STREAM_CONSUMER_CONFLICT: {code: 2018, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 409, doc: "the queue has a consumer with another selector, filter or order"}
   STREAM_INVALID_SETTING: {code: 2019, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "a consumer or a retention setting is invalid, exceeds the operator's rules, or its table is full"}
@@ -72,6 +72,7 @@ errors:
   QUEUE_RETRY_BLOCKED: {code: 4015, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the dead letter is superseded or replaced, an unfinished job has its unique key, or a job of its step is still dead or cancelled"}
   QUEUE_NO_HISTORY: {code: 4016, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the job has finished, and its record has no history"}
   QUEUE_MESSAGE_NOT_FINISHED: {code: 4017, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the job is neither completed nor cancelled"}
+  QUEUE_RESULT_DROPPED: {code: 4018, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 410, doc: "the job has finished, and its result is not kept"}
   LEASE_HELD: {code: 5001, domain: lease, retry: backoff, outcome: rejected, class: LeaseHeld, http_status: 409, doc: "another owner holds the lease, and no wait was requested"}
   LEASE_INVALID_FENCE: {code: 5002, domain: lease, retry: never, outcome: rejected, class: LeaseFenced, doc: "right owner, wrong fencing token"}
   LEASE_EXPIRED: {code: 5003, domain: lease, retry: never, outcome: rejected, class: LeaseExpired, doc: "RENEW after expiry"}
@@ -156,6 +157,8 @@ local:
   consumer.stuck: {retry: never, class: OverloadedError, doc: "every slot of a consumer is held by a handler that has not returned after its cancellation"}
   payload.invalid: {retry: never, class: PayloadError, doc: "a typed handle could not encode a value or decode a body; the message names the field"}
   job.suspended: {retry: never, class: JobSuspended, doc: "the job waits for a step, so this delivery has ended; its handler runs again later"}
+  job.own_key: {retry: never, outcome: rejected, class: QueueError, doc: "a handler sent a job with the unique key of its own job, which would store nothing; nothing was sent"}
+  outbox.abandoned: {retry: never, outcome: unknown, class: QueueError, doc: "the client has closed with messages in its outboxes that may not be stored; the message has their count"}
 
 # Classes of the SDKs: every code and condition names one, every leaf is named by one. Root is FitzError.
 classes:

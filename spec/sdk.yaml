@@ -63,6 +63,7 @@ defaults:
   queue_raised_reservation_max: {value: 3600, unit: s, clause: Q-33}
   queue_stuck_log_interval: {value: 60, unit: s, clause: Q-32}
   queue_log_interval: {value: 10, unit: s, clause: Q-39}          # between log records of one kind from a consumer or an outbox
+  stream_consumer_check_interval: {value: 30, unit: s, clause: PL-09}   # between the checks for a contract's stream consumer that is missing
   queue_fetch_pause: {value: 5, unit: s, clause: T-46}            # how long a job is snoozed after its body could not be fetched
   queue_step_pause: {value: 5, unit: s, clause: Q-155}            # how long a job is snoozed after a request for a step was interrupted
   queue_wait_join_max: {value: 3600, unit: s, clause: Q-157}      # how long a wait holds back for running steps
@@ -227,6 +228,8 @@ telemetry:                          # what traces, metrics and events are called
     queue_handler_failed: {name: fitz.queue.handler_failed, doc: A handler failed or panicked; the error is the handler's.}
     queue_request_failed: {name: fitz.queue.request_failed, doc: A consumer's request failed; any affected message is redelivered.}
     stream_records_removed: {name: fitz.stream.records_removed, doc: A reader passed over records that were removed before it read them; the count is how many.}
+    stream_consumer_missing: {name: fitz.stream.consumer_missing, doc: "A worker waits for the jobs of a contract's stream consumer that does not exist, because the contract was not applied."}
+    queue_result_ignored: {name: fitz.queue.result_ignored, doc: "A plain handler returned a value that is neither a string nor bytes, so it is not the job's result."}
     token_refresh_failed: {name: fitz.token.refresh_failed, doc: "The broker asked for a new JWT, and the token source failed or its JWT was rejected."}
     queue_handler_interrupted: {name: fitz.queue.handler_interrupted, doc: "A handler was cancelled, and its job is not completed."}
     queue_stalled: {name: fitz.queue.stalled, doc: "A blocked event loop or process missed a renewal, and the consumer raises its reservation."}

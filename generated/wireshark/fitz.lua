@@ -73,6 +73,7 @@ names.error_code = {
   [4015] = "queue.retry_blocked",
   [4016] = "queue.no_history",
   [4017] = "queue.message_not_finished",
+  [4018] = "queue.result_dropped",
   [5001] = "lease.held",
   [5002] = "lease.invalid_fence",
   [5003] = "lease.expired",

@@ -478,8 +478,10 @@ var refusals = /* @__PURE__ */ numbered({
     // 4015
     /* @__PURE__ */ meaning("queue.no_history", QueueError),
     // 4016
-    /* @__PURE__ */ meaning("queue.message_not_finished", QueueError)
+    /* @__PURE__ */ meaning("queue.message_not_finished", QueueError),
     // 4017
+    /* @__PURE__ */ meaning("queue.result_dropped", QueueError)
+    // 4018
   ],
   5001: [
     /* @__PURE__ */ meaning("lease.held", LeaseHeldError, "backoff"),
@@ -645,7 +647,9 @@ var conditions = {
   "obs.view_too_large": /* @__PURE__ */ meaning("obs.view_too_large", InventoryTooLargeError, "never", ""),
   "consumer.stuck": /* @__PURE__ */ meaning("consumer.stuck", OverloadedError, "never", ""),
   "payload.invalid": /* @__PURE__ */ meaning("payload.invalid", PayloadError, "never", ""),
-  "job.suspended": /* @__PURE__ */ meaning("job.suspended", JobSuspendedError, "never", "")
+  "job.suspended": /* @__PURE__ */ meaning("job.suspended", JobSuspendedError, "never", ""),
+  "job.own_key": /* @__PURE__ */ meaning("job.own_key", QueueError),
+  "outbox.abandoned": /* @__PURE__ */ meaning("outbox.abandoned", QueueError, "never", "unknown")
 };
 var domainErrors = {
   kv: KvError,
@@ -1607,7 +1611,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x9ad42a35579d9b67n;
+var specFingerprint = 0xb7eb61bb814ac1b7n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -1417,6 +1417,7 @@ var Statuses = []httpshape.Status{
 	{Code: 4015, Status: 409},
 	{Code: 4016, Status: 409},
 	{Code: 4017, Status: 409},
+	{Code: 4018, Status: 410},
 	{Code: 5001, Status: 409},
 	{Code: 5002, Status: 400},
 	{Code: 5003, Status: 400},

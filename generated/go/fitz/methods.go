@@ -2199,8 +2199,8 @@ type QueueGetOptions struct {
 // Get returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
 // unless it or its queue has keep_finished. It needs await access, which write access includes.
 //
-// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
-// attachment.unsupported.
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+// storage.corrupt, attachment.unsupported.
 //
 // route: The queue.
 //
@@ -2235,8 +2235,8 @@ type QueueWaitOptions struct {
 // since the broker's start, or has keep_finished. It needs await access, which write access includes. Its time
 // limit grows by wait, and cancelling it ends the wait in the broker.
 //
-// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
-// storage.corrupt, attachment.unsupported.
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+// request.cancelled, storage.corrupt, attachment.unsupported.
 //
 // route: The queue.
 //
@@ -2276,8 +2276,8 @@ type QueueGetUniqueOptions struct {
 // GetUnique returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
 // superseded. Without either, the state is unknown. It needs await access, which write access includes.
 //
-// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
-// attachment.unsupported.
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+// storage.corrupt, attachment.unsupported.
 //
 // route: The queue.
 //

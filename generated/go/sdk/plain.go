@@ -231,13 +231,13 @@ func PlainOperations() []PlainOperation {
 		},
 		{
 			Operation: &QueueGetOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt, attachment.unsupported.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped, storage.corrupt, attachment.unsupported.",
 			Reply:     new(wire.QueueGetReply),
 			Request:   &wire.QueueGetRequest{},
 		},
 		{
 			Operation: &QueueWaitOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt, attachment.unsupported.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped, request.cancelled, storage.corrupt, attachment.unsupported.",
 			Reply:     new(wire.QueueWaitReply),
 			Request:   &wire.QueueWaitRequest{},
 		},
@@ -249,7 +249,7 @@ func PlainOperations() []PlainOperation {
 		},
 		{
 			Operation: &QueueGetUniqueOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt, attachment.unsupported.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped, storage.corrupt, attachment.unsupported.",
 			Reply:     new(wire.QueueGetUniqueReply),
 			Request:   &wire.QueueGetUniqueRequest{},
 		},

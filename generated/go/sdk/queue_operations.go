@@ -526,7 +526,7 @@ var QueueGetOperation = Operation{
 }
 
 // QueueGet: read the record of a job. The broker may reject it with queue.bad_request, queue.unauthorized, queue.full,
-// storage.corrupt, attachment.unsupported.
+// queue.result_dropped, storage.corrupt, attachment.unsupported.
 func QueueGet(ctx context.Context, c Caller, request *wire.QueueGetRequest) (reply wire.QueueGetReply, err error) {
 	err = c.Exchange(ctx, &QueueGetOperation, request.Route, request, &reply)
 	return reply, err
@@ -558,7 +558,8 @@ var QueueWaitOperation = Operation{
 }
 
 // QueueWait: read the record of a job once it has finished. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, request.cancelled, storage.corrupt, attachment.unsupported.
+// queue.unauthorized, queue.full, queue.result_dropped, request.cancelled, storage.corrupt, attachment.unsupported.
+//
 func QueueWait(ctx context.Context, c Caller, request *wire.QueueWaitRequest) (reply wire.QueueWaitReply, err error) {
 	err = c.Exchange(ctx, &QueueWaitOperation, request.Route, request, &reply)
 	return reply, err
@@ -600,7 +601,7 @@ var QueueGetUniqueOperation = Operation{
 }
 
 // QueueGetUnique: read the record of the job with a unique key. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, storage.corrupt, attachment.unsupported.
+// queue.unauthorized, queue.full, queue.result_dropped, storage.corrupt, attachment.unsupported.
 func QueueGetUnique(ctx context.Context, c Caller, request *wire.QueueGetUniqueRequest) (reply wire.QueueGetUniqueReply, err error) {
 	err = c.Exchange(ctx, &QueueGetUniqueOperation, request.Route, request, &reply)
 	return reply, err

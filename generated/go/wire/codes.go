@@ -44,7 +44,7 @@ const (
 	CodeStreamRecordTooLarge               Code = 2013  // a record is too large for a READ reply, or the uncommitted batch is over its limit
 	CodeStreamBusy                         Code = 2014  // not accepted, mailbox or session table full
 	CodeStreamLogReplaced                  Code = 2015  // the data was restored or replaced, so the reader's position is not valid
-	CodeStreamRecordsRemoved               Code = 2016  // records at the reader's position were removed, and it asked to fail then
+	CodeStreamRecordsRemoved               Code = 2016  // records at the reader's position were removed before it read them
 	CodeStreamConsumerNotFound             Code = 2017  // no consumer feeds the queue
 	CodeStreamConsumerConflict             Code = 2018  // the queue has a consumer with another selector, filter or order
 	CodeStreamInvalidSetting               Code = 2019  // a consumer or a retention setting is invalid, exceeds the operator's rules, or its table is full
@@ -71,6 +71,7 @@ const (
 	CodeQueueRetryBlocked                  Code = 4015  // the dead letter is superseded or replaced, an unfinished job has its unique key, or a job of its step is still dead or cancelled
 	CodeQueueNoHistory                     Code = 4016  // the job has finished, and its record has no history
 	CodeQueueMessageNotFinished            Code = 4017  // the job is neither completed nor cancelled
+	CodeQueueResultDropped                 Code = 4018  // the job has finished, and its result is not kept
 	CodeLeaseHeld                          Code = 5001  // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  Code = 5002  // right owner, wrong fencing token
 	CodeLeaseExpired                       Code = 5003  // RENEW after expiry
@@ -203,7 +204,7 @@ var Codes = []CodeInfo{
 	{Code: CodeStreamRecordTooLarge, Name: "STREAM_RECORD_TOO_LARGE", Text: "stream.record_too_large", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "a record is too large for a READ reply, or the uncommitted batch is over its limit"},
 	{Code: CodeStreamBusy, Name: "STREAM_BUSY", Text: "stream.busy", Domain: "stream", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "not accepted, mailbox or session table full"},
 	{Code: CodeStreamLogReplaced, Name: "STREAM_LOG_REPLACED", Text: "stream.log_replaced", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "the data was restored or replaced, so the reader's position is not valid"},
-	{Code: CodeStreamRecordsRemoved, Name: "STREAM_RECORDS_REMOVED", Text: "stream.records_removed", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "records at the reader's position were removed, and it asked to fail then"},
+	{Code: CodeStreamRecordsRemoved, Name: "STREAM_RECORDS_REMOVED", Text: "stream.records_removed", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "records at the reader's position were removed before it read them"},
 	{Code: CodeStreamConsumerNotFound, Name: "STREAM_CONSUMER_NOT_FOUND", Text: "stream.consumer_not_found", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "no consumer feeds the queue"},
 	{Code: CodeStreamConsumerConflict, Name: "STREAM_CONSUMER_CONFLICT", Text: "stream.consumer_conflict", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "the queue has a consumer with another selector, filter or order"},
 	{Code: CodeStreamInvalidSetting, Name: "STREAM_INVALID_SETTING", Text: "stream.invalid_setting", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "a consumer or a retention setting is invalid, exceeds the operator's rules, or its table is full"},
@@ -230,6 +231,7 @@ var Codes = []CodeInfo{
 	{Code: CodeQueueRetryBlocked, Name: "QUEUE_RETRY_BLOCKED", Text: "queue.retry_blocked", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the dead letter is superseded or replaced, an unfinished job has its unique key, or a job of its step is still dead or cancelled"},
 	{Code: CodeQueueNoHistory, Name: "QUEUE_NO_HISTORY", Text: "queue.no_history", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job has finished, and its record has no history"},
 	{Code: CodeQueueMessageNotFinished, Name: "QUEUE_MESSAGE_NOT_FINISHED", Text: "queue.message_not_finished", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job is neither completed nor cancelled"},
+	{Code: CodeQueueResultDropped, Name: "QUEUE_RESULT_DROPPED", Text: "queue.result_dropped", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job has finished, and its result is not kept"},
 	{Code: CodeLeaseHeld, Name: "LEASE_HELD", Text: "lease.held", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseHeld", Doc: "another owner holds the lease, and no wait was requested"},
 	{Code: CodeLeaseInvalidFence, Name: "LEASE_INVALID_FENCE", Text: "lease.invalid_fence", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseFenced", Doc: "right owner, wrong fencing token"},
 	{Code: CodeLeaseExpired, Name: "LEASE_EXPIRED", Text: "lease.expired", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseExpired", Doc: "RENEW after expiry"},

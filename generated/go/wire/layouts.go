@@ -537,6 +537,7 @@ var codeNames = []codec.Name{
 	{Number: uint64(CodeQueueRetryBlocked), Name: "QUEUE_RETRY_BLOCKED"},
 	{Number: uint64(CodeQueueNoHistory), Name: "QUEUE_NO_HISTORY"},
 	{Number: uint64(CodeQueueMessageNotFinished), Name: "QUEUE_MESSAGE_NOT_FINISHED"},
+	{Number: uint64(CodeQueueResultDropped), Name: "QUEUE_RESULT_DROPPED"},
 	{Number: uint64(CodeLeaseHeld), Name: "LEASE_HELD"},
 	{Number: uint64(CodeLeaseInvalidFence), Name: "LEASE_INVALID_FENCE"},
 	{Number: uint64(CodeLeaseExpired), Name: "LEASE_EXPIRED"},

@@ -35,7 +35,7 @@ const (
 	CodeStreamRecordTooLarge               Code = "stream.record_too_large"               // a record is too large for a READ reply, or the uncommitted batch is over its limit
 	CodeStreamBusy                         Code = "stream.busy"                           // not accepted, mailbox or session table full
 	CodeStreamLogReplaced                  Code = "stream.log_replaced"                   // the data was restored or replaced, so the reader's position is not valid
-	CodeStreamRecordsRemoved               Code = "stream.records_removed"                // records at the reader's position were removed, and it asked to fail then
+	CodeStreamRecordsRemoved               Code = "stream.records_removed"                // records at the reader's position were removed before it read them
 	CodeStreamConsumerNotFound             Code = "stream.consumer_not_found"             // no consumer feeds the queue
 	CodeStreamConsumerConflict             Code = "stream.consumer_conflict"              // the queue has a consumer with another selector, filter or order
 	CodeStreamInvalidSetting               Code = "stream.invalid_setting"                // a consumer or a retention setting is invalid, exceeds the operator's rules, or its table is full
@@ -62,6 +62,7 @@ const (
 	CodeQueueRetryBlocked                  Code = "queue.retry_blocked"                   // the dead letter is superseded or replaced, an unfinished job has its unique key, or a job of its step is still dead or cancelled
 	CodeQueueNoHistory                     Code = "queue.no_history"                      // the job has finished, and its record has no history
 	CodeQueueMessageNotFinished            Code = "queue.message_not_finished"            // the job is neither completed nor cancelled
+	CodeQueueResultDropped                 Code = "queue.result_dropped"                  // the job has finished, and its result is not kept
 	CodeLeaseHeld                          Code = "lease.held"                            // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  Code = "lease.invalid_fence"                   // right owner, wrong fencing token
 	CodeLeaseExpired                       Code = "lease.expired"                         // RENEW after expiry
@@ -147,6 +148,8 @@ const (
 	CodeConsumerStuck     Code = "consumer.stuck"     // every slot of a consumer is held by a handler that has not returned after its cancellation
 	CodePayloadInvalid    Code = "payload.invalid"    // a typed handle could not encode a value or decode a body; the message names the field
 	CodeJobSuspended      Code = "job.suspended"      // the job waits for a step, so this delivery has ended; its handler runs again later
+	CodeJobOwnKey         Code = "job.own_key"        // a handler sent a job with the unique key of its own job, which would store nothing; nothing was sent
+	CodeOutboxAbandoned   Code = "outbox.abandoned"   // the client has closed with messages in its outboxes that may not be stored; the message has their count
 )
 
 // The values of Retry.
@@ -431,6 +434,8 @@ const (
 	EventQueueHandlerFailed      = "fitz.queue.handler_failed"      // A handler failed or panicked; the error is the handler's.
 	EventQueueRequestFailed      = "fitz.queue.request_failed"      // A consumer's request failed; any affected message is redelivered.
 	EventStreamRecordsRemoved    = "fitz.stream.records_removed"    // A reader passed over records that were removed before it read them; the count is how many.
+	EventStreamConsumerMissing   = "fitz.stream.consumer_missing"   // A worker waits for the jobs of a contract's stream consumer that does not exist, because the contract was not applied.
+	EventQueueResultIgnored      = "fitz.queue.result_ignored"      // A plain handler returned a value that is neither a string nor bytes, so it is not the job's result.
 	EventTokenRefreshFailed      = "fitz.token.refresh_failed"      // The broker asked for a new JWT, and the token source failed or its JWT was rejected.
 	EventQueueHandlerInterrupted = "fitz.queue.handler_interrupted" // A handler was cancelled, and its job is not completed.
 	EventQueueStalled            = "fitz.queue.stalled"             // A blocked event loop or process missed a renewal, and the consumer raises its reservation.
@@ -510,6 +515,7 @@ var (
 	ErrQueueRetryBlocked                  error = sentinel(CodeQueueRetryBlocked)
 	ErrQueueNoHistory                     error = sentinel(CodeQueueNoHistory)
 	ErrQueueMessageNotFinished            error = sentinel(CodeQueueMessageNotFinished)
+	ErrQueueResultDropped                 error = sentinel(CodeQueueResultDropped)
 	ErrLeaseHeld                          error = sentinel(CodeLeaseHeld)
 	ErrLeaseInvalidFence                  error = sentinel(CodeLeaseInvalidFence)
 	ErrLeaseExpired                       error = sentinel(CodeLeaseExpired)
@@ -591,4 +597,6 @@ var (
 	ErrConsumerStuck                      error = sentinel(CodeConsumerStuck)
 	ErrPayloadInvalid                     error = sentinel(CodePayloadInvalid)
 	ErrJobSuspended                       error = sentinel(CodeJobSuspended)
+	ErrJobOwnKey                          error = sentinel(CodeJobOwnKey)
+	ErrOutboxAbandoned                    error = sentinel(CodeOutboxAbandoned)
 )

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.6.0";
-pub const SPEC_FINGERPRINT: u64 = 0x9ad42a35579d9b67;
+pub const SPEC_FINGERPRINT: u64 = 0xb7eb61bb814ac1b7;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -66,6 +66,7 @@ pub const QUEUE_STALL_FACTOR: u32 = 2; // Q-33
 pub const QUEUE_RAISED_RESERVATION_MAX: Duration = Duration::from_millis(3600000);
 pub const QUEUE_STUCK_LOG_INTERVAL: Duration = Duration::from_millis(60000);
 pub const QUEUE_LOG_INTERVAL: Duration = Duration::from_millis(10000);
+pub const STREAM_CONSUMER_CHECK_INTERVAL: Duration = Duration::from_millis(30000); // PL-09
 pub const QUEUE_FETCH_PAUSE: Duration = Duration::from_millis(5000); // T-46
 pub const QUEUE_STEP_PAUSE: Duration = Duration::from_millis(5000);
 pub const QUEUE_WAIT_JOIN_MAX: Duration = Duration::from_millis(3600000);

@@ -66,6 +66,7 @@ words! {
         QueueRetryBlocked = "queue.retry_blocked",
         QueueNoHistory = "queue.no_history",
         QueueMessageNotFinished = "queue.message_not_finished",
+        QueueResultDropped = "queue.result_dropped",
         LeaseHeld = "lease.held",
         LeaseInvalidFence = "lease.invalid_fence",
         LeaseExpired = "lease.expired",
@@ -147,6 +148,8 @@ words! {
         ConsumerStuck = "consumer.stuck",
         PayloadInvalid = "payload.invalid",
         JobSuspended = "job.suspended",
+        JobOwnKey = "job.own_key",
+        OutboxAbandoned = "outbox.abandoned",
     }
 }
 
@@ -330,6 +333,7 @@ pub static MEANINGS: &[Meaning] = &[
     Meaning { number: 4015, code: Code::QueueRetryBlocked, class: Class::QueueError, retry: Retry::Never, outcome: Some(Outcome::Rejected) },
     Meaning { number: 4016, code: Code::QueueNoHistory, class: Class::QueueError, retry: Retry::Never, outcome: Some(Outcome::Rejected) },
     Meaning { number: 4017, code: Code::QueueMessageNotFinished, class: Class::QueueError, retry: Retry::Never, outcome: Some(Outcome::Rejected) },
+    Meaning { number: 4018, code: Code::QueueResultDropped, class: Class::QueueError, retry: Retry::Never, outcome: Some(Outcome::Rejected) },
     Meaning { number: 5001, code: Code::LeaseHeld, class: Class::LeaseHeld, retry: Retry::Backoff, outcome: Some(Outcome::Rejected) },
     Meaning { number: 5002, code: Code::LeaseInvalidFence, class: Class::LeaseFenced, retry: Retry::Never, outcome: Some(Outcome::Rejected) },
     Meaning { number: 5003, code: Code::LeaseExpired, class: Class::LeaseExpired, retry: Retry::Never, outcome: Some(Outcome::Rejected) },
@@ -411,6 +415,8 @@ pub static MEANINGS: &[Meaning] = &[
     Meaning { number: 0, code: Code::ConsumerStuck, class: Class::OverloadedError, retry: Retry::Never, outcome: None },
     Meaning { number: 0, code: Code::PayloadInvalid, class: Class::PayloadError, retry: Retry::Never, outcome: None },
     Meaning { number: 0, code: Code::JobSuspended, class: Class::JobSuspended, retry: Retry::Never, outcome: None },
+    Meaning { number: 0, code: Code::JobOwnKey, class: Class::QueueError, retry: Retry::Never, outcome: Some(Outcome::Rejected) },
+    Meaning { number: 0, code: Code::OutboxAbandoned, class: Class::QueueError, retry: Retry::Never, outcome: Some(Outcome::Unknown) },
 ];
 
 /// Returns the class of a refusal without a code (E-05).

@@ -3201,7 +3201,8 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, storage.corrupt, attachment.unsupported.
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped, storage.corrupt,
+    /// attachment.unsupported.
     pub async fn get(&self, route: impl AsRef<str>, message_id: u64, _options: QueueGetOptions) -> Result<QueueJobRecord, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_GET, route.as_ref(), || {
             Ok(super::queue::QueueGetRequest {
@@ -3250,7 +3251,8 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt, attachment.unsupported.
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped, request.cancelled, storage.corrupt,
+    /// attachment.unsupported.
     pub async fn wait(&self, route: impl AsRef<str>, message_id: u64, wait: std::time::Duration, options: QueueWaitOptions) -> Result<QueueJobRecord, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_WAIT, route.as_ref(), || {
             Ok(super::queue::QueueWaitRequest {
@@ -3294,7 +3296,8 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, storage.corrupt, attachment.unsupported.
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped, storage.corrupt,
+    /// attachment.unsupported.
     pub async fn get_unique(&self, route: impl AsRef<str>, unique: impl AsRef<str>, options: QueueGetUniqueOptions) -> Result<QueueJobRecord, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_GET_UNIQUE, route.as_ref(), || {
             Ok(super::queue::QueueGetUniqueRequest {

@@ -317,6 +317,11 @@ pub mod event {
     pub const QUEUE_REQUEST_FAILED: &str = "fitz.queue.request_failed";
     /// A reader passed over records that were removed before it read them; the count is how many.
     pub const STREAM_RECORDS_REMOVED: &str = "fitz.stream.records_removed";
+    /// A worker waits for the jobs of a contract's stream consumer that does not exist, because the contract was not
+    /// applied.
+    pub const STREAM_CONSUMER_MISSING: &str = "fitz.stream.consumer_missing";
+    /// A plain handler returned a value that is neither a string nor bytes, so it is not the job's result.
+    pub const QUEUE_RESULT_IGNORED: &str = "fitz.queue.result_ignored";
     /// The broker asked for a new JWT, and the token source failed or its JWT was rejected.
     pub const TOKEN_REFRESH_FAILED: &str = "fitz.token.refresh_failed";
     /// A handler was cancelled, and its job is not completed.

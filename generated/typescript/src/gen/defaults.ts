@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x9ad42a35579d9b67n;
+export const specFingerprint = 0xb7eb61bb814ac1b7n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -63,6 +63,7 @@ export const queueStallFactor = 2; // Q-33
 export const queueRaisedReservationMaxMs = 3600000;
 export const queueStuckLogIntervalMs = 60000;
 export const queueLogIntervalMs = 10000;
+export const streamConsumerCheckIntervalMs = 30000; // PL-09
 export const queueFetchPauseMs = 5000; // T-46
 export const queueStepPauseMs = 5000;
 export const queueWaitJoinMaxMs = 3600000;

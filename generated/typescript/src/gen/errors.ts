@@ -62,6 +62,7 @@ export type RefusalCode =
   | 'queue.retry_blocked'
   | 'queue.no_history'
   | 'queue.message_not_finished'
+  | 'queue.result_dropped'
   | 'lease.held'
   | 'lease.invalid_fence'
   | 'lease.expired'
@@ -145,7 +146,9 @@ export type ConditionCode =
   | 'obs.view_too_large'
   | 'consumer.stuck'
   | 'payload.invalid'
-  | 'job.suspended';
+  | 'job.suspended'
+  | 'job.own_key'
+  | 'outbox.abandoned';
 
 export type ErrorCode = RefusalCode | ConditionCode;
 
@@ -492,6 +495,7 @@ export const refusals: Readonly<Record<number, Meaning>> = numbered({
     meaning('queue.retry_blocked', QueueError), // 4015
     meaning('queue.no_history', QueueError), // 4016
     meaning('queue.message_not_finished', QueueError), // 4017
+    meaning('queue.result_dropped', QueueError), // 4018
   ],
   5001: [
     meaning('lease.held', LeaseHeldError, 'backoff'), // 5001
@@ -596,6 +600,8 @@ export const conditions: Readonly<Record<ConditionCode, Meaning>> = {
   'consumer.stuck': meaning('consumer.stuck', OverloadedError, 'never', ''),
   'payload.invalid': meaning('payload.invalid', PayloadError, 'never', ''),
   'job.suspended': meaning('job.suspended', JobSuspendedError, 'never', ''),
+  'job.own_key': meaning('job.own_key', QueueError),
+  'outbox.abandoned': meaning('outbox.abandoned', QueueError, 'never', 'unknown'),
 };
 
 /** Classes of refusals without a code, by domain (E-05). */

@@ -181,6 +181,8 @@ export type EventName =
   | 'fitz.queue.handler_failed'
   | 'fitz.queue.request_failed'
   | 'fitz.stream.records_removed'
+  | 'fitz.stream.consumer_missing'
+  | 'fitz.queue.result_ignored'
   | 'fitz.token.refresh_failed'
   | 'fitz.queue.handler_interrupted'
   | 'fitz.queue.stalled'

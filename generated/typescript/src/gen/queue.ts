@@ -5200,8 +5200,8 @@ export const queuePurge: Operation<QueuePurgeRequest, QueuePurgeReply> = {
 
 /**
  * Read the record of a job.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
- * attachment.unsupported.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+ * storage.corrupt, attachment.unsupported.
  * Rules: Q-70, Q-185.
  */
 export const queueGet: Operation<QueueGetRequest, QueueGetReply> = {
@@ -5218,8 +5218,8 @@ export const queueGet: Operation<QueueGetRequest, QueueGetReply> = {
 
 /**
  * Read the record of a job once it has finished.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt,
- * attachment.unsupported.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+ * request.cancelled, storage.corrupt, attachment.unsupported.
  * Rules: Q-72, Q-78.
  */
 export const queueWait: Operation<QueueWaitRequest, QueueWaitReply> = {
@@ -5257,8 +5257,8 @@ export const queueProgress: Operation<QueueProgressRequest, QueueProgressReply> 
 
 /**
  * Read the record of the job with a unique key.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
- * attachment.unsupported.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+ * storage.corrupt, attachment.unsupported.
  * Rules: Q-100, Q-209.
  */
 export const queueGetUnique: Operation<QueueGetUniqueRequest, QueueGetUniqueReply> = {

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x9ad42a35579d9b67;
+    public const ulong SpecFingerprint = 0xb7eb61bb814ac1b7;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -76,6 +76,7 @@ internal static class Defaults
     public static readonly TimeSpan QueueRaisedReservationMax = TimeSpan.FromMilliseconds(3600000);
     public static readonly TimeSpan QueueStuckLogInterval = TimeSpan.FromMilliseconds(60000);
     public static readonly TimeSpan QueueLogInterval = TimeSpan.FromMilliseconds(10000);
+    public static readonly TimeSpan StreamConsumerCheckInterval = TimeSpan.FromMilliseconds(30000); // PL-09
     public static readonly TimeSpan QueueFetchPause = TimeSpan.FromMilliseconds(5000); // T-46
     public static readonly TimeSpan QueueStepPause = TimeSpan.FromMilliseconds(5000);
     public static readonly TimeSpan QueueWaitJoinMax = TimeSpan.FromMilliseconds(3600000);

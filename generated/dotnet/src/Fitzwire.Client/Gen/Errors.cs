@@ -99,7 +99,7 @@ public static class ErrorCodes
     /// <summary>The data was restored or replaced, so the reader's position is not valid.</summary>
     public const string StreamLogReplaced = "stream.log_replaced";
 
-    /// <summary>Records at the reader's position were removed, and it asked to fail then.</summary>
+    /// <summary>Records at the reader's position were removed before it read them.</summary>
     public const string StreamRecordsRemoved = "stream.records_removed";
 
     /// <summary>No consumer feeds the queue.</summary>
@@ -184,6 +184,9 @@ public static class ErrorCodes
 
     /// <summary>The job is neither completed nor cancelled.</summary>
     public const string QueueMessageNotFinished = "queue.message_not_finished";
+
+    /// <summary>The job has finished, and its result is not kept.</summary>
+    public const string QueueResultDropped = "queue.result_dropped";
 
     /// <summary>Another owner holds the lease, and no wait was requested.</summary>
     public const string LeaseHeld = "lease.held";
@@ -435,6 +438,16 @@ public static class ErrorCodes
 
     /// <summary>The job waits for a step, so this delivery has ended; its handler runs again later.</summary>
     public const string JobSuspended = "job.suspended";
+
+    /// <summary>
+    /// A handler sent a job with the unique key of its own job, which would store nothing; nothing was sent.
+    /// </summary>
+    public const string JobOwnKey = "job.own_key";
+
+    /// <summary>
+    /// The client has closed with messages in its outboxes that may not be stored; the message has their count.
+    /// </summary>
+    public const string OutboxAbandoned = "outbox.abandoned";
 }
 
 /// <summary>When a failed operation may be tried again.</summary>
@@ -1012,6 +1025,7 @@ internal static class Errors
         new(4015, "queue.retry_blocked", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(4016, "queue.no_history", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(4017, "queue.message_not_finished", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
+        new(4018, "queue.result_dropped", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(5001, "lease.held", Retry.Backoff, Outcome.Rejected, info => new LeaseHeldException(info)),
         new(5002, "lease.invalid_fence", Retry.Never, Outcome.Rejected, info => new LeaseFencedException(info)),
         new(5003, "lease.expired", Retry.Never, Outcome.Rejected, info => new LeaseExpiredException(info)),
@@ -1093,6 +1107,8 @@ internal static class Errors
         new(null, "consumer.stuck", Retry.Never, Outcome.None, info => new OverloadedException(info)),
         new(null, "payload.invalid", Retry.Never, Outcome.None, info => new PayloadException(info)),
         new(null, "job.suspended", Retry.Never, Outcome.None, info => new JobSuspendedException(info)),
+        new(null, "job.own_key", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
+        new(null, "outbox.abandoned", Retry.Never, Outcome.Unknown, info => new QueueException(info)),
     ];
 
     /// <summary>Makes the exception of a refusal without a code (E-05).</summary>

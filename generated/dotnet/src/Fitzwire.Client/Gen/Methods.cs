@@ -1937,8 +1937,8 @@ public partial class QueueClient
     /// <summary>
     /// Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
     /// unless it or its queue has keep_finished. It needs await access, which write access includes.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
-    /// attachment.unsupported.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+    /// storage.corrupt, attachment.unsupported.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="messageId">The ID that sending returned.</param>
@@ -1979,8 +1979,8 @@ public partial class QueueClient
     /// finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max) since
     /// the broker's start, or has keep_finished. It needs await access, which write access includes. Its time limit
     /// grows by wait, and cancelling it ends the wait in the broker.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
-    /// storage.corrupt, attachment.unsupported.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+    /// request.cancelled, storage.corrupt, attachment.unsupported.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="messageId">The ID that sending returned.</param>
@@ -2021,8 +2021,8 @@ public partial class QueueClient
     /// <summary>
     /// Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
     /// superseded. Without either, the state is unknown. It needs await access, which write access includes.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
-    /// attachment.unsupported.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+    /// storage.corrupt, attachment.unsupported.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="unique">The unique key. The limit is 128 bytes (queue_unique_bytes_max).</param>

@@ -6745,8 +6745,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the record of a job.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
-    /// attachment.unsupported.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+    /// storage.corrupt, attachment.unsupported.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueGetRequest, QueueGetReply> QueueGet = new()
@@ -6764,8 +6764,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the record of a job once it has finished.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
-    /// storage.corrupt, attachment.unsupported.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+    /// request.cancelled, storage.corrupt, attachment.unsupported.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueWaitRequest, QueueWaitReply> QueueWait = new()
@@ -6807,8 +6807,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the record of the job with a unique key.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
-    /// attachment.unsupported.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+    /// storage.corrupt, attachment.unsupported.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueGetUniqueRequest, QueueGetUniqueReply> QueueGetUnique = new()

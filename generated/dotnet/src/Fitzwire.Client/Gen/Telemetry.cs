@@ -446,6 +446,17 @@ public static class FitzTelemetry
     /// <summary>A reader passed over records that were removed before it read them; the count is how many.</summary>
     public const string StreamRecordsRemovedEvent = "fitz.stream.records_removed";
 
+    /// <summary>
+    /// A worker waits for the jobs of a contract's stream consumer that does not exist, because the contract was not
+    /// applied.
+    /// </summary>
+    public const string StreamConsumerMissingEvent = "fitz.stream.consumer_missing";
+
+    /// <summary>
+    /// A plain handler returned a value that is neither a string nor bytes, so it is not the job's result.
+    /// </summary>
+    public const string QueueResultIgnoredEvent = "fitz.queue.result_ignored";
+
     /// <summary>The broker asked for a new JWT, and the token source failed or its JWT was rejected.</summary>
     public const string TokenRefreshFailedEvent = "fitz.token.refresh_failed";
 

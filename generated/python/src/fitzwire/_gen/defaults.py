@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.6.0"
-SPEC_FINGERPRINT: Final = 0x9AD42A35579D9B67
+SPEC_FINGERPRINT: Final = 0xB7EB61BB814AC1B7
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -67,6 +67,7 @@ QUEUE_STALL_FACTOR: Final = 2  # Q-33
 QUEUE_RAISED_RESERVATION_MAX: Final = 3600.0  # Q-33
 QUEUE_STUCK_LOG_INTERVAL: Final = 60.0  # Q-32
 QUEUE_LOG_INTERVAL: Final = 10.0  # Q-39
+STREAM_CONSUMER_CHECK_INTERVAL: Final = 30.0  # PL-09
 QUEUE_FETCH_PAUSE: Final = 5.0  # T-46
 QUEUE_STEP_PAUSE: Final = 5.0  # Q-155
 QUEUE_WAIT_JOIN_MAX: Final = 3600.0  # Q-157

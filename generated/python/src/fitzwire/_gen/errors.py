@@ -276,6 +276,7 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     4015: Meaning("queue.retry_blocked", QueueError, "never", "rejected"),
     4016: Meaning("queue.no_history", QueueError, "never", "rejected"),
     4017: Meaning("queue.message_not_finished", QueueError, "never", "rejected"),
+    4018: Meaning("queue.result_dropped", QueueError, "never", "rejected"),
     5001: Meaning("lease.held", LeaseHeld, "backoff", "rejected"),
     5002: Meaning("lease.invalid_fence", LeaseFenced, "never", "rejected"),
     5003: Meaning("lease.expired", LeaseExpired, "never", "rejected"),
@@ -361,6 +362,8 @@ CONDITIONS: Final[Mapping[ConditionCode, Meaning]] = {
     "consumer.stuck": Meaning("consumer.stuck", OverloadedError, "never", ""),
     "payload.invalid": Meaning("payload.invalid", PayloadError, "never", ""),
     "job.suspended": Meaning("job.suspended", JobSuspended, "never", ""),
+    "job.own_key": Meaning("job.own_key", QueueError, "never", "rejected"),
+    "outbox.abandoned": Meaning("outbox.abandoned", QueueError, "never", "unknown"),
 }
 """What the SDK finds by itself."""
 

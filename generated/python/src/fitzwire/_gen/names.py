@@ -183,6 +183,8 @@ EventName: TypeAlias = Literal[
     "fitz.queue.handler_failed",
     "fitz.queue.request_failed",
     "fitz.stream.records_removed",
+    "fitz.stream.consumer_missing",
+    "fitz.queue.result_ignored",
     "fitz.token.refresh_failed",
     "fitz.queue.handler_interrupted",
     "fitz.queue.stalled",
@@ -255,6 +257,7 @@ RefusalCode: TypeAlias = Literal[
     "queue.retry_blocked",
     "queue.no_history",
     "queue.message_not_finished",
+    "queue.result_dropped",
     "lease.held",
     "lease.invalid_fence",
     "lease.expired",
@@ -340,6 +343,8 @@ ConditionCode: TypeAlias = Literal[
     "consumer.stuck",
     "payload.invalid",
     "job.suspended",
+    "job.own_key",
+    "outbox.abandoned",
 ]
 """Code of what the SDK finds by itself."""
 

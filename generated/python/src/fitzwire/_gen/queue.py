@@ -5459,8 +5459,8 @@ QUEUE_GET: Final[Operation[QueueGetRequest, QueueGetReply]] = Operation(
     reply=Codec(write=write_queue_get_reply, read=read_queue_get_reply),
 )
 """Read the record of a job.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
-attachment.unsupported.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+storage.corrupt, attachment.unsupported.
 Rules: Q-70, Q-185.
 """
 
@@ -5482,8 +5482,8 @@ QUEUE_WAIT: Final[Operation[QueueWaitRequest, QueueWaitReply]] = Operation(
     reply=Codec(write=write_queue_wait_reply, read=read_queue_wait_reply),
 )
 """Read the record of a job once it has finished.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt,
-attachment.unsupported.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+request.cancelled, storage.corrupt, attachment.unsupported.
 Rules: Q-72, Q-78.
 """
 
@@ -5516,8 +5516,8 @@ QUEUE_GET_UNIQUE: Final[Operation[QueueGetUniqueRequest, QueueGetUniqueReply]] =
     reply=Codec(write=write_queue_get_unique_reply, read=read_queue_get_unique_reply),
 )
 """Read the record of the job with a unique key.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
-attachment.unsupported.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+storage.corrupt, attachment.unsupported.
 Rules: Q-100, Q-209.
 """
 

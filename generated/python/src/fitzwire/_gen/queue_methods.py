@@ -1633,8 +1633,8 @@ class QueueMethods:
     async def get(self, route: str, message_id: int | str) -> QueueJobRecord:
         """Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
         unless it or its queue has keep_finished. It needs await access, which write access includes.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
-        attachment.unsupported.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+        storage.corrupt, attachment.unsupported.
         route: The queue.
         message_id: The ID that sending returned.
         """
@@ -1653,8 +1653,8 @@ class QueueMethods:
         has finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max)
         since the broker's start, or has keep_finished. It needs await access, which write access includes. Its time
         limit grows by wait, and cancelling it ends the wait in the broker.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
-        storage.corrupt, attachment.unsupported.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+        request.cancelled, storage.corrupt, attachment.unsupported.
         route: The queue.
         message_id: The ID that sending returned.
         wait: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
@@ -1677,8 +1677,8 @@ class QueueMethods:
     async def get_unique(self, route: str, unique: str, *, finished: bool | None = False) -> QueueJobRecord:
         """Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
         superseded. Without either, the state is unknown. It needs await access, which write access includes.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt,
-        attachment.unsupported.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
+        storage.corrupt, attachment.unsupported.
         route: The queue.
         unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
         finished: Without an unfinished job or a dead letter, return the newest completed or cancelled job with the
