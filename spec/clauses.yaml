@@ -373,6 +373,7 @@ clauses:
   L-34: {proof: [{test: broker/lease TestWaitersAreInvisible}, {scenario: lease/LEASE-NOTIFY-NONE}]}
   L-35: {proof: [{test: broker/lease TestPendingWaitersOfTheKey}, {scenario: lease/LEASE-WAIT}]}
   L-36: {proof: [{test: broker/lease TestAdvance}, {scenario: lease/LEASE-WAIT-DEADLINE}]}
+  L-37: {proof: [{test: broker/lease TestRepeatedWaitKeepsItsPlace}]}
   L-40: {proof: [{test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-NOT-HELD}]}
   L-41: {proof: [{test: broker/lease TestRenewReleaseQueryTable}, {test: broker/lease TestExpiredUnsweptWithWaiter}, {scenario: lease/LEASE-EXPIRED-UNSWEPT}]}
   L-42: {proof: [{test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OWNER}]}

@@ -240,7 +240,7 @@ func (f *family) query(p peer.Session, call peer.Call, r pattern.Route, at momen
 	*reply = wire.LeaseQueryReply{}
 	if l != nil {
 		*reply = wire.LeaseQueryReply{
-			Held: true, OwnerID: l.owner(), TTLRemaining: wholeSeconds(l.expiry().Sub(at.now)), PendingWaiters: uint32(l.queue.length()),
+			Held: true, OwnerID: l.owner(), TTLRemaining: wholeSeconds(l.expiry().Sub(at.now)), PendingWaiters: uint32(l.queue.pending()),
 		}
 	}
 	f.reply(p, call, reply)
@@ -269,7 +269,7 @@ func (f *family) expire(at moment, budget *int) {
 		*budget++ // w is counted when it ends, which may be after others of its line
 		f.timeOut(w.queue, at.now, budget)
 		if w.queue != nil {
-			f.timeouts.Add(w) // its turn comes with the next slice
+			f.timeouts.Add(w) // it keeps its place, or its turn comes with the next slice
 		}
 	}
 }

@@ -212,6 +212,54 @@ func TestWaitersAreServedInOrder(t *testing.T) { // L-30
 	h.family(1).verify(t)
 }
 
+// L-37
+func TestRepeatedWaitKeepsItsPlace(t *testing.T) {
+	// In each case b has waited for the longest time, and c has begun to wait behind it.
+	begin := func(t *testing.T) (h *harness, a, b *fakeSession) {
+		h = newHarness(t)
+		a, b = h.session("a"), h.session("b")
+		a.acquire(key, "w1", 300, 0)
+		b.acquire(key, "w2", 30, 30)
+		h.pass(20 * time.Second)
+		h.session("c").acquire(key, "w3", 30, 30)
+		h.drain()
+		h.pass(11 * time.Second)
+		a.query(key)
+		h.expect("b: 400* 5006 Timeout", `a: 403 held by "w1" for 269, 1 waiting`)
+		h.family(1).verify(t)
+		return h, a, b
+	}
+	t.Run("a repeat is served first", func(t *testing.T) {
+		h, a, b := begin(t)
+		b.acquire(key, "w2", 30, 30)
+		h.pass(10 * time.Second)
+		a.release(key, "w1", 1)
+		h.expect("b: 400 kind 2 token 2", "a: 402 ok", "b: 400* kind 0 token 2")
+		h.family(1).verify(t)
+	})
+	t.Run("a short repeat times out in time", func(t *testing.T) {
+		h, _, b := begin(t)
+		b.acquire(key, "w2", 30, 1)
+		h.pass(2 * time.Second)
+		h.expect("b: 400 kind 2 token 2", "b: 400* 5006 Timeout")
+		h.family(1).verify(t)
+	})
+	t.Run("a waiter without a request gets no lease", func(t *testing.T) {
+		h, a, _ := begin(t)
+		a.release(key, "w1", 1)
+		h.expect("a: 402 ok", "c: 400* kind 0 token 3")
+		h.family(1).verify(t)
+	})
+	t.Run("a late repeat goes to the back", func(t *testing.T) {
+		h, a, b := begin(t)
+		h.pass(placeKept + time.Second)
+		b.acquire(key, "w2", 30, 30)
+		a.release(key, "w1", 1)
+		h.expect("b: 400 kind 2 token 4", "a: 402 ok", "c: 400* kind 0 token 3")
+		h.family(1).verify(t)
+	})
+}
+
 // L-31: every fate of a waiter at the moment the key becomes free.
 func TestAdvance(t *testing.T) {
 	t.Run("skips waiters of closed sessions", func(t *testing.T) {

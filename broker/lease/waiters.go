@@ -2,12 +2,17 @@ package lease
 
 import (
 	"slices"
+	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
+
+// placeKept is how long a waiter stays in line after the longest wait of one request, so that its client can ask again.
+const placeKept = 5 * time.Second
 
 // queue is the line of waiters of a held route, first in first out (L-30). It belongs to the lease that is held and moves to the
 // next one with the grant.
@@ -15,6 +20,7 @@ type queue struct {
 	lease       *lease
 	first, last *waiter
 	count       int
+	absent      int           // how many of them have no request
 	earliest    clock.Instant // no waiter has an earlier deadline
 }
 
@@ -27,6 +33,8 @@ type waiter struct {
 	token      uint64   // reserved for its grant (L-30)
 	labels     []uint64 // of the labelled requests that are attached, in order
 	unlabelled bool     // at least one unlabelled request is attached (L-33)
+	longest    bool     // it asked for the longest wait, so its client may want to wait longer
+	absent     bool     // that wait is over, and it keeps its place without a request until its deadline (L-37)
 
 	queue                  *queue
 	nextInLine, prevInLine *waiter
@@ -72,7 +80,14 @@ func (q *queue) find(number uint64, owner []byte) *waiter {
 
 // enqueue is an ACQUIRE with a wait time for a route that another owner holds (L-24 to L-26).
 func (f *family) enqueue(p peer.Session, call peer.Call, l *lease, owner []byte, ttl uint64, wait uint32, at moment) {
-	if w := l.queue.find(p.Number(), owner); w != nil {
+	deadline, longest := at.now.Add(seconds(uint64(wait))), wait == bounds.LeaseWaitSecsMax
+	switch w := l.queue.find(p.Number(), owner); {
+	case w == nil:
+	case w.absent:
+		w.ttl, w.deadline, w.longest = ttl, deadline, longest
+		f.resume(w, call)
+		return
+	default:
 		f.join(w, call)
 		return
 	}
@@ -86,10 +101,40 @@ func (f *family) enqueue(p peer.Session, call peer.Call, l *lease, owner []byte,
 		f.turnAway(s, p, call, wire.CodeLeaseQueueFull, wire.TextLeaseLimit)
 		return
 	}
-	w := &waiter{session: s, owner: string(owner), ttl: ttl, deadline: at.now.Add(seconds(uint64(wait))), token: token}
+	w := &waiter{session: s, owner: string(owner), ttl: ttl, deadline: deadline, token: token, longest: longest}
 	w.attach(call, f.limits.LeaseWaiterLabelsMax)
 	f.append(l, w)
 	f.wait(call, w, wire.LeaseGrantKindQueued) // L-26
+}
+
+// resume attaches a repeated request to the waiter that has kept its place, and whose deadline is already the new one (L-37).
+func (f *family) resume(w *waiter, call peer.Call) {
+	w.absent = false
+	w.queue.absent--
+	w.queue.earliest = min(w.queue.earliest, w.deadline)
+	f.timeouts.Moved(w)
+	w.attach(call, f.limits.LeaseWaiterLabelsMax)
+	f.wait(call, w, wire.LeaseGrantKindQueued)
+}
+
+// keepPlace ends the requests of a waiter whose wait is over, and leaves it in line for placeKept (L-37).
+func (f *family) keepPlace(w *waiter, now clock.Instant) {
+	f.timedOut(w)
+	w.forgetLabels()
+	w.labels, w.unlabelled = nil, false
+	w.longest, w.absent, w.deadline = false, true, now.Add(placeKept)
+	w.queue.absent++
+}
+
+// forgetLabels removes the waiter's requests from its session's index.
+func (w *waiter) forgetLabels() {
+	s := w.session
+	for _, label := range w.labels {
+		delete(s.labels, label)
+	}
+	if len(s.labels) == 0 {
+		s.labels = nil
+	}
 }
 
 // join is L-24.
@@ -116,6 +161,14 @@ func (q *queue) length() int {
 		return 0
 	}
 	return q.count
+}
+
+// pending returns how many waiters have a request.
+func (q *queue) pending() int {
+	if q == nil {
+		return 0
+	}
+	return q.count - q.absent
 }
 
 // roomForWaiter checks the bounds of L-25.
@@ -172,6 +225,9 @@ func (f *family) dropWaiter(w *waiter) {
 	} else {
 		q.last = w.prevInLine
 	}
+	if w.absent {
+		q.absent--
+	}
 	if q.count--; q.count == 0 && q.lease != nil {
 		q.lease.queue = nil
 		if q.lease.placeholder() {
@@ -188,12 +244,7 @@ func (f *family) dropWaiter(w *waiter) {
 	if w.nextOfSession != nil {
 		w.nextOfSession.prevOfSession = w.prevOfSession
 	}
-	for _, label := range w.labels {
-		delete(s.labels, label)
-	}
-	if len(s.labels) == 0 {
-		s.labels = nil
-	}
+	w.forgetLabels()
 	s.waiting--
 	f.waiting--
 	f.reserve(s, -w.charge())
@@ -213,7 +264,7 @@ func (f *family) advance(from *lease, at moment) {
 	for q.first != nil {
 		w := q.first
 		f.dropWaiter(w)
-		if w.deadline <= at.now { // L-36: at exactly the deadline it has timed out
+		if w.absent || w.deadline <= at.now { // L-36: at exactly the deadline it has timed out
 			f.timedOut(w)
 			continue
 		}
@@ -269,6 +320,9 @@ func (f *family) refuseWaiter(w *waiter, code wire.Code, message string) {
 }
 
 func (f *family) timedOut(w *waiter) {
+	if w.absent {
+		return
+	}
 	f.metrics.m.WaiterTimeoutsTotal.Inc()
 	f.refuseWaiter(w, wire.CodeLeaseTimeout, wire.TextWaitOver) // L-32
 }
@@ -280,9 +334,14 @@ func (f *family) timeOut(q *queue, now clock.Instant, budget *int) {
 		next := w.nextInLine
 		if w.deadline <= now && *budget > 0 {
 			*budget--
-			f.dropWaiter(w)
-			f.timedOut(w)
-		} else {
+			if w.longest {
+				f.keepPlace(w, now)
+			} else {
+				f.dropWaiter(w)
+				f.timedOut(w)
+			}
+		}
+		if w.queue != nil {
 			q.earliest = min(q.earliest, w.deadline)
 		}
 		w = next

@@ -23,7 +23,7 @@ type acquireCmd struct {
 	Route     string         `arg:"" help:"lease://realm/area/resource"`
 	Command   []string       `arg:"" optional:"" completes:"commands" help:"Command to run while the lease is held, after --."`
 	TTL       time.Duration  `name:"ttl" default:"${acquire_ttl}" placeholder:"DURATION" help:"TTL of the lease, in whole seconds (default ${acquire_ttl})."`
-	Wait      time.Duration  `name:"wait" placeholder:"DURATION" help:"How long to wait, in whole seconds, if another owner holds the lease. A wait above ${longest_turn} is split into requests that each join the back of the queue."`
+	Wait      time.Duration  `name:"wait" placeholder:"DURATION" help:"How long to wait, in whole seconds, if another owner holds the lease. Waiters get the lease in the order of their arrival."`
 	Owner     string         `name:"owner" placeholder:"ID" help:"Owner ID (default HOST-PID-RANDOM)."`
 	KillAfter *time.Duration `name:"kill-after" placeholder:"DURATION" help:"Time between SIGTERM and SIGKILL when the lease is being lost, or after a second interrupt (default ${kill_after}, less for a short ttl)."`
 }

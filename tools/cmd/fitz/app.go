@@ -242,7 +242,7 @@ func newParser(g *grammar, options ...kong.Option) (*kong.Kong, error) {
 	return kong.New(g, append(options,
 		kong.Name("fitz"), kong.Description(description), input.Flags(), kong.Help(printHelp), kong.PostBuild(g.chosen.addTo),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 120}),
-		kong.Vars{"shells": cliref.Shells, "env_url": fitz.EnvURL, "default_url": fitz.DefaultURL, "longest_turn": fitz.DefaultAcquireWait.String(),
+		kong.Vars{"shells": cliref.Shells, "env_url": fitz.EnvURL, "default_url": fitz.DefaultURL,
 			"concurrency": strconv.Itoa(fitz.DefaultRPCConcurrency), "queue_concurrency": strconv.Itoa(fitz.DefaultQueueConcurrency),
 			"acquire_ttl": fitz.DefaultAcquireTTL.String(), "kill_after": fitz.DefaultKillAfter.String()}, demoVars(), tokenVars(), securityVars(), adminVars(),
 	)...)
