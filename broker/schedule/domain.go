@@ -9,6 +9,7 @@ package schedule
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -80,7 +81,8 @@ func (d *Domain) CreateBatch(s peer.Session, call peer.Call, req wire.ScheduleCr
 }
 
 func (d *Domain) create(s peer.Session, call peer.Call, entries []wire.ScheduleEntry) {
-	changes, bytes, warning, ofInterval := make(map[string]*change, len(entries)), 0, "", false
+	changes, bytes := make(map[string]*change, len(entries)), 0
+	var misleading []*definition
 	for _, e := range entries {
 		def, code, err := define(e, nil)
 		if err == nil && changes[def.route.Path()] != nil {
@@ -91,8 +93,8 @@ func (d *Domain) create(s peer.Session, call peer.Call, entries []wire.ScheduleE
 			return
 		}
 		changes[def.route.Path()], bytes = &change{def}, bytes+def.size()
-		if warning == "" {
-			warning, ofInterval = cron.Warning(e.Cron), def.when.Interval() > 0
+		if cron.Warning(e.Cron) != "" {
+			misleading = append(misleading, def)
 		}
 	}
 	d.Execute(s, call, store.Adding, bytes, func(f *family, _ clock.Instant) {
@@ -103,9 +105,19 @@ func (d *Domain) create(s peer.Session, call peer.Call, entries []wire.ScheduleE
 				return
 			}
 		}
-		f.warnOfCron(warning, ofInterval)
+		if i := slices.IndexFunc(misleading, f.changesCron); i >= 0 {
+			f.ReplyError(s, call, wire.CodeScheduleInvalidCron, "cron: "+cron.Warning(misleading[i].Cron))
+			return
+		}
 		f.store(s, call, changes, success)
 	})
+}
+
+// changesCron reports whether the definition's route stores another expression, or none. An expression that does not
+// do what it seems to is accepted only where it is stored, so that a program can still repeat its definitions.
+func (f *family) changesCron(def *definition) bool {
+	stored := f.latest(def.route.Path())
+	return stored == nil || stored.Cron != def.Cron
 }
 
 func success() []byte { return domain.Success }
@@ -141,6 +153,10 @@ func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wi
 	}
 	reply := wire.ScheduleDefineReply{Warning: cron.Warning(e.Cron)}
 	d.Execute(s, call, store.Adding, def.size(), func(f *family, _ clock.Instant) {
+		if reply.Warning != "" && f.changesCron(def) {
+			f.ReplyError(s, call, wire.CodeScheduleInvalidCron, "cron: "+reply.Warning)
+			return
+		}
 		f.store(s, call, map[string]*change{def.route.Path(): {def}}, func() []byte {
 			present := f.look()
 			reply.NextAt = uint64(def.nextAt(present, f.cadenceOf(def).served).UnixMilli())

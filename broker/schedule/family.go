@@ -32,8 +32,8 @@ type family struct {
 	minutes, seconds cadence
 	receiver         uint64 // of the last single occurrence
 
-	warnedFull, warnedCron, warnedMissed second           // the minutes in which these warnings were last logged
-	unlogged                             map[string]int64 // misses of the seconds, by reason
+	warnedFull, warnedMissed second           // the minutes in which these warnings were last logged
+	unlogged                 map[string]int64 // misses of the seconds, by reason
 }
 
 func newFamily(m *metrics.Schedule, queues *queue.Domain) *family {

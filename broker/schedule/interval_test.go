@@ -31,7 +31,7 @@ func TestIntervalsLoseAndRepeatNoJob(t *testing.T) {
 		case 0:
 			w.PowerCut(d)
 		case 1:
-			w.session().define(queued("TZ=Asia/Tokyo @every 3000ms", "a", all))
+			w.session().define(queued("TZ=UTC @every 3000ms", "a", all))
 		case 2:
 			w.step(-d / 2)
 		default:

@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/cron"
 )
 
 const (
@@ -220,15 +221,21 @@ func TestMistakesOfDefine(t *testing.T) {
 	s.lists("")
 }
 
-// H-06
-func TestLargeStepGetsAWarning(t *testing.T) {
-	const warning = "minute: the step 90 is larger than its range 0-59, so it selects only 0"
-	w := inMemory(t, nil)
-	var reply wire.ScheduleDefineReply
-	equal(t, w.session().Call(wire.TypeScheduleDefine, queued("*/90 * * * *", "a", once), &reply), 0)
-	equal(t, reply, wire.ScheduleDefineReply{NextAt: uint64(storetest.Start.Add(time.Hour).UnixMilli()), Warning: warning})
-	w.session().create(at("*/90 * * * *", "b"))
-	w.logs(warning)
+// H-06, H-22
+func TestMisleadingExpressionIsAcceptedOnlyWhereItIsStored(t *testing.T) {
+	for _, text := range []string{"*/90 * * * *", "CRON_TZ=Europe/Berlin @every 1d"} {
+		w := inMemory(t, nil)
+		s := w.session()
+		equal(t, s.Call(wire.TypeScheduleDefine, queued(text, "a", once), nil), wire.CodeScheduleInvalidCron)
+		equal(t, s.try(job("b"), at(text, "c")), wire.CodeScheduleInvalidCron)
+		s.lists("")
+
+		w.Schedule().Install(1, at(text, "a"))
+		s.create(at(text, "a"))
+		var reply wire.ScheduleDefineReply
+		equal(t, s.Call(wire.TypeScheduleDefine, queued(text, "a", once), &reply), 0)
+		equal(t, reply.Warning, cron.Warning(text))
+	}
 }
 
 // H-01, H-15

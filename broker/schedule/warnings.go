@@ -31,17 +31,3 @@ func (f *family) logSummedMisses(present second) {
 	}
 	clear(f.unlogged)
 }
-
-// warnOfCron logs a cron warning at most once a minute, because CREATE cannot return one.
-func (f *family) warnOfCron(warning string, ofInterval bool) {
-	present := f.look().floor(minute)
-	if warning == "" || present == f.warnedCron {
-		return
-	}
-	f.warnedCron = present
-	if ofInterval {
-		f.Log.Warn("an interval ignores its time zone", "family", f.Number, "detail", warning)
-	} else {
-		f.Log.Warn("a cron step is larger than its range", "family", f.Number, "detail", warning)
-	}
-}

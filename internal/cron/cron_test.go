@@ -178,8 +178,8 @@ func TestSpellings(t *testing.T) {
 
 func TestStepLargerThanItsRangeGetsAWarning(t *testing.T) {
 	for text, want := range map[string]string{
-		"*/90 * * * *":    "minute: the step 90 is larger than its range 0-59, so it selects only 0",
-		"0 9-17/12 * * *": "hour: the step 12 is larger than its range 9-17, so it selects only 9",
+		"*/90 * * * *":    "minute: the step 90 is larger than its range 0-59, so it selects only 0; @every takes any interval",
+		"0 9-17/12 * * *": "hour: the step 12 is larger than its range 9-17, so it selects only 9; @every takes any interval",
 		"*/60 */24 * * *": "",
 		"5/15 * * * *":    "",
 	} {

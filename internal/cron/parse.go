@@ -142,7 +142,7 @@ func (p *parser) addItem(i int, item string) error {
 		}
 	}
 	if step > high-low+1 && p.warning == "" {
-		p.warning = fmt.Sprintf("%s: the step %d is larger than its range %d-%d, so it selects only %d",
+		p.warning = fmt.Sprintf("%s: the step %d is larger than its range %d-%d, so it selects only %d; @every takes any interval",
 			fields[i].name, step, low, high, low)
 	}
 	for n := low; n <= high; n += step {

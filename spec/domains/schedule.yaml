@@ -214,7 +214,7 @@ operations:
       - {include: job_options}
     reply:
       - {name: next_at, type: u64, format: unix_ms, doc: When the schedule is next due.}
-      - {name: warning, type: string, bound: schedule_cron_bytes_max, doc: "What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty."}
+      - {name: warning, type: string, bound: schedule_cron_bytes_max, doc: "What is probably not meant in an expression that the route already stores, such as a step larger than its range. A new such expression is rejected."}
     errors: [SCHEDULE_PARSE_ERROR, SCHEDULE_UNAUTHORIZED, SCHEDULE_BACKEND_ERROR, SCHEDULE_INVALID_CRON, SCHEDULE_INVALID_TARGET, SCHEDULE_LIMIT, SCHEDULE_TIMEOUT]
     envelope: coded
     clauses: [H-14, H-15, H-16, H-17, H-21]
