@@ -37,7 +37,7 @@ func (s *salvaging) readTables() error {
 			return refused(err)
 		}
 		s.Lost("the list of files in " + s.source.dbDir() + "; all files are read, data that was deleted or overwritten may be back, " +
-			"and a missing file goes unnoticed")
+			"and keys may be missing, because a lost file goes unnoticed")
 		tables, s.unlisted = nil, true
 		for _, name := range s.source.files(".sst") {
 			tables = append(tables, listedTable{name: name})
