@@ -77,7 +77,6 @@ parts:
   - {task: "flows:python", minutes: 1, ignores: *not-python-or-go, reads: [conformance/flows/]}
   - {task: "contracts:python", minutes: 1.5, holds: [contracts], ignores: *not-python-or-go,
     reads: [conformance/contracts/, docs/guides/contracts.md]}
-  - {task: "test:celery:oldest", minutes: 1, ignores: *not-python}
   - {task: "test:django", minutes: 1, ignores: *not-python}
 
   - {task: "unit:rust", minutes: 6, ignores: &not-rust [docs, ci, go-tests, go, typescript, python, dotnet]}
@@ -112,9 +111,7 @@ parts:
     reads: [tools/internal/e2e/httpapitest/, docs/guides/http-workers.md]}
   - {task: "test:simulation", minutes: 1, ignores: *not-go, reads: [broker/cluster/]}
   - {task: "test:kubernetes", minutes: 1.5, ignores: *not-go, reads: [tools/internal/e2e/kubetest/]}
-  - {task: "test:packages", minutes: 2, ignores: [docs, ci, go-tests, go, rust, dotnet], reads: [tools/cmd/fitz-release/]}
   - {task: "check:budget", minutes: 2, holds: [cores], ignores: [docs, sdks]}
-  - {task: "check:platforms:short", minutes: 2, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
   - {task: "test:windows:short", minutes: 3, holds: [cores], ignores: [docs, ci, sdks]}
   - {task: "check:connectors", minutes: 1, holds: [cores], ignores: *not-go, reads: [tools/connect/]}
   - {task: "check:zmq", minutes: 0.2, holds: [cores], reads: [tools/zmq/],

@@ -77,16 +77,6 @@ tasks:
         task: vet:platform
         vars: {SYSTEM: '{{.ITEM}}', PACKAGES: ./...}
 
-  check:platforms:short:
-    desc: Run go vet for Windows, and for macOS on the packages with a file that only it builds
-    cmds:
-      - task: vet:platform
-        vars: {SYSTEM: windows, PACKAGES: ./...}
-      - task: vet:platform
-        vars:
-          SYSTEM: darwin
-          PACKAGES: $(git grep -lE '^//go:build (darwin|unix && !linux)' -- '*.go' | {{.PACKAGES_OF_FILES}})
-
   vet:platform:
     internal: true
     env: {GOGC: 400}

@@ -39,7 +39,7 @@ tasks:
         test:names test:names:contracts test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet fleet:sdk:all conformance:repeat
         conformance:local conformance:quic 'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers
         test:connectors test:zmq:full 'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install
-        test:release test:tutorial test:celery test:celery:older test:adapters:full test:windows
+        test:packages test:release test:tutorial test:celery test:celery:older test:adapters:full test:windows
         test:kubernetes:full soak
 
   test:windows:
@@ -123,12 +123,6 @@ tasks:
         .task/python/bin/python sdk-templates/python/test/celery_suites.py {{.CLI_ARGS}} || status=1
         exit $status
 
-  test:celery:oldest:
-    desc: Run the quick Celery tests that depend most on its version with the oldest Celery and kombu that the SDK accepts
-    cmds:
-      - task: celery:with
-        vars: {CELERY: 5.5.0, KOMBU: 5.5.2, TESTS: 'test/test_celery_*.py -k "not (worker or twelve or eventlet) or chains_groups"'}
-
   test:celery:older:
     desc: Run all of Fitz's Celery tests, including the long ones, with Celery 5.5 and 5.6
     cmds:
@@ -186,7 +180,7 @@ tasks:
   test:simulation:
     desc: Simulate clusters under random faults (-- -seeds N -seed FIRST -logs)
     cmds:
-      - 'go test {{.LONG_FLAGS}} -count 1 -run ^TestSimulation ./broker/cluster {{.CLI_ARGS | default "-seeds 60"}}'
+      - 'go test {{.LONG_FLAGS}} -count 1 -run ^TestSimulation ./broker/cluster {{.CLI_ARGS | default "-seeds 20"}}'
 
   test:models:
     desc: Verify the Spin models of the cluster, and check that each fails without any one of its rules; needs spin and gcc

@@ -32,8 +32,6 @@ func Allowed(skip string) bool { return allowed.MatchString(skip) }
 var allowed = regexp.MustCompile(strings.Join([]string{
 	// A long test waits for a flag, and names the task that sets it. test:full includes the others.
 	`\btest:(full|long|install|release|connectors)\b`,
-	// This test has a part of its own in CI.
-	`^tools/cmd/fitz-release TestPackages: .*\btest:packages$`,
 	// These cases cannot run through a follower or over QUIC. conformance:sample runs them on a single broker.
 	`^\d+ of \d+ cases, which need the broker's clock, settings or process$`,
 	// These depend on the size of their bodies. conformance:sample runs them with small ones.

@@ -53,7 +53,7 @@ func packSDKs(t *testing.T, names ...string) map[string][]byte {
 // other platforms' packages carry stand-ins.
 func TestPackages(t *testing.T) {
 	if !*testPackages && !*testRelease {
-		t.Skip("takes a minute: ./task test:packages")
+		t.Skip("takes a minute: ./task test:packages, part of test:full")
 	}
 	var built []file
 	for _, program := range programs[:2] {

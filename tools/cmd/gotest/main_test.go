@@ -126,6 +126,12 @@ func TestBubblesAreRacedOnOneCore(t *testing.T) {
 	}
 }
 
+func TestDomainsTestsCountAsBulky(t *testing.T) {
+	enterModule(t, map[string]string{"broker/kv/x_test.go": header + empty("A"), "broker/a/x_test.go": header + empty("A")})
+	expectSuite(t, "race", "a.A")
+	expectSuite(t, "bulky", "kv.A")
+}
+
 func TestInvalidTierIsRejected(t *testing.T) {
 	for _, source := range []string{
 		"//fitz:tier program\n" + header,

@@ -27,8 +27,8 @@ func inPrograms(p *testPackage, t test) bool {
 func inUnit(p *testPackage, t test) bool {
 	return p.tier != full && !inPrograms(p, t) && !inUpgrade(p, t)
 }
-func inRace(p *testPackage, t test) bool  { return inUnit(p, t) && p.concurrent() && t.tier != bulky }
-func inBulky(p *testPackage, t test) bool { return inUnit(p, t) && p.concurrent() && t.tier == bulky }
+func inRace(p *testPackage, t test) bool  { return inUnit(p, t) && p.concurrent() && !p.isBulky(t) }
+func inBulky(p *testPackage, t test) bool { return inUnit(p, t) && p.concurrent() && p.isBulky(t) }
 
 // plan is how a suite runs.
 type plan struct {

@@ -30,6 +30,13 @@ const (
 // concurrentTrees contain the packages that the race detector tests.
 var concurrentTrees = []string{"broker/", "fitztest/", "generated/go/fitz/", "sdk-templates/"}
 
+// bulkyTrees contain the packages whose own tests all count as bulky. They drive one domain on a virtual clock, or start
+// a program. The race detector sees their code under concurrent clients in the tests of the whole broker and the Go SDK.
+var bulkyTrees = []string{
+	"broker/attachment/", "broker/cmd/", "broker/commit/", "broker/consumer/", "broker/families/", "broker/httpapi/endpoint/",
+	"broker/internal/datafixture/", "broker/kv/", "broker/queue/", "broker/schedule/", "broker/stream/",
+}
+
 type testPackage struct {
 	importPath string
 	dir        string // relative to the module, with a trailing slash
@@ -41,9 +48,12 @@ type testPackage struct {
 
 type test struct{ name, tier, file, source string }
 
-func (p *testPackage) concurrent() bool {
-	return p.tier != sequential &&
-		slices.ContainsFunc(concurrentTrees, func(tree string) bool { return strings.HasPrefix(p.dir, tree) })
+func (p *testPackage) concurrent() bool { return p.tier != sequential && p.below(concurrentTrees) }
+
+func (p *testPackage) isBulky(t test) bool { return t.tier == bulky || p.below(bulkyTrees) }
+
+func (p *testPackage) below(trees []string) bool {
+	return slices.ContainsFunc(trees, func(tree string) bool { return strings.HasPrefix(p.dir, tree) })
 }
 
 // loadPackages reads the tests of the module in dir.
