@@ -159,6 +159,40 @@ func TestPositionBeyondTheEndIsRejected(t *testing.T) {
 	c.call("stream.read", read+`2,"known_end":0`, `"records":[]`)
 }
 
+func TestReaderGetsEveryRecordAfterItsPositionOrAnError(t *testing.T) {
+	r := start(t)
+	c := r.dial()
+	add := func(name string) {
+		c.call("stream.append", fmt.Sprintf(`"route":"stream://a/b/%s","records":[{"body":%[1]q}]`, name))
+	}
+	const read = `"selector":"stream://a/b/*","page_size":1,`
+	var page struct{ Cursor string }
+	next := func(want string) {
+		t.Helper()
+		r.must(json.Unmarshal([]byte(c.call("stream.read", read+fmt.Sprintf(`"cursor":%q`, page.Cursor), want)), &page))
+	}
+	for _, name := range []string{"one", "gone", "two"} {
+		add(name)
+	}
+	c.call("stream.delete", `"route":"stream://a/b/gone"`)
+	next(`"one"`)
+	next(`"two"`) // that record was removed before the reader began
+	add("lost")
+	add("three")
+	c.call("stream.delete", `"route":"stream://a/b/lost"`)
+	stored := fmt.Sprintf(`"cursor":%q`, page.Cursor)
+	c.send("POST stream.read", "{"+read+stored+"}").expect(410, "records_removed")
+	c.send("POST stream.read", "{"+read+`"from":3}`).expect(410, "records_removed")
+	c.call("stream.read", read+stored+`,"skip_removed":true`, `"three"`, `"removed":"1"`)
+	path := "stream.follow?selector=stream://a/b/*&cursor=" + page.Cursor
+	c.send("GET "+path, "").expect(410, "records_removed")
+	r.follow(path+"&skip_removed=true").next("event: removed", `"count":"1"`)
+
+	c.send("POST stream.read", "{"+read+`"cursor":"7-1@stream://a/b/*"}`).expect(409, "log_replaced")
+	c.send("POST stream.read", `{"selector":"stream://a/**",`+stored+"}").expect(400, `"member":"cursor"`)
+	c.send("POST stream.read", "{"+read+stored+`,"from":1}`).expect(400, "excludes from")
+}
+
 func TestResumedStreamDoesNotRepeatAGap(t *testing.T) {
 	r := start(t)
 	c := r.dial()

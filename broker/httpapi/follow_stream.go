@@ -4,25 +4,24 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/httpapi/endpoint"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/cursor"
 )
 
 // streamPage is the reply of stream.read.
 type streamPage struct {
-	DataID  string            `json:"data_id"`
-	Next    uint64            `json:"next,string"`
+	Cursor  string            `json:"cursor"`
 	Removed uint64            `json:"removed,string"`
 	Records []json.RawMessage `json:"records"`
 }
 
-// eventID names a position and the data that it belongs to, so that a resumed stream notices a restore (S-79).
-func (p *streamPage) eventID(selector string, position uint64) string {
-	return fmt.Sprint(selectorMark(selector), p.DataID, "-", position)
+// eventID is a cursor with a mark in place of its selector, which a header cannot always hold.
+func eventID(at cursor.Cursor, selector string) string {
+	return selectorMark(selector) + strings.TrimSuffix(at.Text(""), "@")
 }
 
 // selectorMark begins an event's id, because the position would skip records of another selector.
@@ -48,13 +47,24 @@ func followStream(x *exchange) error {
 		if err := x.sendEvents(events); err != nil {
 			return err
 		}
-		members["data_id"], members["from"] = page.DataID, strconv.FormatUint(page.Next, 10)
+		continueAt(members, page.Cursor)
 	}
+}
+
+// continueAt makes the members of a stream.read name a cursor.
+func continueAt(members map[string]any, at string) {
+	delete(members, "from")
+	members["cursor"] = at
 }
 
 // firstRead returns the members of the stream.read with which a request begins or resumes.
 func firstRead(x *exchange) (map[string]any, error) {
-	members := x.queryMembers("selector", "from")
+	members := x.queryMembers("selector", "from", "cursor")
+	skip, err := x.flagParameter("skip_removed")
+	if err != nil {
+		return nil, err
+	}
+	members["skip_removed"] = skip
 	inline, err := x.flagParameter("inline")
 	if err != nil {
 		return nil, err
@@ -69,25 +79,25 @@ func firstRead(x *exchange) (map[string]any, error) {
 	if id == "" {
 		return members, nil
 	}
-	rest, marked := strings.CutPrefix(id, selectorMark(x.query["selector"]))
-	dataID, position, _ := strings.Cut(rest, "-")
-	if !marked || !isNumber(dataID) || !isNumber(position) {
+	selector := x.query["selector"]
+	numbers, marked := strings.CutPrefix(id, selectorMark(selector))
+	at := numbers + "@" + selector
+	if _, err := cursor.Parse(at, selector); !marked || err != nil {
 		return nil, endpoint.Invalid(source, "must be the id of an event of the same selector")
 	}
-	members["data_id"], members["from"] = dataID, position
+	continueAt(members, at)
 	return members, nil
 }
 
-func isNumber(text string) bool {
-	_, err := strconv.ParseUint(text, 10, 64)
-	return err == nil
-}
-
 func (p *streamPage) events(selector string) (events []byte, _ error) {
+	place, err := cursor.Parse(p.Cursor, selector)
+	if err != nil {
+		return nil, err
+	}
 	if p.Removed > 0 {
 		id := ""
 		if len(p.Records) == 0 { // no record's id would move a resuming client past the gap
-			id = p.eventID(selector, p.Next)
+			id = eventID(place, selector)
 		}
 		events = appendEvent(events, "removed", id, countJSON(p.Removed))
 	}
@@ -105,8 +115,8 @@ func (p *streamPage) events(selector string) (events []byte, _ error) {
 		if err := json.Unmarshal(data, &at); err != nil {
 			return nil, err
 		}
-		offset := [...]uint64{at.Global, at.Realm, at.Area, at.Resource}[scope]
-		events = appendEvent(events, "record", p.eventID(selector, offset+1), data)
+		place.Position = [...]uint64{at.Global, at.Realm, at.Area, at.Resource}[scope] + 1
+		events = appendEvent(events, "record", eventID(place, selector), data)
 	}
 	return events, nil
 }

@@ -74,7 +74,7 @@ type route struct {
 }
 
 var streamingRoutes = map[string]route{
-	"stream.follow":       eventRoute(followStream, "selector", "from", "last_event_id", "inline"),
+	"stream.follow":       eventRoute(followStream, "selector", "from", "cursor", "skip_removed", "last_event_id", "inline"),
 	"notice.subscribe":    eventRoute(followNotices, "selector"),
 	"queue.follow":        eventRoute(followJob, "route", "id", "as_files"),
 	"lease.list":          {method: http.MethodPost, contentType: typeJSON, serve: listLeases},

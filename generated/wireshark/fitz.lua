@@ -3013,7 +3013,7 @@ layouts["schedule.define.reply"] = {
   {name = "next_at", kind = "number", size = 8,
     doc = "When the schedule is next due."},
   {name = "warning", kind = "string",
-    doc = "What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty."},
+    doc = "What is probably not meant in an expression that the route already stores, such as a step larger than its range. A new such expression is rejected."},
 }
 layouts["schedule.describe.request"] = {
   {name = "after", kind = "string", presence = "flag",

@@ -724,17 +724,25 @@ http:
       operation: fetch
       custom: true
       doc: >-
-        Returns one page of the streams that match, optionally waiting for the first record. Continue from next.
-        The default of known_end is from, so a position beyond the end gets stream.log_replaced.
+        Returns one page of the streams that match, optionally waiting for the first record. Continue with the
+        reply's cursor. A request with a position gets stream.records_removed at a record that was removed, and
+        stream.log_replaced beyond the end or with a cursor from before a restore. One without a position begins with
+        the records that exist.
       request:
         rename: {position: from, limit: page_size}
         optional: [position, known_end, fail_on_removed]
         defaults: {limit: 1000, wait: 0s}
         hide: [filter]
+        describe: {fail_on_removed: "Removed records are an error even without a position."}
         add:
+          cursor: {type: string, doc: "The cursor of an earlier reply for the same selector, in place of from and data_id. An empty one is no position."}
+          skip_removed: {type: bool, doc: "Pass over removed records, and count them in removed."}
           types: {type: strings, bound: stream_filter_values_max, doc: Only records with one of these types.}
           except_types: {type: strings, bound: stream_filter_clauses_max, doc: Only records with none of these types.}
           type_prefix: {type: string, bound: stream_discriminator_bytes_max, doc: Only records whose type starts with this.}
+      reply:
+        add:
+          cursor: {type: string, required: true, doc: "The position after this page, with the identity of the data. Store it, and pass it to the next request."}
     last: {operation: last, reply: {inline: [entry], describe: {entry: Whether the stream has a record.}}}
     info: {operation: get_metadata, reply: {inline: [metadata], describe: {metadata: Whether the stream exists.}}}
     follow:
@@ -746,6 +754,8 @@ http:
         add:
           selector: {type: selector, required: true, doc: The streams.}
           from: {type: long, doc: "First offset to examine, in the selector's scope."}
+          cursor: {type: string, doc: "A cursor from stream.read or an SDK, in place of from."}
+          skip_removed: {type: bool, doc: "Pass over removed records. Otherwise a follower with a position ends with the error stream.records_removed."}
           last_event_id: {type: string, doc: "Stands for the header Last-Event-ID, which a new EventSource cannot set. The header overrides it."}
           inline: {type: bool, doc: "Sends a large body within its record, up to http_body_bytes_max."}
   withheld:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/cursor"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -31,6 +32,14 @@ type readRequest struct {
 	wire.StreamFetchRequest
 	Types, ExceptTypes []string
 	TypePrefix         string
+	Cursor             string
+	SkipRemoved        bool
+}
+
+// readReply has the cursor from which the next page continues.
+type readReply struct {
+	wire.StreamFetchReply
+	Cursor string
 }
 
 // readStream rejects a position beyond the end unless the request has its own known_end, because reading on from
@@ -49,16 +58,48 @@ func readStream(ctx context.Context, x *exchange) (any, error) {
 		}
 		request.Filter, request.HasFilter = filter, true
 	}
+	at, err := request.start()
+	if err != nil {
+		return nil, err
+	}
+	hasPosition := at != cursor.Cursor{} || request.FailOnRemoved
+	request.Position, request.DataID, request.HasDataID = at.Position, at.DataID, at.DataID != 0
+	request.FailOnRemoved = request.FailOnRemoved || hasPosition && at.Position >= at.Horizon && !request.SkipRemoved
 	checksPosition := request.KnownEnd == absent
 	if checksPosition {
 		request.KnownEnd = request.Position
 	}
-	reply := &wire.StreamFetchReply{}
-	err := x.call(ctx, wire.TypeStreamFetch, &request, reply)
+	reply := &readReply{}
+	err = x.call(ctx, wire.TypeStreamFetch, &request, reply)
 	if p, ok := err.(*Problem); ok && checksPosition && !request.HasDataID && p.Code == beyondEnd().Code {
 		return nil, beyondEnd()
 	}
+	switch {
+	case len(reply.Records) > 0 && !strings.Contains(request.Selector, "*"): // one stream loses only its oldest records
+		at.Horizon = 0
+	case !hasPosition:
+		at.Horizon = reply.End
+	}
+	at.DataID, at.Position = reply.DataID, reply.Next
+	reply.Cursor = at.Text(request.Selector)
 	return reply, err
+}
+
+// start returns the place that the request names, with its cursor or with from and data_id.
+func (r *readRequest) start() (cursor.Cursor, error) {
+	switch {
+	case r.FailOnRemoved && r.SkipRemoved:
+		return cursor.Cursor{}, Invalid("skip_removed", "excludes fail_on_removed")
+	case r.Cursor == "":
+		return cursor.Cursor{DataID: r.DataID, Position: r.Position}, nil
+	case r.Position > 0 || r.HasDataID:
+		return cursor.Cursor{}, Invalid("cursor", "excludes from and data_id")
+	}
+	at, err := cursor.Parse(r.Cursor, r.Selector)
+	if err != nil {
+		return at, Invalid("cursor", "is invalid: %v", err)
+	}
+	return at, nil
 }
 
 func beyondEnd() *Problem {

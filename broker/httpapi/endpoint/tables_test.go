@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,11 +21,16 @@ import (
 func SampleRequest(members []httpshape.Member, all bool) string {
 	var parts []string
 	for _, m := range members {
-		if !m.Fixed && (m.Required || all) {
+		excluded := m.Name == "cursor" && hasMember(members, "from") || m.Name == "skip_removed" // by other members
+		if !m.Fixed && (m.Required || all && !excluded) {
 			parts = append(parts, fmt.Sprintf("%q:%s", m.Name, sampleValue(&m, all)))
 		}
 	}
 	return "{" + strings.Join(parts, ",") + "}"
+}
+
+func hasMember(members []httpshape.Member, name string) bool {
+	return slices.ContainsFunc(members, func(m httpshape.Member) bool { return m.Name == name })
 }
 
 func sampleValue(m *httpshape.Member, all bool) string {

@@ -959,6 +959,8 @@ var All = []httpshape.Endpoint{
 		{Name: "data_id", Kind: "long", Path: "DataID?", Max: 18446744073709551615},
 		{Name: "known_end", Kind: "long", Path: "KnownEnd", Max: 18446744073709551615},
 		{Name: "fail_on_removed", Kind: "bool", Path: "FailOnRemoved"},
+		{Name: "cursor", Kind: "string", Path: "Cursor"},
+		{Name: "skip_removed", Kind: "bool", Path: "SkipRemoved"},
 		{Name: "types", Kind: "array", Path: "Types", Max: 256, Limit: "stream_filter_values_max", Members: []httpshape.Member{
 			{Kind: "string"},
 		}},
@@ -990,6 +992,7 @@ var All = []httpshape.Endpoint{
 				}},
 			}},
 		}},
+		{Name: "cursor", Kind: "string", Path: "Cursor", Required: true},
 	}},
 	{Name: "stream.last", Type: 605, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "selector", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "stream"},

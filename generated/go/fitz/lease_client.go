@@ -54,8 +54,8 @@ type AcquireOptions struct {
 // behind.
 //
 // Within one client a route can be held once by an owner. A second Acquire of it waits until the first lease is
-// released or lost (L-99). A wait above lease_wait_secs_max is served by asking again, and every new request joins the
-// tail of the line (L-101).
+// released or lost (L-99). A wait above lease_wait_secs_max is served by asking again, which keeps the place in
+// the wait queue (L-101).
 func (l *LeaseClient) Acquire(ctx context.Context, route string, ttl time.Duration, o *AcquireOptions) (*Lease, error) {
 	return l.acquire(ctx, route, ttl, o.complete().Wait, o)
 }
@@ -230,7 +230,7 @@ type acquire struct {
 }
 
 // run asks until there is a lease or a refusal. A wait that is longer than one request may ask for is served by asking
-// again, which means to join the tail of the line (L-101).
+// again, which keeps the place in the wait queue (L-101).
 func (a *acquire) run(ctx context.Context) (*Lease, error) {
 	c := a.engine
 	left := a.wait // in whole seconds

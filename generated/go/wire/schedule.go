@@ -1854,8 +1854,8 @@ func (v *ScheduleDefineRequestView) read(r *codec.Reader) {
 type ScheduleDefineReply struct {
 	// When the schedule is next due.
 	NextAt uint64
-	// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty; at
-	// most schedule_cron_bytes_max bytes.
+	// What is probably not meant in an expression that the route already stores, such as a step larger than its range. A
+	// new such expression is rejected; at most schedule_cron_bytes_max bytes.
 	Warning string
 }
 

@@ -697,7 +697,7 @@ var layoutScheduleDefineReply = codec.Layout{
 			Name:     "warning",
 			Field:    &fieldScheduleDefineReply_Warning,
 			Type:     codec.TypeString,
-			Doc:      "What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty.",
+			Doc:      "What is probably not meant in an expression that the route already stores, such as a step larger than its range. A new such expression is rejected.",
 			MaxBytes: bounds.ScheduleCronBytesMax,
 		},
 	},

@@ -1295,8 +1295,8 @@ func _decodeScheduleEntry(r wire.ScheduleEntry) (v ScheduleEntry) {
 type ScheduleReceipt struct {
 	// When the schedule is next due.
 	NextAt time.Time
-	// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
-	// empty.
+	// What is probably not meant in an expression that the route already stores, such as a step larger than its range.
+	// A new such expression is rejected.
 	Warning string
 }
 

@@ -1798,8 +1798,8 @@ pub(crate) fn decode_schedule_entry(r: super::schedule::ScheduleEntry) -> Schedu
 pub struct ScheduleReceipt {
     /// When the schedule is next due.
     pub next_at: std::time::SystemTime,
-    /// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
-    /// empty.
+    /// What is probably not meant in an expression that the route already stores, such as a step larger than its range.
+    /// A new such expression is rejected.
     pub warning: String,
 }
 

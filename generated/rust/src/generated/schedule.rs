@@ -764,8 +764,8 @@ impl Record for ScheduleDefineRequest {
 pub struct ScheduleDefineReply {
     /// When the schedule is next due.
     pub next_at: u64,
-    /// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
-    /// empty; at most schedule_cron_bytes_max bytes.
+    /// What is probably not meant in an expression that the route already stores, such as a step larger than its range.
+    /// A new such expression is rejected; at most schedule_cron_bytes_max bytes.
     pub warning: String,
     pub _extensible: (),
 }

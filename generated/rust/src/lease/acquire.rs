@@ -152,7 +152,7 @@ impl Drop for Granted<'_> {
 }
 
 /// Asks until there is a lease or a refusal. A wait that is longer than one request may ask for is served by asking
-/// again, which means to join the tail of the line (L-101).
+/// again, which keeps the place in the wait queue (L-101).
 pub(crate) async fn grant(engine: &Arc<Engine>, terms: Terms, turn: Turn) -> Result<(Arc<Held>, Extend), Error> {
     let Terms { key, ttl, wait, began, .. } = &terms;
     let clock = engine.clock();

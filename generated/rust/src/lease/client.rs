@@ -68,8 +68,8 @@ impl LeaseClient {
     /// Takes the lease of a concrete route, and waits in line while another owner holds it.
     ///
     /// Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
-    /// released or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the
-    /// tail of the line (L-101). Once a stopping broker has made the client cancel its [work](Self::run), an acquire
+    /// released or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in
+    /// the wait queue (L-101). Once a stopping broker has made the client cancel its [work](Self::run), an acquire
     /// waits for the next session.
     ///
     /// # Errors

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0xb7eb61bb814ac1b7n;
+export const specFingerprint = 0x674b5a63b0170cd6n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

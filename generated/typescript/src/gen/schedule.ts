@@ -720,8 +720,8 @@ export interface ScheduleDefineReply {
   /** When the schedule is next due. */
   readonly nextAt: bigint;
   /**
-   * What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty;
-   * at most schedule_cron_bytes_max bytes.
+   * What is probably not meant in an expression that the route already stores, such as a step larger than its range. A
+   * new such expression is rejected; at most schedule_cron_bytes_max bytes.
    */
   readonly warning: string;
 }

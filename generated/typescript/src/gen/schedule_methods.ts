@@ -78,7 +78,8 @@ export interface ScheduleReceipt {
   /** When the schedule is next due. */
   readonly nextAt: Date;
   /**
-   * What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty.
+   * What is probably not meant in an expression that the route already stores, such as a step larger than its range. A
+   * new such expression is rejected.
    */
   readonly warning: string;
 }

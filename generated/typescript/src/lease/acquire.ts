@@ -35,7 +35,7 @@ export interface Terms {
 
 /**
  * Asks until there is a lease or a refusal. A wait that is longer than one request may ask for is served by asking again,
- * which means to join the tail of the line (L-101).
+ * which keeps the place in the wait queue (L-101).
  */
 export async function grant(engine: Engine, terms: Terms): Promise<Lease> {
   const { key, ttlMs, waitMs, began, signal, callers } = terms;

@@ -61,7 +61,7 @@ export class LeaseClient extends LeaseMethods {
    * is left behind.
    *
    * Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is released
-   * or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the tail of the line
+   * or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in the wait queue
    * (L-101).
    *
    * While the broker stops in order, it waits for the next session. In Node, it rejects with `conn.goaway` instead if

@@ -891,8 +891,8 @@ public sealed record ScheduleReceipt
     public required DateTimeOffset NextAt { get; init; }
 
     /// <summary>
-    /// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
-    /// empty.
+    /// What is probably not meant in an expression that the route already stores, such as a step larger than its range.
+    /// A new such expression is rejected.
     /// </summary>
     public required string Warning { get; init; }
 }

@@ -912,8 +912,8 @@ internal sealed record ScheduleDefineReply
     public required ulong NextAt { get; init; }
 
     /// <summary>
-    /// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
-    /// empty; at most schedule_cron_bytes_max bytes.
+    /// What is probably not meant in an expression that the route already stores, such as a step larger than its range.
+    /// A new such expression is rejected; at most schedule_cron_bytes_max bytes.
     /// </summary>
     public required string Warning { get; init; }
 }

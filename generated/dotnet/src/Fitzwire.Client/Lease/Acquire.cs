@@ -15,7 +15,7 @@ internal sealed record Acquire(
 
     /// <summary>
     /// Asks until there is a lease or a refusal. A wait that is longer than one request may ask for is served by asking
-    /// again, which means to join the tail of the line (L-101).
+    /// again, which keeps the place in the wait queue (L-101).
     /// </summary>
     /// <param name="began">When the wait began.</param>
     public async Task<Lease> RunAsync(TimeSpan began)

@@ -44,8 +44,8 @@ public partial class LeaseClient
     /// </summary>
     /// <remarks>
     /// Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
-    /// released or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the
-    /// tail of the line (L-101).
+    /// released or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in
+    /// the wait queue (L-101).
     /// <para>
     /// While the broker stops in order, an acquire waits for the next session. Inside a body of
     /// <see cref="RunAsync{T}"/> that the stop has cancelled, it throws <see cref="ConnectionDrainingException"/>

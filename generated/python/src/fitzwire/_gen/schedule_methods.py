@@ -99,8 +99,8 @@ class ScheduleReceipt:
     next_at: Instant
     """When the schedule is next due."""
     warning: str
-    """What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
-    empty.
+    """What is probably not meant in an expression that the route already stores, such as a step larger than its range.
+    A new such expression is rejected.
     """
 
 

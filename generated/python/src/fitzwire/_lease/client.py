@@ -69,8 +69,8 @@ class LeaseClient(LeaseMethods):
         ttl unless `extend` is called. Unlike for other options, None does not select its default: it counts as False.
 
         Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
-        released or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the
-        tail of the line (L-101).
+        released or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in
+        the wait queue (L-101).
 
         While the client leaves a broker that shuts down in order, an acquire waits for the next session. Inside the
         block of a lease that the client is waiting for, it fails with `conn.goaway` instead.
