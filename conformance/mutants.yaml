@@ -5442,9 +5442,9 @@
   edits:
   - file: generated/go/fitz/stream_reader.go
     find: |-
-      r.position.Store(page.Next)
+      r.place.passTo(page.Next)
     put: |-
-      if r.follow || hasMore(&request, &page) || !fault("sdk.stream-position-stays") { r.position.Store(page.Next) }
+      if r.follow || hasMore(&request, &page) || !fault("sdk.stream-position-stays") { r.place.passTo(page.Next) }
 
 - id: sdk.stream-follower-polls
   side: sdk
@@ -5476,7 +5476,7 @@
   what: leaves the data identity out of its FETCH
   killed_by: [STREAM-SDK-REPLACED]
   edits:
-  - file: generated/go/fitz/stream_reader.go
+  - file: generated/go/fitz/stream_place.go
     find: |-
       request.HasDataID = request.DataID != 0
     put: |-
@@ -5488,11 +5488,11 @@
   what: passes over removed records although the caller has asked for an error
   killed_by: [STREAM-SDK-REMOVED]
   edits:
-  - file: generated/go/fitz/stream_reader.go
+  - file: generated/go/fitz/stream_place.go
     find: |-
-      FailOnRemoved: o.FailOnRemoved,
+      request.FailOnRemoved = true
     put: |-
-      FailOnRemoved: o.FailOnRemoved && !fault("sdk.stream-removed-is-no-error"),
+      request.FailOnRemoved = !fault("sdk.stream-removed-is-no-error")
 
 - id: sdk.watch-scans-for-every-change
   side: sdk

@@ -81,7 +81,8 @@ type OutboxCounts struct {
 //
 // After an outage of about two minutes (queue_key_ms) the broker cannot recognise a repeated message. The outbox then
 // resends the messages that were in flight, which can duplicate them (see OutboxOptions.InDoubt). A permanent error,
-// such as queue.unauthorized, ends the outbox. Resent and abandoned messages are logged.
+// such as queue.unauthorized, ends the outbox. Resent and abandoned messages are logged, and Client.Close fails with
+// outbox.abandoned for the abandoned ones that no Drain has counted.
 type Outbox struct {
 	engine  *engine
 	set     *outboxSet
@@ -101,6 +102,7 @@ type Outbox struct {
 	logged   logLimiter
 	counts   OutboxCounts
 	draining bool
+	untold   uint64        // messages that it has abandoned at its end, and that no Drain has counted
 	err      error         // why the outbox has ended
 	changed  chan struct{} // closed when any of this changes; nil: not waited for
 }
@@ -281,11 +283,14 @@ func (b *Outbox) Wait(ctx context.Context, number uint64, level Level) (err erro
 }
 
 // Drain lets the outbox take no more messages, waits until it is empty, and returns its counts. When ctx ends first,
-// it abandons the remaining messages and counts them as unknown or unsent.
+// it abandons the remaining messages and counts them as unknown or unsent. The caller must check the counts, because
+// Client.Close does not report these messages.
 func (b *Outbox) Drain(ctx context.Context) OutboxCounts {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.draining = true
+	b.set.untold.Add(-b.untold)
+	b.untold = 0
 	b.announce()
 	b.awaitEmpty(ctx)
 	b.end(errOutboxDrained)
@@ -306,6 +311,23 @@ type outboxSet struct {
 	shut    bool     // the client drains, so that no outbox takes a message; it belongs to the engine's lock
 
 	unknown, unsent, dropped atomic.Uint64 // messages that all outboxes have abandoned
+
+	untold atomic.Uint64 // the sum of Outbox.untold
+	told   atomic.Bool   // a Close has reported it
+}
+
+// abandonedError returns the error of a closed client whose outboxes have lost messages. Only the first caller gets it
+//
+func (set *outboxSet) abandonedError() error {
+	count := set.untold.Load()
+	if set.told.Swap(true) || count == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("outboxes have abandoned %d messages that may not be stored", count)
+	if count == 1 {
+		text = "an outbox has abandoned 1 message that may not be stored"
+	}
+	return in(sdk.OpClose, "", local(sdk.CodeOutboxAbandoned, text, nil))
 }
 
 // checkOpen reports that the client is draining or closed.

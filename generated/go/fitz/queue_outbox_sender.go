@@ -319,6 +319,10 @@ func (b *Outbox) end(why error) {
 	_, last := b.doubtful()
 	b.doubted = max(b.doubted, last)
 	b.abandon(b.doubted-b.gone, b.put-b.doubted, why)
+	if !b.draining { // otherwise Drain returns the counts
+		b.untold = b.put - b.gone
+		b.set.untold.Add(b.untold)
+	}
 	b.err, b.batches, b.loose = why, nil, nil
 	if b.stop != nil {
 		b.stop()

@@ -65,8 +65,8 @@ func (c *Client) partHolders(s *session, reason error, grace time.Duration) {
 // Drain closes the client in order: its workers and consumers are drained; the work under leases and held keys is
 // cancelled and waited for; its outboxes are drained; then nothing new begins, which fails with conn.closed; what is
 // running is waited for, transactions and transfers too, but no waiting acquire, hold or receive, no watch and no
-// follower; then comes Close. When ctx ends first, its error is returned, and Close gives up what is still running.
-// Stats counts the messages that outboxes have abandoned.
+// follower; then comes Close, whose error it returns. When ctx ends first, its error is returned, and the client closes
+// in the background and abandons what is still running. Call Close to wait for that and to get its error.
 //
 // The work under a lease or a held key is the function of LeaseClient.Run, or what uses a handle's Context. It can still
 // use the client, and has until the deadline of ctx to end, or four times the close timeout if ctx has none. Work that
@@ -96,16 +96,20 @@ func (c *Client) drain(ctx context.Context, afterSignal bool) error {
 	}
 	c.link().awaitIdle(ctx)
 	closed := make(chan error, 1)
-	go func() { closed <- c.Close() }()
+	go func() { closed <- c.closeAndWait() }()
+	var err error
 	select {
-	case err := <-closed:
-		return err
+	case err = <-closed:
 	case <-ctx.Done():
+		if !errors.Is(context.Cause(ctx), c.closeError()) { // or else the close has ended the caller's own lease or key
+			return ctx.Err()
+		}
+		err = <-closed
 	}
-	if errors.Is(context.Cause(ctx), c.closeError()) { // the close has ended the caller's own lease or key
-		return <-closed
+	if err != nil {
+		return err
 	}
-	return ctx.Err()
+	return c.queues.outboxes.abandonedError()
 }
 
 // drainHolders cancels the work under leases and held keys, and waits for it. If ctx ends first, that is left to Close.
@@ -131,13 +135,25 @@ func (c *Client) drainHolders(ctx context.Context) {
 }
 
 // Close releases the client's leases, held keys and reserved messages, flushes its outboxes if it is connected, ends its
-// subscriptions and its session, and waits for its goroutines, all within the close timeout. Messages that remain in an
-// outbox are logged. It is idempotent; running calls fail with conn.closed.
+// subscriptions and its session, and waits for its goroutines, all within the close timeout. It is idempotent; running
+// calls fail with conn.closed.
+//
+// If outboxes have abandoned messages, at this close or after a permanent error, the first Close fails with
+// outbox.abandoned and their count. It leaves out those that Outbox.Drain has counted. So a program with an outbox checks
+// the error of Close, which defer would discard.
 //
 // It first cancels queue handlers and the work under leases and held keys (see Drain), and gives them a quarter of the
 // close timeout to end. It does not wait for a function of LeaseClient.Run that calls it from its own goroutine.
 func (c *Client) Close() error {
 	c.holders().exemptCaller(context.Background(), false)
+	if err := c.closeAndWait(); err != nil {
+		return err
+	}
+	return c.queues.outboxes.abandonedError()
+}
+
+// closeAndWait closes the client, and waits for that at most for the close timeout.
+func (c *Client) closeAndWait() error {
 	c.beginClose()
 	late, stop := after(c.clock, c.options.limits.CloseTimeout)
 	defer stop()

@@ -5,6 +5,7 @@ package fitz
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os"
 	"os/signal"
 	"syscall"
@@ -15,8 +16,9 @@ import (
 const slowDrain = 5 * time.Second
 
 // RunUntilSignal lets the client's consumers, RPC workers and outboxes run until the process gets SIGTERM, Ctrl-C or, on
-// Windows, Ctrl-Break, or until ctx ends. It then drains the client, which lets running handlers finish, and returns nil.
-// A second signal closes the client at once. It logs a warning if no consumer or RPC worker is running when it is called.
+// Windows, Ctrl-Break, or until ctx ends. It then drains the client, which lets running handlers finish, and returns nil,
+// or outbox.abandoned as Close does. A second signal closes the client at once. It logs a warning if no consumer or RPC
+// worker is running when it is called.
 //
 // If a consumer has stopped with an error, or the client is closed, it drains the rest and returns that error, which
 // is auth.rejected if the token of WithToken has expired. When it returns, the client is closed and the signals have
@@ -61,6 +63,9 @@ func (c *Client) RunUntilSignal(ctx context.Context) error {
 	}
 	if cause := context.Cause(healthy); cause != errClosed { // a consumer may also fail during the drain
 		failure = cause
+	}
+	if failure != nil && CodeOf(err) == CodeOutboxAbandoned {
+		return errors.Join(failure, err)
 	}
 	return cmp.Or(failure, err)
 }

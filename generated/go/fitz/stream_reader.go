@@ -7,10 +7,10 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/cursor"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -30,7 +30,14 @@ type StreamRecord struct {
 	// Type and Headers are those of the record's entry. They are empty if it had none.
 	Type    string
 	Headers map[string]string
+
+	selector string        // of the reader that yielded it
+	place    cursor.Cursor // of that reader after it
 }
+
+// Cursor returns the string to store once the record is processed. As ReadOptions.Cursor of the same selector, it
+// continues after this record. The cursor of a record from Last is its Position alone, which cannot detect a restore.
+func (r StreamRecord) Cursor() string { return r.place.Text(r.selector) }
 
 // axis is the offsets by which a selector is read. It is the number of segments in front of the first wildcard.
 type axis int
@@ -53,6 +60,7 @@ func (c *engine) wholeRecord(ctx context.Context, e wire.StreamFetchedRecord, on
 		Position: on.after(&e), Body: body, Metadata: e.Metadata, CreatedAt: decodeInstant(e.CreatedAt).UTC(),
 		Attachment: files.attachment, Type: e.Discriminator, Headers: mapHeaders(e.Headers),
 	}
+	record.place.Position = record.Position
 	if e.HasGlobalOffset {
 		offset := e.GlobalOffset
 		record.GlobalOffset = &offset
@@ -66,6 +74,10 @@ func (on axis) after(e *wire.StreamFetchedRecord) uint64 {
 }
 
 // ReadOptions says which records to read. Nil and zero fields mean all. Every condition on the type must hold.
+//
+// A reader gets every record after its position, or an error: stream.records_removed if retention or a delete has removed
+// one, and stream.log_replaced if the broker's data was restored or replaced. Without a position it begins with the
+// first record that exists.
 type ReadOptions struct {
 	From        uint64   // a position of the same selector; for one log, the offset of the first record
 	Types       []string // the type is one of these
@@ -73,26 +85,41 @@ type ReadOptions struct {
 	TypePrefix  string   // the type begins with this
 	PageSize    int      // at most so many items are asked for at a time; 0: stream_read_items_max
 
-	// FromEnd starts after the last record that exists when the reader's first loop begins. From, FromEnd and Since
-	// exclude each other.
+	// Cursor continues where StreamRecord.Cursor or StreamReader.Cursor was taken, with the same selector. The empty
+	// string is no position, and a decimal number means From. Cursor, From, FromEnd and Since exclude each other.
+	Cursor string
+	// FromEnd starts after the last record that exists when the reader's first loop begins.
 	FromEnd bool
 	// Since starts at the first record that was stored at or after this time, by the broker's clock.
 	Since time.Time
-	// DataID is the StreamReader.DataID that was stored with From. The reader then fails with stream.log_replaced if the
-	// broker's data was restored or replaced since. Zero accepts the data that the reader finds first.
+	// DataID is the StreamReader.DataID that was stored with From; a Cursor contains both. Without it, a reader notices a
+	// restore only while From is beyond the end of the log.
 	DataID uint64
-	// FailOnRemoved ends the loop with stream.records_removed at records that retention or a delete has removed. By
-	// default the reader skips them, and reports their number as EventStreamRecordsRemoved and a logged warning.
+	// FailOnRemoved makes a reader without a position fail with stream.records_removed also at records that were removed
+	// before it began.
 	FailOnRemoved bool
+	// SkipRemoved passes over all removed records instead of failing. A reader reports the number of records that it
+	// passes over as EventStreamRecordsRemoved and a logged warning.
+	SkipRemoved bool
 }
 
 // check reports options that are out of range or contradict each other.
 func (o *ReadOptions) check() error {
+	starts := 0
+	for _, given := range []bool{o.Cursor != "", o.From > 0, o.FromEnd, !o.Since.IsZero()} {
+		if given {
+			starts++
+		}
+	}
 	switch {
 	case o.PageSize < 0 || o.PageSize > bounds.StreamReadItemsMax:
 		return errors.New("page size: out of range")
-	case o.From > 0 && o.FromEnd, (o.From > 0 || o.FromEnd) && !o.Since.IsZero():
-		return errors.New("only one of From, FromEnd and Since can say where to start")
+	case starts > 1:
+		return errors.New("only one of Cursor, From, FromEnd and Since can say where to start")
+	case o.Cursor != "" && o.DataID != 0:
+		return errors.New("a Cursor contains the data's ID, so it cannot be combined with DataID")
+	case o.FailOnRemoved && o.SkipRemoved:
+		return errors.New("FailOnRemoved and SkipRemoved exclude each other")
 	}
 	return nil
 }
@@ -131,9 +158,7 @@ type StreamReader struct {
 	request  wire.StreamFetchRequest   // without a place
 	err      error                     // of selector and options
 	start    *wire.StreamLocateRequest // nil once the position is known
-	position atomic.Uint64
-	dataID   atomic.Uint64
-	knownEnd atomic.Uint64 // the largest end that the scope was seen to have
+	place    readerPlace
 	removals removals
 }
 
@@ -146,38 +171,37 @@ func (s *StreamClient) Read(selector string, o *ReadOptions) *StreamReader {
 	filter, other := o.filter()
 	r := &StreamReader{engine: s.engine, axis: axis(parsed.Prefix()), request: wire.StreamFetchRequest{
 		Selector: selector, Limit: uint32(cmp.Or(o.PageSize, bounds.StreamReadItemsMax)),
-		Filter: filter, HasFilter: filter != nil, FailOnRemoved: o.FailOnRemoved,
+		Filter: filter, HasFilter: filter != nil,
 	}, removals: removals{engine: s.engine, selector: selector}}
-	if err = cmp.Or(err, o.check(), other); err != nil {
+	if err = cmp.Or(err, o.check(), other, r.place.begin(selector, o)); err != nil {
 		r.err = in(sdk.OpStreamRead, selector, invalid(err))
 	}
 	if o.FromEnd || !o.Since.IsZero() {
 		r.start = &wire.StreamLocateRequest{Selector: selector, Since: uint64(max(o.Since.UnixMilli(), 0)), HasSince: !o.FromEnd}
 	}
-	r.position.Store(o.From)
-	if o.DataID != 0 {
-		r.dataID.Store(o.DataID)
-		r.knownEnd.Store(o.From)
-	}
 	return r
 }
 
 // Follow is Read with a reader that waits for further records. It misses and repeats none, also over reconnects and
-// restarts of the broker, and ends only with an error: stream.log_replaced if the broker's data was restored or lost.
+// restarts of the broker, and ends only with an error, such as those that ReadOptions describes.
 func (s *StreamClient) Follow(selector string, o *ReadOptions) *StreamReader {
 	r := s.Read(selector, o)
 	r.follow, r.request.Wait = true, bounds.StreamFetchWaitMsMax
 	return r
 }
 
+// Cursor returns the string to store for ReadOptions.Cursor of the same selector. It holds the reader's Position and
+// DataID. It may be called from any goroutine.
+func (r *StreamReader) Cursor() string { return r.place.text(r.request.Selector) }
+
 // Position returns where the reader goes on: behind the last record that it has yielded, and behind what it has passed
 // over since. It stays valid as ReadOptions.From of the same selector for as long as DataID is the same. It may be
 // called from any goroutine.
-func (r *StreamReader) Position() uint64 { return r.position.Load() }
+func (r *StreamReader) Position() uint64 { return r.place.current().Position }
 
-// DataID returns the identity of the broker's data, which a restore changes, or 0 before the first reply. Store it with
-// a position, and pass it as ReadOptions.DataID. It may be called from any goroutine.
-func (r *StreamReader) DataID() uint64 { return r.dataID.Load() }
+// DataID returns the identity of the broker's data, which a restore changes, or 0 before the first reply. It may be
+// called from any goroutine.
+func (r *StreamReader) DataID() uint64 { return r.place.current().DataID }
 
 // All yields the records from the position on. An error is yielded once, last.
 func (r *StreamReader) All(ctx context.Context) iter.Seq2[StreamRecord, error] {
@@ -206,7 +230,7 @@ func (r *StreamReader) run(ctx context.Context, yield func(StreamRecord) bool) e
 	request := r.request
 	for {
 		var page wire.StreamFetchReply
-		if err := r.attempt(ctx, func() error { return r.fetch(ctx, &request, &page) }); err != nil {
+		if err := r.attempt(ctx, func() error { return r.fetch(ctx, request, &page) }); err != nil {
 			return err
 		}
 		r.removals.add(page.Removed)
@@ -216,7 +240,7 @@ func (r *StreamReader) run(ctx context.Context, yield func(StreamRecord) bool) e
 		case err != nil || !more:
 			return err
 		}
-		r.position.Store(page.Next)
+		r.place.passTo(page.Next)
 		if r.follow {
 			continue
 		}
@@ -242,7 +266,7 @@ func (r *StreamReader) yieldPage(
 		if err != nil {
 			return i, false, err
 		}
-		r.position.Store(record.Position)
+		record.selector, record.place = r.request.Selector, r.place.passRecord(record.Position, r.axis)
 		if !yield(record) {
 			return i + 1, false, nil
 		}
@@ -270,19 +294,16 @@ func (r *StreamReader) locate(ctx context.Context) error {
 		return err
 	}
 	r.start = nil
-	r.dataID.CompareAndSwap(0, at.DataID)
-	r.position.Store(at.Position)
-	r.knownEnd.Store(at.Position)
+	r.place.located(&at)
 	return nil
 }
 
 // fetch asks for the page at the reader's position.
-func (r *StreamReader) fetch(ctx context.Context, request *wire.StreamFetchRequest, page *wire.StreamFetchReply) error {
-	request.Position, request.KnownEnd, request.DataID = r.Position(), r.knownEnd.Load(), r.DataID()
-	request.HasDataID = request.DataID != 0
+func (r *StreamReader) fetch(ctx context.Context, request wire.StreamFetchRequest, page *wire.StreamFetchReply) error {
+	r.place.fill(&request)
 	received := r.engine.counted(0)
 	ctx, done := r.engine.beginMoving(ctx, fetchOperation, request.Selector, received)
-	err := r.engine.exchange(ctx, fetchOperation, request.Selector, request, page, sdk.Time(request.Wait, 1))
+	err := r.engine.exchange(ctx, fetchOperation, request.Selector, &request, page, sdk.Time(request.Wait, 1))
 	if received != nil && err == nil {
 		received.count = len(page.Records)
 	}
@@ -290,11 +311,10 @@ func (r *StreamReader) fetch(ctx context.Context, request *wire.StreamFetchReque
 	if err != nil {
 		return err
 	}
-	if !r.advances(request, page) {
+	if !r.advances(&request, page) {
 		return in(sdk.OpStreamRead, request.Selector, violation("the page cursor does not advance", nil))
 	}
-	r.dataID.CompareAndSwap(0, page.DataID)
-	r.knownEnd.Store(max(request.KnownEnd, page.End))
+	r.place.fetched(page)
 	return nil
 }
 

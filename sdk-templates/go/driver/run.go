@@ -290,7 +290,7 @@ func describe(err error) result {
 
 // args are the arguments of all commands.
 type args struct {
-	URL, Mode, Route, Selector, CursorOf, Dir, Fail           string
+	URL, Mode, Route, Selector, Cursor, CursorOf, Dir, Fail   string
 	Bytes                                                     hexBytes
 	Crash                                                     bool
 	TokenFile, CAFile, ServerName, ClientCert, ClientKey      string
@@ -321,7 +321,7 @@ type args struct {
 	Count, Prefetch                                    int
 	Message, Offset, From                              u64
 	DelayMs, ReservationMs                             ms
-	FromEnd, FailOnRemoved                             bool
+	FromEnd, FailOnRemoved, SkipRemoved                bool
 	SinceMs                                            *ms
 	DataID, Version                                    u64
 	IfVersion, ExpectedOffset                          *u64

@@ -61,7 +61,7 @@ func record(r fitz.StreamRecord) result {
 		"route": r.Route, "offset": r.Offset, "area_offset": r.AreaOffset, "realm_offset": r.RealmOffset,
 		"global_offset": r.GlobalOffset, "position": r.Position, "created_at_ms": r.CreatedAt.UnixMilli(),
 		"bytes": hex.EncodeToString(r.Body), "metadata": hex.EncodeToString(r.Metadata),
-		"type": r.Type, "headers": shownHeaders(r.Headers),
+		"type": r.Type, "headers": shownHeaders(r.Headers), "cursor": r.Cursor(),
 	}, r.Attachment)
 }
 
@@ -74,6 +74,7 @@ func openReader(_ context.Context, c *call, x *fitz.Client) (result, error) {
 		From: uint64(a.From), PageSize: a.PageSize,
 		Types: a.Types, ExceptTypes: a.ExceptTypes, TypePrefix: a.TypePrefix,
 		FromEnd: a.FromEnd, DataID: uint64(a.DataID), FailOnRemoved: a.FailOnRemoved,
+		Cursor: a.Cursor, SkipRemoved: a.SkipRemoved,
 	}
 	if a.SinceMs != nil {
 		o.Since = time.UnixMilli(int64(*a.SinceMs))
@@ -87,7 +88,7 @@ func position(_ context.Context, c *call, s *stream) (result, error) {
 	if s.reader == nil {
 		return nil, mistake("no reader of records: %q", c.Of)
 	}
-	out := result{"position": s.reader.Position()}
+	out := result{"position": s.reader.Position(), "cursor": s.reader.Cursor()}
 	if id := s.reader.DataID(); id != 0 {
 		out["data_id"] = id
 	}
