@@ -181,7 +181,7 @@ clauses:
   X-26: {proof: [{scenario: queue/OUTBOX-SDK-FULL}]}
   X-27: {proof: [{scenario: queue/OUTBOX-SDK-ORDER}, {scenario: queue/OUTBOX-SDK-IDLE}]}
   X-28: {proof: [{scenario: queue/OUTBOX-SDK-OUTAGE}]}
-  X-29: {proof: [{scenario: queue/OUTBOX-SDK-ORDER}, {scenario: queue/OUTBOX-SDK-FULL}]}
+  X-29: {proof: [{scenario: queue/OUTBOX-SDK-CLOSE}, {scenario: queue/OUTBOX-SDK-ORDER}, {scenario: queue/OUTBOX-SDK-FULL}]}
   # compat.md
   C-01: {proof: [{scenario: kv/KV-CHECKS}]}
   C-02: {proof: [{scenario: kv/KV-SCAN}]}
@@ -868,7 +868,7 @@ clauses:
   S-64: {proof: [{scenario: stream/STREAM-SDK-REPLACED}]}
   S-65: {proof: [{scenario: stream/STREAM-SDK-REMOVED}]}
   S-66: {proof: [{scenario: stream/STREAM-SDK-HEADERS}]}
-  S-67: {proof: [{scenario: stream/STREAM-SDK-REPLACED}]}
+  S-67: {proof: [{scenario: stream/STREAM-SDK-CURSOR}, {scenario: stream/STREAM-SDK-REPLACED}]}
   # wire.md
   W-01: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestCheckRecords}, {test: broker/session TestClosingRules}]}
   W-02: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestRecordHeaderRefusesLongValues}, {test: broker/internal/e2e TestLargestMessage}]}

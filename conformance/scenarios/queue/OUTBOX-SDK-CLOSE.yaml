@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: OUTBOX-SDK-CLOSE
-title: closing a client flushes its outboxes within the close timeout, and reports what remains
+title: closing a client flushes its outboxes within the close timeout, and fails with the count of what remains
 proves: [X-29, Q-39]
 refuses: [X-29]
 transports: [tcp]
@@ -31,6 +31,24 @@ steps:
   - peer: p
   - {do: queue.peek, on: p, args: {route: "${R}c1"}, ok: {messages: {$len: 2}}}
   - advance: {ms: $bound.sdk_close_timeout_ms}
-  - join: closingc2
+  - {join: closingc2, err: {code: outbox.abandoned, class: QueueError, retry: never, outcome: unknown, message: {$re: '\b2\b'}}}
+  - {do: client.close, on: c2}
   - event: {of: c2, ev: client.event, where: {name: fitz.outbox.abandoned, count: 2}}
   - events: {of: c1, ev: client.event, is: 0}
+  # Messages that a permanent error has ended count too, unless a drain of their outbox has counted them.
+  - each:
+      in: [{client: c3, ending: client.close}, {client: c4, ending: client.drain}]
+      var: row
+      steps:
+        - connect: $row.client
+        - each:
+            in: [counted, forgotten]
+            var: box
+            steps:
+              - answer: {link: $row.client, dir: up, message: queue.enqueue_batch, form: refusal, value: {code: QUEUE_UNAUTHORIZED, message: denied}}
+              - {do: outbox.open, on: $row.client, as: $box, args: {route: $R}}
+              - {do: outbox.put, of: $box}
+              - {do: outbox.wait, of: $box, args: {number: 1, level: accepted}, err: QUEUE_UNAUTHORIZED}
+        - {do: outbox.drain, of: counted, ok: {unsent: 1}}
+        - {do: $row.ending, on: $row.client, err: {code: outbox.abandoned, message: {$re: '\b1\b'}}}
+        - {do: client.close, on: $row.client}

@@ -33,7 +33,7 @@ steps:
         - {do: stream.position, of: s1, ok: {position: $row.end}}
   # Where there is nothing the position stays.
   - each:
-      in: [{selector: $S/no/log, from: 0}, {selector: "$S/no/*", from: 0}, {selector: $S/a/b, from: 7}, {selector: "stream://**", from: 7}]
+      in: [{selector: $S/no/log, from: 0}, {selector: "$S/no/*", from: 0}, {selector: $S/a/b, from: 2}, {selector: "stream://**", from: 6}]
       var: row
       steps:
         - {do: stream.read, on: c1, as: s2, args: $row}

@@ -20,7 +20,7 @@ steps:
         - {args: {selector: "stream://$REALM/a/*", since_ms: $at, page_size: 1}, end: 3, items: [{bytes: "02", position: 3}]}
         - {args: {selector: $R, since_ms: 1000, page_size: 1}, end: 2, items: [{bytes: "01"}, {bytes: "02"}]}
         - {args: {selector: $R, since_ms: 1893456009000}, end: 2, items: []}
-        - {args: {selector: "stream://**", from_end: true}, end: 3, items: []}
+        - {args: {selector: "stream://**", from_end: true, cursor: ""}, end: 3, items: []}
       var: row
       steps:
         - {do: stream.read, on: c1, as: s1, args: $row.args}
@@ -29,7 +29,15 @@ steps:
   - count: {link: c1, dir: up, message: stream.locate, is: 5}
   - mark: invalid
   - each:
-      in: [{selector: $R, from: 1, from_end: true}, {selector: $R, from: 1, since_ms: $at}, {selector: $R, from_end: true, since_ms: $at}]
+      in:
+        - {selector: $R, from: 1, from_end: true}
+        - {selector: $R, from: 1, since_ms: $at}
+        - {selector: $R, from_end: true, since_ms: $at}
+        - {selector: $R, cursor: "1", from: 1}
+        - {selector: $R, cursor: "1", from_end: true}
+        - {selector: $R, cursor: "1", since_ms: $at}
+        - {selector: $R, cursor: "1-1@$R", data_id: 1}
+        - {selector: $R, fail_on_removed: true, skip_removed: true}
       var: row
       steps:
         - {do: stream.read, on: c1, as: s2, args: $row}
