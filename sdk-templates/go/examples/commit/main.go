@@ -44,23 +44,19 @@ func run(ctx context.Context, client *fitz.Client) error {
 // invoice sends one job for each record after the stored position.
 func invoice(ctx context.Context, client *fitz.Client) error {
 	const state = "kv://acme/shop/invoicing"
-	stored, found, err := client.KV().GetEntry(ctx, state, "position")
-	var options fitz.ReadOptions
-	if found {
-		_, err = fmt.Sscan(string(stored.Value), &options.From, &options.DataID)
-	}
+	stored, _, err := client.KV().GetEntry(ctx, state, "position") // empty at the first start
 	if err != nil {
 		return err
 	}
 	version := stored.Version
-	reader := client.Stream().Read("stream://acme/shop/*", &options) // a service would Follow
+	options := &fitz.ReadOptions{Cursor: string(stored.Value)}
+	reader := client.Stream().Read("stream://acme/shop/*", options) // a service would Follow
 	for record, err := range reader.All(ctx) {
 		if err != nil {
 			return err
 		}
 		var commit fitz.Commit
-		position := fmt.Append(nil, record.Position, reader.DataID())
-		commit.Put(state, "position", position, &fitz.CommitPutOptions{IfVersion: &version})
+		commit.Put(state, "position", []byte(record.Cursor()), &fitz.CommitPutOptions{IfVersion: &version})
 		commit.Send("queue://acme/shop/invoices", fitz.QueueEntry{Body: record.Body})
 		results, err := client.Commit(ctx, &commit)
 		if err != nil {

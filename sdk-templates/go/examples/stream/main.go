@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"log"
-	"strconv"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -66,21 +65,18 @@ func order(ctx context.Context, client *fitz.Client, item string) error {
 // project applies the given number of records to a view. A service would follow forever.
 func project(ctx context.Context, client *fitz.Client, records int) error {
 	const view = "kv://acme/shop/view"
-	value, found, err := client.KV().Get(ctx, view, "position")
-	var from uint64
-	if found {
-		from, err = strconv.ParseUint(string(value), 10, 64)
-	}
+	cursor, _, err := client.KV().Get(ctx, view, "position") // empty at the first start
 	if err != nil {
 		return err
 	}
-	for record, err := range client.Stream().Follow("stream://acme/shop/*", &fitz.ReadOptions{From: from}).All(ctx) {
+	options := &fitz.ReadOptions{Cursor: string(cursor)}
+	for record, err := range client.Stream().Follow("stream://acme/shop/*", options).All(ctx) {
 		if err != nil {
 			return err
 		}
 		var commit fitz.Commit
 		commit.Put(view, "latest", record.Body, nil)
-		commit.Put(view, "position", strconv.AppendUint(nil, record.Position, 10), nil)
+		commit.Put(view, "position", []byte(record.Cursor()), nil)
 		if _, err := client.Commit(ctx, &commit); err != nil {
 			return err
 		}
