@@ -326,14 +326,17 @@ func TestLargeResultAfterReceive(t *testing.T) {
 func TestResultWithoutRoomIsDropped(t *testing.T) {
 	eachCompletion(t, func(x *flowTest, way string, handler fitz.QueueHandler) {
 		rejectReplies(x.broker, wire.TypeAttachmentCreate, 2, wire.CodeAttachmentFull)
-		r := x.handle(handler)
 		if way == "Commit" {
-			x.want(r, "completed 0", "", "ran")
+			x.want(x.handle(handler), "completed 0", "", "ran")
 			wantResult(x.T, x.client.Queue(), x.id, string(largeValue))
 			return
 		}
-		x.note(r.ResultDropped, len(r.Result))
-		x.want(r, "completed 0", "", "ran", "true 0")
+		consume(x.T, x.client, nil, handler)
+		ctx, results := x.Context(), typed.NewResultQueue[int, int](x.client, jobs)
+		wantCode(x, ignore(x.client.Queue().Wait(ctx, jobs, x.id, time.Minute, nil)), fitz.ErrQueueResultDropped)
+		wantCode(x, ignore(results.Get(ctx, x.id, nil)), fitz.ErrQueueResultDropped)
+		x.wantRequests(wire.TypeQueueGet, 1)
+		wantJobs(x.T, x.client, 0)
 	})
 }
 
