@@ -217,12 +217,16 @@ func (x *exec) note(entry StepLog) {
 func (x *exec) wanted(s *scenario.Step) bool {
 	axes := map[string]string{
 		"transport": x.cell.Transport, "labels": x.cell.Labels, "auth": x.cell.Auth, "handlers": "signalled", "bodies": "small",
+		"results": "set",
 	}
 	if x.bodies != nil {
 		axes["bodies"] = "large"
 	}
 	if x.driver != nil && x.driver.Has("drops") {
 		axes["handlers"] = "dropped"
+	}
+	if x.driver != nil && x.driver.Has("returns") {
+		axes["results"] = "returned"
 	}
 	for axis, value := range s.Map("when") {
 		if axes[axis] != value {

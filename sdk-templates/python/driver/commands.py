@@ -50,7 +50,8 @@ COMMANDS: dict[str, Command] = {}
 
 FEATURES = (
     "virtual real labels tcp ws lease scoped methods list sub obs vectors stats rng wall token tokens tls notice rpc "
-    "kv queue stream schedule transfer levels workers kv_control kv_updates no_echo stream_control opentelemetry"
+    "kv queue stream schedule transfer levels workers kv_control kv_updates no_echo stream_control opentelemetry "
+    "returns"
 )
 
 HELLO: Result = {

@@ -297,7 +297,7 @@ async def keep_consumer(call: Call, consume: Callable[..., Awaitable[QueueConsum
     """Starts a consumer whose handlers run until `queue.finish`."""
     endings: dict[int, asyncio.Future[Result]] = {}
 
-    async def handle(message: QueueMessage) -> None:
+    async def handle(message: QueueMessage) -> bytes | None:
         ending = endings[message.id] = asyncio.get_running_loop().create_future()
         call.emit("queue.message", keep_message(call, message))
         try:
@@ -305,7 +305,7 @@ async def keep_consumer(call: Call, consume: Callable[..., Awaitable[QueueConsum
         except asyncio.CancelledError:
             call.emit("queue.cancelled", {"message": str(message.id)})
             if call.args.get("naive"):
-                return
+                return None
             if not call.args.get("stuck"):
                 raise
             await ending
@@ -313,6 +313,7 @@ async def keep_consumer(call: Call, consume: Callable[..., Awaitable[QueueConsum
             if endings.get(message.id) is ending:
                 del endings[message.id]
         end_as_asked(ending.result())
+        return body_of(ending.result()) or None
 
     call.keep(Handle(consumer=await consume(handler=handle), endings=endings))
 

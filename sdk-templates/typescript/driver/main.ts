@@ -39,7 +39,7 @@ const driver = new Driver(
     ],
     ...['token', 'tokens', 'tls', 'opentelemetry'],
     ...['kv', 'queue', 'stream', 'schedule', 'transfer', 'levels', 'workers', 'kv_control', 'stream_control'],
-    ...['kv_updates', 'no_echo'],
+    ...['kv_updates', 'no_echo', 'returns'],
   ],
 );
 const lines = createInterface({ input: process.stdin });

@@ -92,18 +92,18 @@ export function scriptedHandler(call: Call): { handle: QueueHandler; deliveries:
   const jobs = queue(call.handle('client'));
   const deliveries = new Map<string, (how: Arguments) => void>();
   const handle: QueueHandler = (message, signal) =>
-    new Promise<void>((resolve, reject) => {
+    new Promise<Uint8Array | undefined>((resolve, reject) => {
       const id = String(message.id);
       const cancelled = (): void => {
         call.emit('queue.cancelled', { message: id });
         if (!stuck) finish(naive ? {} : { fail: 'cancelled' });
       };
-      const finish = ({ fail, crash }: Arguments): void => {
+      const finish = ({ fail, crash, bytes }: Arguments): void => {
         signal.removeEventListener('abort', cancelled);
         if (deliveries.get(id) === finish) deliveries.delete(id);
         if (crash) reject(unprintable());
         else if (fail !== undefined) reject(new Error(fail));
-        else resolve();
+        else resolve(bytes === undefined ? undefined : bodyOf({ bytes }));
       };
       deliveries.set(id, finish);
       signal.addEventListener('abort', cancelled);

@@ -16,7 +16,7 @@ function turn(): Promise<void> {
 const driver = new Driver({ write: (text) => self.postMessage(text), turn, tasks: () => 0 }, [
   ...['real', 'labels', 'ws', 'lease', 'scoped', 'list', 'sub', 'obs', 'token', 'notice', 'rpc'],
   ...['kv', 'queue', 'stream', 'schedule', 'transfer', 'levels', 'workers', 'kv_control', 'stream_control'],
-  ...['kv_updates', 'no_echo'],
+  ...['kv_updates', 'no_echo', 'returns'],
 ]);
 self.onmessage = async ({ data }: MessageEvent<string | null>) => {
   if (data !== null) return void driver.command(data);
