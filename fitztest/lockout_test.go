@@ -137,7 +137,9 @@ func TestExpiredFixedTokenEndsEverything(t *testing.T) {
 		if _, err := outbox.Put(ctx, nil); !errors.Is(err, fitz.ErrConnClosed) || !errors.Is(err, fitz.ErrAuthRejected) {
 			t.Errorf("a later put: %v", err)
 		}
-		check(t, c.Close())
+		if err := c.Close(); !errors.Is(err, fitz.ErrOutboxAbandoned) {
+			t.Errorf("close: %v", err)
+		}
 		said := log.want(loggedRefresh, loggedRefresh, loggedLockout, // the JWT is about to expire, and has expired
 			`level=WARN msg="held key was lost"`, `level=ERROR msg="outbox abandoned messages"`)
 		if strings.Contains(said, token) {

@@ -525,7 +525,7 @@ clauses:
   PL-06: {proof: [{test: sdk-templates/go/package/tests TestPolicyPrecedesTheTypedKeep}, {test: sdk-templates/go/package/tests TestTypedResultIsKept}]}
   PL-07: {proof: [{test: sdk-templates/go/package/tests TestTypedStreamContinuesAfterABadRecord}, {test: sdk-templates/go/package/tests TestTypedKVContinuesAfterABadValue}, {test: sdk-templates/go/package/tests TestTypedSubscriptionContinuesAfterABadNotice}]}
   PL-08: {proof: [{test: sdk-templates/go/package/tests TestTypedCallNamesTheFieldToItsCaller}]}
-  PL-09: {proof: [{test: sdk-templates/go/package/tests TestTypedCallNamesTheFieldToItsCaller}]}
+  PL-09: {proof: [{test: sdk-templates/go/package/tests TestMissingConsumerIsReportedUntilItExists}, {test: sdk-templates/go/package/tests TestConsumerCheckOutlastsOnlyTransientErrors}, {test: codegen/contract/golang TestOnlyHandlesOfStreamConsumersCheckForThem}]}
   # queue-delivery.md
   Q-04: {proof: [{test: broker/queue TestBoundsOfAReserve}, {scenario: queue/QUEUE-VALUES}]}
   Q-05: {proof: [{test: broker/queue TestBoundsOfAReserve}, {scenario: queue/QUEUE-ORDER}, {scenario: queue/QUEUE-VALUES}]}
@@ -631,8 +631,8 @@ clauses:
   Q-35: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-LEAVING}, {scenario: queue/QUEUE-SDK-PREFETCH}]}
   Q-38: {proof: [{scenario: queue/QUEUE-SDK-LEAVING}]}
   Q-39: {proof: [{test: sdk-templates/go/package/tests TestFailingHandlerIsLogged}, {test: sdk-templates/go/package/tests TestTraceContextReachesTheHandler}]}
-  Q-220: {proof: [{scenario: queue/VALUES-SDK}]}
-  Q-221: {proof: [{scenario: queue/VALUES-SDK}]}
+  Q-220: {proof: [{scenario: queue/CONTROL-SDK-RETURNED}]}
+  Q-221: {proof: [{test: sdk-templates/go/package/tests TestHandlerCannotSendItsOwnUniqueKey}, {test: sdk-templates/go/package/tests TestOtherSendsOfAHandlerAreNotRejected}]}
   Q-77: {proof: [{test: sdk-templates/go/package/tests TestPollsAndRenewalsAreBackgroundOperations}, {test: sdk-templates/go/package/tests TestProcessHookSurroundsHandlers}]}
   # queue-sending.md
   Q-01: {proof: [{test: broker/queue TestIdsAndTokens}, {scenario: queue/QUEUE-ORDER}]}
@@ -868,7 +868,7 @@ clauses:
   S-64: {proof: [{scenario: stream/STREAM-SDK-REPLACED}]}
   S-65: {proof: [{scenario: stream/STREAM-SDK-REMOVED}]}
   S-66: {proof: [{scenario: stream/STREAM-SDK-HEADERS}]}
-  S-67: {proof: [{scenario: stream/STREAM-SDK-CURSOR}, {scenario: stream/STREAM-SDK-REPLACED}]}
+  S-67: {proof: [{test: sdk-templates/go/runtime/cursor TestTextIsParsedBack}, {scenario: stream/STREAM-SDK-CURSOR}, {scenario: stream/STREAM-SDK-REPLACED}]}
   # wire.md
   W-01: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestCheckRecords}, {test: broker/session TestClosingRules}]}
   W-02: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestRecordHeaderRefusesLongValues}, {test: broker/internal/e2e TestLargestMessage}]}

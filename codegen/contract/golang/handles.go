@@ -61,10 +61,12 @@ func method(e *contract.Entry, name string, parameters []jen.Code, route jen.Cod
 			handle = "ResultQueue"
 		}
 	}
+	made := jen.Id("typed").Dot("New"+handle).Types(types...).Call(jen.Id("h").Dot("client"), route)
+	if e.Kind == contract.Consumer {
+		made.Dot("WithConsumerCheck").Call()
+	}
 	return jen.Func().Params(jen.Id("h").Op("*").Id("Handles")).Id(name).Params(parameters...).
-		Op("*").Id("typed").Dot(handle).Types(types...).Block(
-		jen.Return(jen.Id("typed").Dot("New"+handle).Types(types...).Call(jen.Id("h").Dot("client"), route)),
-	)
+		Op("*").Id("typed").Dot(handle).Types(types...).Block(jen.Return(made))
 }
 
 // routeExpression joins a route's literal text and its checked parameters.

@@ -121,7 +121,11 @@ func (c *Client) StatusChanges(ctx context.Context) iter.Seq[ConnStatus] {
 // Error.Part names it. After an error with the outcome unknown, and after the error of ctx, the commit may have been
 // applied. After any other nothing has changed.
 func (c *Client) Commit(ctx context.Context, commit *Commit) ([]uint64, error) {
-	return c.commit(ctx, cmp.Or(commit, &Commit{}))
+	commit = cmp.Or(commit, &Commit{})
+	if err := c.checkOwnKeyOfCommit(ctx, commit, nil); err != nil {
+		return nil, err
+	}
+	return c.commit(ctx, commit)
 }
 
 // Sync returns when every write that has succeeded on this client has reached a level. It makes many buffered writes

@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	heldKeyLost = "held key was lost"
-	stepOverdue = "step still runs, but its job no longer waits for it; it may run again"
+	heldKeyLost     = "held key was lost"
+	consumerMissing = "no stream consumer feeds this queue, so no job will come; run fitz contract apply"
+	stepOverdue     = "step still runs, but its job no longer waits for it; it may run again"
 )
 
 // alertRecords describes the log records of alerts: events that are logged even if the program has set no logger.
@@ -30,6 +31,7 @@ var alertRecords = map[string]struct {
 	sdk.EventQueueRequestFailed:      {slog.LevelWarn, "queue request failed"},
 	sdk.EventQueueStepOverdue:        {slog.LevelWarn, stepOverdue},
 	sdk.EventQueueStepUnreached:      {slog.LevelWarn, "flow has skipped a stored step"},
+	sdk.EventStreamConsumerMissing:   {slog.LevelWarn, consumerMissing},
 	sdk.EventTokenRefreshFailed:      {slog.LevelWarn, "the token was not refreshed, so the broker will end the session"},
 	sdk.EventAuthRejected:            {slog.LevelError, "the broker rejected the JWT; retrying"},
 	sdk.EventConnectionOutage:        {slog.LevelWarn, "no connection to the broker; retrying"},

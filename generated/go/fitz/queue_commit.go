@@ -14,7 +14,7 @@ import (
 // Commit is Client.Commit, and completes the message in the same commit. A job whose effects are all in the commit so
 // takes effect once: if another delivery has completed the message, Commit fails with queue.message_not_found and
 // changes nothing. The commit may be empty, and is left as it is. It works in any session of the client, and also
-// stores the result of SetResult.
+// stores the result of SetResult. The commit may send a successor with the job's own unique key.
 //
 // After a success, and after that error, the delivery has its outcome, and a handler's result settles nothing. After any
 // other error the handler may try again. If the delivery already has an outcome, Commit fails with handle.stale.
@@ -22,6 +22,9 @@ import (
 // A cancelled or overdue handler can still commit its finished work, with context.WithoutCancel(ctx).
 func (m *QueueMessage) Commit(ctx context.Context, commit *Commit) ([]uint64, error) {
 	d, all := m.delivery, *cmp.Or(commit, &Commit{})
+	if err := d.session.engine.checkOwnKeyOfCommit(ctx, &all, d); err != nil {
+		return nil, err
+	}
 	completion := d.settlement(wire.QueueOutcomeComplete, "")
 	if isLarge(completion.Result) {
 		return d.commitLargeResult(ctx, all, completion)

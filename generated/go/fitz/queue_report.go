@@ -16,13 +16,13 @@ import (
 
 var errNotDelivered error = local(sdk.CodeHandleStale, "the message does not come from Receive or Consume", nil)
 
-// SetResult sets the job's result, which QueueClient.Get and Wait return once the job is completed. It copies body and
-// sends nothing: the last result travels with the completion, whether by a handler's return, Complete or Commit, and
-// with no other outcome. An empty body removes an earlier result.
+// SetResult sets the job's result, which QueueClient.Get and Wait return once the job is completed: for a day, unless
+// the job or its queue has KeepFinished. It copies body and sends nothing: the last result travels with the completion,
+// whether by a handler's return, Complete or Commit, and with no other outcome. An empty body removes an earlier result.
 //
 // A result above 16 KiB (queue_result_bytes_max) is uploaded as a file before the completion. If storage has no room
-// for it, the job's record says ResultDropped. A handler's Commit instead repeats the upload until it is cancelled, and
-// a Commit after Receive fails with attachment.full.
+// for it, Get and Wait fail with queue.result_dropped. A handler's Commit instead repeats the upload until it is
+// cancelled, and a Commit after Receive fails with attachment.full.
 //
 // It fails with handle.stale if the delivery already has an outcome, and with config.invalid above 16 MiB
 // (queue_value_bytes_max). If a handler returns config.invalid from this call, its job becomes a dead letter, because a

@@ -147,7 +147,11 @@ func (s *subscription) messageOf(ctx context.Context, job *fitz.QueueMessage) (*
 
 // readOverflow reads the metadata of a job's record from its stream.
 func (s *subscription) readOverflow(ctx context.Context, job fitz.StreamRecord) ([]byte, error) {
-	for record, err := range s.client.Stream().Read(job.Route, &fitz.ReadOptions{From: job.Offset, PageSize: 1}).All(ctx) {
+	options := &fitz.ReadOptions{From: job.Offset, PageSize: 1, FailOnRemoved: true}
+	for record, err := range s.client.Stream().Read(job.Route, options).All(ctx) {
+		if errors.Is(err, fitz.ErrStreamRecordsRemoved) || errors.Is(err, fitz.ErrStreamLogReplaced) {
+			break
+		}
 		if err != nil {
 			return nil, err
 		}

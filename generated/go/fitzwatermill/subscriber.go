@@ -119,7 +119,8 @@ func (s *Subscriber) SubscribeInitialize(topic string) error {
 // Subscribe returns a topic's messages. The subscription outlasts reconnects and broker restarts.
 //
 // The channel is closed after ctx is cancelled, or the subscriber or its client is closed. It is also closed after an
-// error that no retry can fix, such as stream.log_replaced. That error is logged, and Close returns it.
+// error that no retry can fix, such as stream.log_replaced, or stream.records_removed if retention has overtaken a
+// subscription without a group. That error is logged, and Close returns it.
 func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
 	if err := checkTopic(topic); err != nil {
 		return nil, err

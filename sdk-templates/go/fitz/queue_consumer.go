@@ -26,6 +26,9 @@ import (
 // Once ctx is cancelled, nil completes the message only if the handler cannot have noticed: it never called ctx.Done,
 // as most functions that take a context do, and got no error from ctx.Err. Otherwise the message is redelivered. A
 // handler that has finished its work anyway says so with the message's Complete or Commit.
+//
+// Until the job has an outcome, a send with ctx, the job's queue and its unique key fails with job.own_key, because it
+// would store nothing. Send the successor in the message's Commit.
 type QueueHandler func(ctx context.Context, message *QueueMessage) error
 
 // ConsumeOptions are the options of a consumer. Nil and zero fields mean the defaults.
@@ -116,7 +119,13 @@ func (q *QueueClient) Consume(
 	if err != nil {
 		return nil, err
 	}
-	return k.start(ctx)
+	if _, err := k.start(ctx); err != nil {
+		return nil, err
+	}
+	if sdk.ChecksConsumer(ctx) {
+		k.whileServing(func() { serviceOf[*StreamClient](q.engine).checkConsumer(k) })
+	}
+	return k, nil
 }
 
 // newConsumer checks the arguments of Consume, and returns a consumer that has not started.
@@ -200,6 +209,15 @@ func (k *QueueConsumer) run() {
 	k.disarm()
 	k.mu.Unlock()
 	close(k.done)
+}
+
+// whileServing runs a task that the consumer's end waits for. The task must return once the consumer takes nothing more.
+func (k *QueueConsumer) whileServing(task func()) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !k.ended {
+		k.requests.Go(task)
+	}
 }
 
 // later calls f with the lock when d has passed, unless the consumer ends first. The lock is held.

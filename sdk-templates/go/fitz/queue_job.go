@@ -177,6 +177,9 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		j.watched.Context, processed = k.engine.beginProcess(ctx, ProcessInfo{
 			Name: sdk.OpQueueProcess, Route: j.route, Headers: j.message.Headers, MessageID: j.id, Attempt: j.attempt,
 		})
+		if j.unique != "" {
+			j.watched.Context = context.WithValue(j.watched.Context, runningJobKey{}, j)
+		}
 		err = k.handler(&j.watched, &j.message)
 	}
 	returned = true

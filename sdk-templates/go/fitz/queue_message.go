@@ -49,6 +49,7 @@ type delivery struct {
 
 	session           *session
 	route, group      string
+	unique            string
 	id, token, sentAt uint64
 	attempt           uint32
 	reserved          time.Duration // the reservation began no earlier

@@ -23,6 +23,9 @@ func (b *Outbox) PutEntry(ctx context.Context, entry QueueEntry) (uint64, error)
 	if e.err != nil {
 		return 0, e.err
 	}
+	if err := b.engine.checkOwnKey(ctx, b.route, encoded); err != nil {
+		return 0, in(outboxOperation.Name, b.route, err)
+	}
 	return b.putEntry(ctx, encoded)
 }
 

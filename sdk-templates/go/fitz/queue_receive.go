@@ -159,7 +159,7 @@ func (t *takeReply) DecodeValue(value []byte) error {
 		d := &delivery{
 			session: t.session, route: cmp.Or(one.ConcreteRoute, t.selector), id: one.MessageID, token: one.Token,
 			sentAt: one.SentAt, attempt: one.Attempt, reserved: reserved, reservation: t.Reservation,
-			keepFirst: one.KeepFirst, files: payloadsOf(reply.Files, i), group: one.Group,
+			keepFirst: one.KeepFirst, files: payloadsOf(reply.Files, i), group: one.Group, unique: one.Unique,
 			last: one.HasMaxAttempts && one.Attempt >= one.MaxAttempts,
 		}
 		d.bodyAbsent = !one.HasBody && d.files.body == nil

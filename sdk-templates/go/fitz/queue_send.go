@@ -24,6 +24,9 @@ func (c *engine) enqueue(
 		err = in(op.Name, e.route, err)
 		done(err)
 	}()
+	if err := c.checkOwnKeyOfSend(ctx, message); err != nil {
+		return err
+	}
 	d, err := c.draftTraced(ctx, op, message, func(m sdk.Message) (*draft, error) {
 		if one, ok := m.(*wire.QueueEnqueueRequest); ok {
 			return c.draftMessage(ctx, op, one, attachment)

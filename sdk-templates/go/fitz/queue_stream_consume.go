@@ -81,7 +81,7 @@ func (s *StreamClient) Consume(
 	if _, err := k.start(ctx); err != nil {
 		return nil, err
 	}
-	s.startWatch(k, selector, watch)
+	k.whileServing(func() { s.watch(k, selector, watch) })
 	return k, nil
 }
 

@@ -7,16 +7,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
-// startWatch watches the stream consumer that feeds k, until k takes nothing more (S-97).
-func (s *StreamClient) startWatch(k *QueueConsumer, selector string, o *StreamWatchConsumerOptions) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if !k.ended {
-		k.requests.Go(func() { s.watch(k, selector, o) })
-	}
-}
-
-// watch keeps one WatchConsumer in flight, and stops k when its stream consumer is gone for good.
+// watch keeps one WatchConsumer in flight, and stops k when its stream consumer is gone for good (S-97).
 func (s *StreamClient) watch(k *QueueConsumer, selector string, o *StreamWatchConsumerOptions) {
 	c := s.engine
 	for failures := 0; ; {
@@ -41,5 +32,22 @@ func (s *StreamClient) watch(k *QueueConsumer, selector string, o *StreamWatchCo
 			return
 		}
 		failures++
+	}
+}
+
+// checkConsumer reports that no stream consumer feeds k, again and again until one does (PL-09).
+func (s *StreamClient) checkConsumer(k *QueueConsumer) {
+	for {
+		_, err := s.ConsumerInfo(k.serving, k.selector, nil)
+		if CodeOf(err) == sdk.CodeStreamConsumerNotFound {
+			k.mu.Lock()
+			k.alert(Event{Name: sdk.EventStreamConsumerMissing, Route: k.selector})
+			k.mu.Unlock()
+		} else if !worthResending(err) {
+			return
+		}
+		if s.engine.pause(k.serving, sdk.DefaultStreamConsumerCheckInterval) != nil {
+			return
+		}
 	}
 }

@@ -21,6 +21,7 @@ type handle[T any] struct {
 	codec  Codec[T]
 
 	rejectsUndecodable bool // a job that does not decode becomes a dead letter at once
+	checksConsumer     bool // its workers report if no stream consumer feeds the queue
 }
 
 func newHandle[T any](client *fitz.Client, route string) handle[T] {

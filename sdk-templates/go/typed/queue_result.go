@@ -42,11 +42,18 @@ func (q *ResultQueue[T, R]) WithRejectUndecodable() *ResultQueue[T, R] {
 	return &rejecting
 }
 
+// WithConsumerCheck is Queue.WithConsumerCheck for jobs that have a result.
+func (q *ResultQueue[T, R]) WithConsumerCheck() *ResultQueue[T, R] {
+	checking := *q
+	checking.checksConsumer = true
+	return &checking
+}
+
 // Consume starts a consumer, as fitz.QueueClient.Consume does.
 func (q *ResultQueue[T, R]) Consume(
 	ctx context.Context, handler ResultHandler[T, R], o *fitz.ConsumeOptions,
 ) (*fitz.QueueConsumer, error) {
-	return q.client.Queue().Consume(ctx, q.route, q.storingResult(handler).untyped(q.handle), o)
+	return q.consume(ctx, q.storingResult(handler), o)
 }
 
 // storingResult returns a handler that stores what the given one returns. It keeps nil, which Consume rejects.
@@ -94,7 +101,8 @@ type JobRecord[R any] struct {
 	fitz.QueueJobRecord
 }
 
-// Get returns a job's record. If the result does not decode, it returns the rest of the record with the error.
+// Get returns a job's record. If the result does not decode, it returns the rest of the record with the error. A
+// result that the broker could not keep fails with queue.result_dropped.
 func (q *ResultQueue[T, R]) Get(ctx context.Context, id uint64, o *fitz.QueueGetOptions) (JobRecord[R], error) {
 	record, err := q.client.Queue().Get(ctx, q.route, id, o)
 	if err != nil {

@@ -40,11 +40,28 @@ func (q *Queue[T]) WithRejectUndecodable() *Queue[T] {
 	return &rejecting
 }
 
+// WithConsumerCheck returns a copy of the handle for a queue that a stream consumer feeds. While that consumer does not
+// exist, the handle's workers log a warning every 30 seconds (stream_consumer_check_interval). The check needs read
+// access to the queue. The generated handles of a contract's consumers have it.
+func (q *Queue[T]) WithConsumerCheck() *Queue[T] {
+	checking := *q
+	checking.checksConsumer = true
+	return &checking
+}
+
 // Consume starts a consumer, as fitz.QueueClient.Consume does.
 func (q *Queue[T]) Consume(
 	ctx context.Context, handler Handler[T], o *fitz.ConsumeOptions,
 ) (*fitz.QueueConsumer, error) {
-	return q.client.Queue().Consume(ctx, q.route, handler.untyped(q.handle), o)
+	return q.consume(ctx, handler, o)
+}
+
+// consume starts a worker of the handle's queue.
+func (h handle[T]) consume(ctx context.Context, handler Handler[T], o *fitz.ConsumeOptions) (*fitz.QueueConsumer, error) {
+	if h.checksConsumer {
+		ctx = sdk.WithConsumerCheck(ctx)
+	}
+	return h.client.Queue().Consume(ctx, h.route, handler.untyped(h), o)
 }
 
 // Get returns a job's record.
@@ -60,7 +77,7 @@ func (q *Queue[T]) GetUnique(
 }
 
 // Wait returns a job's record once the job has finished, or when the wait is over. A job that finished long before the
-// call is unknown, unless it has KeepFinished.
+// call is unknown, unless it has a result or KeepFinished.
 func (q *Queue[T]) Wait(
 	ctx context.Context, id uint64, wait time.Duration, o *fitz.QueueWaitOptions,
 ) (fitz.QueueJobRecord, error) {

@@ -185,6 +185,27 @@ func TestFailedSubscriptionIsReported(t *testing.T) {
 	})
 }
 
+func TestSubscriberWithoutAGroupFailsAtMessagesRemovedAfterItsStart(t *testing.T) {
+	inWorld(t, func(w world) {
+		remove := func() { check(w.T, w.client.Stream().Delete(w.Context(), routes.Stream(topic), nil)) }
+		w.publish("gone before the start")
+		remove()
+		w.publish("1")
+		s, messages := w.subscribe(topic, config{Logger: watermill.NopLogger{}})
+		first := w.expect(messages, "1")
+		w.publish("missed")
+		remove()
+		w.publish("2")
+		first.Ack()
+		if m, open := <-messages; open {
+			w.Fatalf("got %q", m.UUID)
+		}
+		if err := s.Close(); !errors.Is(err, fitz.ErrStreamRecordsRemoved) {
+			w.Error(err)
+		}
+	})
+}
+
 func TestClosingTheClientClosesTheChannel(t *testing.T) {
 	withAndWithoutGroup(t, func(w world, c config) {
 		w.publish("1")

@@ -148,7 +148,7 @@ func TestOutboxCountsWhatItAbandons(t *testing.T) {
 		if got := drained.Drain(limited); got != (fitz.OutboxCounts{Unsent: 2, Dropped: 1}) {
 			t.Errorf("%+v", got)
 		}
-		must(t, c.Close())
+		wantAbandoned(t, c.Close(), 1)
 		wantCode(t, closed.Wait(ctx, number, fitz.LevelStored), fitz.ErrConnClosed)
 		if s := c.Stats(); s.OutboxUnsent != 3 || s.OutboxDropped != 1 || s.OutboxUnknown != 0 {
 			t.Errorf("%+v", s)

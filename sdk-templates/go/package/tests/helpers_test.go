@@ -52,3 +52,6 @@ func wantCode(t testing.TB, err error, sentinel error) {
 		t.Fatalf("%v, want %v", err, sentinel)
 	}
 }
+
+// ignore returns the error of a call, without its result.
+func ignore(_ any, err error) error { return err }

@@ -66,7 +66,7 @@ func TestCloseFlushesOutboxesOrLogsTheRest(t *testing.T) {
 		wantJobs(t, c, 101)
 		broker.Network().BlackHole(true)
 		putNumbers(t, c.Queue().Outbox(jobs, nil), 7)
-		must(t, c.Close())
+		wantAbandoned(t, c.Close(), 7)
 		log.want(t, 1, "outbox abandoned")
 		log.want(t, 1, "count=7")
 	})
@@ -100,6 +100,7 @@ func TestOutboxLogsAQueueThatStaysFull(t *testing.T) {
 		putNumbers(t, c.Queue().Outbox(jobs, nil), 1)
 		pass(fitz.DefaultQueueLogInterval / 2)
 		log.want(t, 1, "queue request failed")
+		wantAbandoned(t, c.Close(), 1)
 	})
 }
 

@@ -14,7 +14,6 @@ import (
 // Sync fails once after a restart that may have lost a write, whichever request has made it.
 func TestSyncReportsARestartAfterEveryKindOfWrite(t *testing.T) {
 	const log = "stream://r/a/log"
-	ignore := func(_ any, err error) error { return err }
 	for name, test := range map[string]struct {
 		do     func(context.Context, *fitz.Client) error
 		unsure bool
