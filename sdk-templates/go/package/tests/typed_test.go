@@ -65,8 +65,8 @@ func TestTypedResultIsKept(t *testing.T) {
 			return o.Quantity * 3, nil
 		}, nil)
 		must(t, err)
-		results := func() (all []float64) {
-			for id := range uint64(4) {
+		results := func(count uint64) (all []float64) {
+			for id := range count {
 				job, err := q.Wait(ctx, first+id, time.Second, nil)
 				must(t, err)
 				if job.Result != nil {
@@ -75,13 +75,14 @@ func TestTypedResultIsKept(t *testing.T) {
 			}
 			return all
 		}
-		if got := results(); !slices.Equal(got, []float64{3, 6, 9, 12}) {
+		if got := results(4); !slices.Equal(got, []float64{3, 6, 9, 12}) {
 			t.Errorf("results %v", got)
 		}
 		pass(2 * minute)
-		if got := results(); !slices.Equal(got, []float64{3, 6, 9}) {
+		if got := results(3); !slices.Equal(got, []float64{3, 6, 9}) {
 			t.Errorf("later results %v", got)
 		}
+		wantCode(t, ignore(q.Wait(ctx, first+3, time.Second, nil)), fitz.ErrQueueResultDropped)
 	})
 }
 
