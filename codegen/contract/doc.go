@@ -16,8 +16,9 @@
 // Both get only contracts that Load has accepted, do not change them, and take time in proportion
 // to the contract's size. Generate is called only if CheckNames reports nothing, and its file must
 // then compile. Its first lines contain [Contract.Notice] in a comment. A backend escapes a keyword
-// rather than rejecting it, and uses a [Scope] to find collisions. Descriptions, enumeration values
-// and tags are arbitrary text, which it must escape.
+// rather than rejecting it, and uses a [Scope] to find collisions. Descriptions, enumeration values,
+// tags and the JSON names of fields are arbitrary text, which it must escape. Their identifiers come
+// from [Field.CodeName], [Value.CodeName] and [Type.TagCodeName].
 //
 // The fitz program links these packages, so they do not import the SDK backends, codegen/descriptor
 // or codegen/source, and do no work when the program starts.

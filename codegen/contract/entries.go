@@ -95,7 +95,7 @@ func (r *reader) entryNamed(n *yaml.Node, what string, kind EntryKind) *Entry {
 	if !ok {
 		return nil
 	}
-	e := r.findEntry(Value{name, r.pos(n)})
+	e := r.findEntry(Value{Text: name, Pos: r.pos(n)})
 	if e != nil && e.Kind != kind {
 		r.add(n, "ENTRY_KIND", fmt.Sprintf("%.60q is %s", name, entryForms[e.Kind].what), "name "+entryForms[kind].what)
 		return nil

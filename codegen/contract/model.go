@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -96,6 +97,7 @@ type Type struct {
 	// Tag is the JSON name of the const property. A union and each of its variants have it, and no
 	// other type does. A variant may also be used alone, and then still has its tag in JSON.
 	Tag      string
+	TagXName string // the const property's x-name, or empty
 	TagValue string // of a variant
 	TagPos   Pos    // of a variant's const property
 	Union    *Type  // the one union that a variant belongs to
@@ -106,6 +108,9 @@ type Type struct {
 
 // Named reports whether the type is declared under "types".
 func (t *Type) Named() bool { return t.Name != "" }
+
+// TagCodeName returns the name from which a backend makes the identifier of the tag.
+func (t *Type) TagCodeName() string { return cmp.Or(t.TagXName, t.Tag) }
 
 // Field returns an object's field by its JSON name, or nil.
 func (t *Type) Field(name string) *Field {
@@ -140,12 +145,17 @@ func (t *Type) String() string {
 	return string(t.Kind)
 }
 
-// Value is a string of the file with its position. An enumeration's value is any text that contains
-// an ASCII letter or digit, so its converted name may start with a digit.
+// Value is a string of the file with its position. An enumeration's value is any text without
+// control characters.
 type Value struct {
-	Text string
-	Pos  Pos
+	Text  string
+	Pos   Pos
+	XName string // of an enumeration's value, its entry in x-names, or empty
 }
+
+// CodeName returns the name from which a backend makes the identifier of an enumeration's value. It
+// contains an ASCII letter or digit, and its first word may start with a digit.
+func (v Value) CodeName() string { return cmp.Or(v.XName, v.Text) }
 
 func hasText(values []Value, text string) bool {
 	return slices.ContainsFunc(values, func(v Value) bool { return v.Text == text })
@@ -153,14 +163,17 @@ func hasText(values []Value, text string) bool {
 
 // Field is a property of an object.
 type Field struct {
-	// Name is exact in JSON. It consists of ASCII letters, digits and _ - . @ $, and its first word
-	// starts with a letter.
-	Name        string
+	Name        string // exact in JSON: any text without control characters
+	XName       string // the property's x-name, or empty
 	Description string
 	Pos         Pos
 	Type        *Type
 	Required    bool
 }
+
+// CodeName returns the name from which a backend makes the field's identifier. It consists of ASCII
+// letters, digits and _ - . @ $, and its first word starts with a letter.
+func (f *Field) CodeName() string { return cmp.Or(f.XName, f.Name) }
 
 // EntryKind is the section of the file that declares an entry.
 type EntryKind string

@@ -144,7 +144,7 @@ func (r *reader) texts(n *yaml.Node, what string) []Value {
 			r.add(item, "DUPLICATE", fmt.Sprintf("%s lists %.60q twice", what, text), "keep one of the two")
 		} else if ok {
 			seen[text] = true
-			values = append(values, Value{text, r.pos(item)})
+			values = append(values, Value{Text: text, Pos: r.pos(item)})
 		}
 	}
 	return values
@@ -206,25 +206,31 @@ func (r *reader) within(n *yaml.Node, count, limit int, what string) bool {
 // namespace checks the names of one kind: their spelling, and that no two are the same in code.
 type namespace struct {
 	*reader
-	what        string // "type"
-	punctuation string // allowed besides letters and digits
-	leading     bool   // whether a name may start with punctuation
-	seen        map[string]Value
+	what         string // "type"
+	punctuation  string // allowed besides letters and digits
+	collisionFix string
+	seen         map[string]Value
 }
 
 func (r *reader) namespace(what, punctuation string) *namespace {
-	return &namespace{reader: r, what: what, punctuation: punctuation, seen: map[string]Value{}}
+	return &namespace{reader: r, what: what, punctuation: punctuation, collisionFix: "rename one of them", seen: map[string]Value{}}
+}
+
+// convertible reports whether a name has only ASCII letters, digits and the punctuation, and starts with a
+// letter. With leading, punctuation may precede that letter.
+func convertible(name, punctuation string, leading bool) bool {
+	start := name
+	if leading {
+		start = strings.TrimLeft(name, punctuation)
+	}
+	foreign := func(c rune) bool {
+		return c > 'z' || !isLetter(byte(c)) && !isDigit(byte(c)) && !strings.ContainsRune(punctuation, c)
+	}
+	return start != "" && isLetter(start[0]) && !strings.ContainsFunc(name, foreign) && len(name) <= NameBytesMax
 }
 
 func (s *namespace) declare(name string, pos Pos) {
-	start := name
-	if s.leading {
-		start = strings.TrimLeft(name, s.punctuation)
-	}
-	foreign := func(c rune) bool {
-		return c > 'z' || !isLetter(byte(c)) && !isDigit(byte(c)) && !strings.ContainsRune(s.punctuation, c)
-	}
-	if start == "" || !isLetter(start[0]) || strings.ContainsFunc(name, foreign) || len(name) > NameBytesMax {
+	if !convertible(name, s.punctuation, false) {
 		s.found.Add(pos, "NAME_INVALID", fmt.Sprintf("the %s name %.60q cannot become a name in code", s.what, name),
 			fmt.Sprintf("start with a letter, and use at most %d ASCII letters, digits and %s", NameBytesMax,
 				strings.Join(strings.Split(s.punctuation, ""), " ")))
@@ -243,11 +249,11 @@ func (s *namespace) distinct(name string, pos Pos) {
 				relation = "has the same name as"
 			}
 			s.found.Add(pos, "NAME_COLLISION",
-				fmt.Sprintf("the %s %.60q %s %.60q on line %d", s.what, name, relation, other.Text, other.Pos.Line), "rename one of them")
+				fmt.Sprintf("the %s %.60q %s %.60q on line %d", s.what, name, relation, other.Text, other.Pos.Line), s.collisionFix)
 			return
 		}
 	}
 	for _, form := range forms {
-		s.seen[form] = Value{name, pos}
+		s.seen[form] = Value{Text: name, Pos: pos}
 	}
 }

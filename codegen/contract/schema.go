@@ -126,7 +126,13 @@ func typeSchema() object {
 	names := func(help string) object {
 		return object{"type": "array", "items": text, "uniqueItems": true, "description": help}
 	}
+	const codeName = "^[A-Za-z][A-Za-z0-9_]*$"
 	return closed(object{
+		keywordName: object{"type": "string", "pattern": codeName, "description": "A property's name in code, if that in JSON cannot be one."},
+		keywordNames: object{
+			"type": "object", "additionalProperties": object{"type": "string", "pattern": codeName},
+			"description": "The names in code of an enumeration's values, as VALUE: NAME.",
+		},
 		"type":                 object{"enum": jsonTypes},
 		"format":               object{"enum": []Kind{Int32, Int64, Time}, "description": "An integer needs int32 or int64. A string may have date-time."},
 		"contentEncoding":      object{"enum": []Kind{Bytes}, "description": "Makes a string hold bytes."},

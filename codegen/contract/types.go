@@ -29,7 +29,7 @@ var keywords = map[Kind][]string{
 	List:      {"type", "items"},
 	Map:       {"type", "additionalProperties"},
 	Object:    {"type", "properties", "required", "x-retired"},
-	Enum:      {"type", "enum"},
+	Enum:      {"type", "enum", keywordNames},
 	Union:     {"oneOf", "x-open", "x-retired"},
 	formRef:   {"$ref"},
 	formConst: {"type", "const"},
@@ -56,7 +56,7 @@ func (r *reader) types(section *yaml.Node) {
 		case Object:
 			r.object(t, schemas[i])
 		case Enum:
-			r.enum(t, get(schemas[i], "enum"))
+			r.enum(t, schemas[i])
 		}
 	}
 	listed := map[*Type]bool{}
@@ -76,18 +76,19 @@ func (r *reader) types(section *yaml.Node) {
 
 func (k Kind) named() bool { return k == Object || k == Enum || k == Union }
 
-// form returns what a schema describes, or the empty kind, and checks its keywords.
-func (r *reader) form(schema *yaml.Node) Kind {
+// form returns what a schema describes, or the empty kind, and checks its keywords. Those of
+// its place, such as a property's, are allowed too.
+func (r *reader) form(schema *yaml.Node, ofPlace ...string) Kind {
 	if !r.expect(schema, yaml.MappingNode, "a schema") {
 		return ""
 	}
 	kind := r.classify(schema)
 	for key, value := range pairs(schema) {
 		name := key.Value
-		if name == "description" || name == "title" || slices.Contains(keywords[kind], name) {
+		if name == "description" || name == "title" || slices.Contains(keywords[kind], name) || slices.Contains(ofPlace, name) {
 			continue
 		}
-		known := slices.Concat(append(slices.Collect(maps.Values(keywords)), []string{"description", "title"})...)
+		known := slices.Concat(append(slices.Collect(maps.Values(keywords)), []string{"description", "title", keywordName})...)
 		switch {
 		case name == "nullable":
 			r.add(key, "KEYWORD", `"nullable" is not a keyword of contracts, in which null equals absent`,
@@ -95,8 +96,11 @@ func (r *reader) form(schema *yaml.Node) Kind {
 		case !slices.Contains(known, name):
 			r.add(key, "KEYWORD", fmt.Sprintf("%.60q is not a keyword of contracts, so no language would enforce it", name),
 				r.unknownKeyFix(key, value, known, "remove it, and check the value in your code"))
+		case name == keywordName:
+			r.add(key, "KEYWORD", keywordName+" belongs to a property, because no other schema has a name in JSON",
+				"move it to the property's own schema; for the values of an enumeration, write "+keywordNames)
 		case kind == Object && name == "additionalProperties":
-			r.add(key, "KEYWORD", "an object always ignores unknown fields, so additionalProperties would not be enforced",
+			r.add(key, "KEYWORD", "an object always keeps unknown fields, so additionalProperties would not be enforced",
 				"remove it, or remove properties and give it a schema to get a map")
 		case name == "required" && value.Tag == tagBool:
 			r.add(key, "KEYWORD", "required belongs to the object, not to its property", "list the property in the object's required: [...]")
@@ -266,20 +270,23 @@ func (r *reader) object(t *Type, schema *yaml.Node) {
 				r.suggest(name.Text, maps.Keys(required), "add it to properties"))
 		}
 	}
-	names := r.namespace("field", "_-.@$")
-	names.leading = true
+	names := r.memberNamespace("field", "give one of them another name in code, by adding "+keywordName+": NAME to its schema")
 	for key, property := range pairs(properties) {
-		names.declare(key.Value, r.pos(key))
-		if kind := r.form(property); kind == formConst {
-			r.tag(t, key, get(property, "const"), required[key.Value])
-		} else {
-			t.Fields = append(t.Fields, &Field{key.Value, r.description(property), r.pos(key), r.use(property, kind), required[key.Value]})
+		own := names.propertyName(key, property)
+		kind := r.form(property, keywordName)
+		if kind == formConst {
+			r.tag(t, key, get(property, "const"), own, required[key.Value])
+			continue
 		}
+		t.Fields = append(t.Fields, &Field{
+			Name: key.Value, XName: own, Description: r.description(property), Pos: r.pos(key),
+			Type: r.use(property, kind), Required: required[key.Value],
+		})
 	}
 	r.retired(t, schema, func(name string) bool { _, exists := required[name]; return exists })
 }
 
-func (r *reader) tag(t *Type, key, value *yaml.Node, required bool) {
+func (r *reader) tag(t *Type, key, value *yaml.Node, own string, required bool) {
 	if t.Tag != "" {
 		r.add(key, "UNION", fmt.Sprintf("%.60q already has the const property %.60q", t.Name, t.Tag), "use an enum with one value for this one")
 		return
@@ -287,22 +294,27 @@ func (r *reader) tag(t *Type, key, value *yaml.Node, required bool) {
 	if !required {
 		r.add(key, "UNION", fmt.Sprintf("the const property %.60q is not required", key.Value), "add it to required")
 	}
-	t.Tag, t.TagPos, t.TagValue = key.Value, r.pos(key), value.Value
+	t.Tag, t.TagXName, t.TagPos, t.TagValue = key.Value, own, r.pos(key), value.Value
 	r.literal(value, "const")
 }
 
 // literal reports whether a node is fit to be a tag or an enumeration's value.
 func (r *reader) literal(n *yaml.Node, what string) bool {
-	switch {
-	case !isString(n):
+	if !isString(n) {
 		r.add(n, "SHAPE", fmt.Sprintf("%s must be a string, not %s", what, shape(n)), "put it in quotes")
-	case n.Value == "" || len(n.Value) > NameBytesMax || strings.ContainsFunc(n.Value, unicode.IsControl):
+		return false
+	}
+	return r.printable(n, what)
+}
+
+// printable reports whether a scalar is fit to be a name or a constant in JSON.
+func (r *reader) printable(n *yaml.Node, what string) bool {
+	if n.Value == "" || len(n.Value) > NameBytesMax || strings.ContainsFunc(n.Value, unicode.IsControl) {
 		r.add(n, "NAME_INVALID", fmt.Sprintf("%.60q cannot be %s", n.Value, what),
 			fmt.Sprintf("use 1 to %d bytes without control characters", NameBytesMax))
-	default:
-		return true
+		return false
 	}
-	return false
+	return true
 }
 
 func (r *reader) retired(t *Type, schema *yaml.Node, inUse func(string) bool) {
@@ -328,19 +340,20 @@ func (r *reader) members(t *Type, list *yaml.Node, keyword, what string) []*yaml
 	return items
 }
 
-func (r *reader) enum(t *Type, list *yaml.Node) {
-	names := r.namespace("value", "")
-	for _, item := range r.members(t, list, "enum", "values") {
+func (r *reader) enum(t *Type, schema *yaml.Node) {
+	names := r.memberNamespace("value", "give one of them another name in code, by adding "+keywordNames+`: {"VALUE": NAME} beside enum`)
+	items := r.members(t, get(schema, "enum"), "enum", "values")
+	own, seen := r.valueNames(schema, items), map[string]bool{}
+	for _, item := range items {
 		if !r.literal(item, "an enum value") {
 			continue
 		}
-		if len(Words(item.Value)) == 0 {
-			r.add(item, "NAME_INVALID", fmt.Sprintf("the value %.60q cannot become a name in code", item.Value),
-				"include an ASCII letter or digit, or use a plain string")
+		if seen[item.Value] {
+			r.add(item, "DUPLICATE", fmt.Sprintf("enum lists %.60q twice", item.Value), "keep one of the two")
 			continue
 		}
-		names.distinct(item.Value, r.pos(item))
-		t.Values = append(t.Values, Value{item.Value, r.pos(item)})
+		seen[item.Value] = true
+		t.Values = append(t.Values, Value{Text: item.Value, Pos: r.pos(item), XName: names.valueName(item, own[item.Value])})
 	}
 }
 
@@ -366,11 +379,14 @@ func (r *reader) union(t *Type, schema *yaml.Node, listed map[*Type]bool) {
 		case t.Tag != "" && v.Tag != t.Tag:
 			r.add(item, "UNION", fmt.Sprintf("the const property of %.60q is %.60q, but that of %.60q is %.60q", v.Name, v.Tag, t.Variants[0].Name, t.Tag),
 				"use the same property in every variant")
+		case t.Tag != "" && v.TagXName != t.TagXName:
+			r.add(item, "UNION", fmt.Sprintf("the const properties of %.60q and %.60q differ in their %s", v.Name, t.Variants[0].Name, keywordName),
+				"use the same in every variant")
 		case byTag[v.TagValue] != nil:
 			r.add(item, "UNION", fmt.Sprintf("%.60q and %.60q both have the const %.60q", byTag[v.TagValue].Name, v.Name, v.TagValue),
 				"give each variant its own")
 		default:
-			t.Tag, v.Union, byTag[v.TagValue] = v.Tag, t, v
+			t.Tag, t.TagXName, v.Union, byTag[v.TagValue] = v.Tag, v.TagXName, t, v
 			t.Variants = append(t.Variants, v)
 		}
 	}

@@ -32,6 +32,9 @@ var descriptions = []string{
 // oddTexts are enumeration values and tags that are no identifiers.
 var oddTexts = []string{"1st", "2", "a b", `quote"d`, "it's", `back\slash`, "${x} {y} %s", "`t`", "é1", "*/ c", "__proto__"}
 
+// unnamedTexts are fields, values and tags that have no name in code without x-name or x-names.
+var unnamedTexts = []string{"-", ",", `"""`, `\`, "</a>", "\u2028\u202e\ufeff", strings.Repeat("\U0001F600", 25)}
+
 // oddFields are JSON names that are no identifiers.
 var oddFields = []string{"content-type", "a.b", "@context", "$schema", "_links", "__proto__", "x_1", "HTTPServer2", "trailing_"}
 
@@ -220,6 +223,12 @@ func texts() *draft {
 	}
 	for i, name := range oddFields {
 		d.add("field "+name, "  OddField%d: {type: object, required: [%q], properties: {%[2]q: {type: string}}}", i, name)
+	}
+	for i, text := range slices.Concat(oddTexts, unnamedTexts) {
+		d.add("", "  Named%d: {type: object, properties: {%s: {type: string, x-name: a}}}", i, quote(text))
+		d.add("", "  NamedEnum%d: {enum: [%s], x-names: {%[2]s: a}}", i, quote(text))
+		d.add("", `  NamedUnion%d: {oneOf: [{$ref: "#/types/NamedVariant%[1]d"}], x-open: true}`, i)
+		d.add("", "  NamedVariant%d: {type: object, required: [%s], properties: {%[2]s: {const: %[2]s, x-name: a}}}", i, quote(text))
 	}
 	d.add("", "queues:")
 	for i, text := range descriptions {

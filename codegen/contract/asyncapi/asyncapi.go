@@ -18,6 +18,14 @@ func (o object) described(text string) object {
 	return o
 }
 
+// named adds a property's name in code, unless it is empty.
+func (o object) named(name string) object {
+	if name != "" {
+		o["x-name"] = name
+	}
+	return o
+}
+
 func reference(path string) object { return object{"$ref": "#/" + path} }
 
 // Document returns the document of a contract. Each entry is a channel, and each use of one by a
@@ -186,7 +194,7 @@ func definition(t *contract.Type) object {
 	case contract.Map:
 		return object{"type": "object", "additionalProperties": schema(t.Elem)}
 	case contract.Enum:
-		return object{"type": "string", "enum": texts(t.Values)}
+		return enumDefinition(t)
 	case contract.Object:
 		o = objectDefinition(t)
 	case contract.Union:
@@ -200,18 +208,31 @@ func definition(t *contract.Type) object {
 	return o
 }
 
+func enumDefinition(t *contract.Type) object {
+	o, names := object{"type": "string", "enum": texts(t.Values)}, []object{}
+	for _, v := range t.Values {
+		if v.XName != "" { // a list, because parsers would take the key "$ref" for a reference
+			names = append(names, object{"value": v.Text, "name": v.XName})
+		}
+	}
+	if len(names) > 0 {
+		o["x-fitz-names"] = names
+	}
+	return o
+}
+
 func objectDefinition(t *contract.Type) object {
 	properties := object{}
 	var required []string
 	if t.Tag != "" {
-		properties[t.Tag], required = object{"type": "string", "const": t.TagValue}, []string{t.Tag}
+		properties[t.Tag], required = object{"type": "string", "const": t.TagValue}.named(t.TagXName), []string{t.Tag}
 	}
 	for _, f := range t.Fields {
 		property := schema(f.Type)
-		if f.Type.Named() && f.Description != "" { // AsyncAPI ignores the siblings of a $ref
+		if f.Type.Named() && f.Description+f.XName != "" { // AsyncAPI ignores the siblings of a $ref
 			property = object{"allOf": []object{property}}
 		}
-		properties[f.Name] = property.described(f.Description)
+		properties[f.Name] = property.described(f.Description).named(f.XName)
 		if f.Required {
 			required = append(required, f.Name)
 		}

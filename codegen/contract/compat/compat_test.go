@@ -56,6 +56,7 @@ func TestVerdictsOfEachKindOfChange(t *testing.T) {
 	}{
 		"nothing":          {},
 		"renamed names":    {now: edits{"Mail", "Letter", "low_stock", "shortage", "{order}", "{id}"}},
+		"names in code":    {now: edits{"from: {", "from: {x-name: sender, ", "[eu, us]", "[eu, us], x-names: {eu: europe}", "{const:", "{x-name: type, const:"}},
 		"optional field":   {now: edits{"      from: {", "      cc: {type: string}\n      from: {"}},
 		"new open variant": {old: oneVariant},
 		"retired field":    {now: retire},

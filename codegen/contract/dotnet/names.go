@@ -62,7 +62,7 @@ func memberName(name, owner string) string {
 	return name
 }
 
-func valueName(v contract.Value) string { return escape(v.Text, reserved.CSharpMembers...) }
+func valueName(v contract.Value) string { return escape(v.CodeName(), reserved.CSharpMembers...) }
 
 // methodName also avoids the helpers that the methods call.
 func methodName(c *contract.Contract, name string) string {
@@ -103,10 +103,10 @@ func CheckNames(c *contract.Contract) findings.List {
 			members.Declare(valueName(v), fmt.Sprintf("value %q", v.Text), v.Pos)
 		}
 		if t.Union != nil {
-			members.Declare(memberName(t.Tag, name), fmt.Sprintf("field %q", t.Tag), t.TagPos)
+			members.Declare(memberName(t.TagCodeName(), name), fmt.Sprintf("field %q", t.Tag), t.TagPos)
 		}
 		for _, field := range t.Fields {
-			members.Declare(memberName(field.Name, name), fmt.Sprintf("field %q", field.Name), field.Pos)
+			members.Declare(memberName(field.CodeName(), name), fmt.Sprintf("field %q", field.Name), field.Pos)
 		}
 	}
 	methods := scope()

@@ -49,7 +49,7 @@ func (f *file) object(t *contract.Type) {
 		f.P("public sealed record %s : %s\n{", name, typeName(t.Union))
 		f.P("    /// <summary>The tag that identifies this variant.</summary>")
 		f.code("    [$JsonPropertyName(%s)]", quote(t.Tag))
-		f.P("    public string %s => %s;", memberName(t.Tag, name), quote(t.TagValue))
+		f.P("    public string %s => %s;", memberName(t.TagCodeName(), name), quote(t.TagValue))
 	case len(t.Fields) == 0:
 		f.P("public sealed record %s;", name)
 		return
@@ -63,9 +63,9 @@ func (f *file) object(t *contract.Type) {
 		f.summary("    ", field.Description)
 		f.code("    [$JsonPropertyName(%s)]", quote(field.Name))
 		if field.Required {
-			f.P("    public required %s %s { get; init; }", f.typeOf(field.Type), memberName(field.Name, name))
+			f.P("    public required %s %s { get; init; }", f.typeOf(field.Type), memberName(field.CodeName(), name))
 		} else {
-			f.P("    public %s? %s { get; init; }", f.typeOf(field.Type), memberName(field.Name, name))
+			f.P("    public %s? %s { get; init; }", f.typeOf(field.Type), memberName(field.CodeName(), name))
 		}
 	}
 	f.P("}")

@@ -69,7 +69,7 @@ func packageName(c *contract.Contract) string {
 }
 
 func typeName(t *contract.Type) string   { return escape(exported(t.Name), takenTypes) }
-func fieldName(f *contract.Field) string { return escape(exported(f.Name), takenFields) }
+func fieldName(f *contract.Field) string { return escape(exported(f.CodeName()), takenFields) }
 func methodName(e *contract.Entry) string {
 	return escape(exported(e.Name), takenMethods)
 }
@@ -79,7 +79,7 @@ func variantName(union *contract.Type) string     { return exported(union.Name) 
 func unknownName(union *contract.Type) string     { return "Unknown" + exported(union.Name) }
 
 func constantName(enum *contract.Type, v contract.Value) string {
-	return escape(exported(enum.Name)+exported(v.Text), takenTypes)
+	return escape(exported(enum.Name)+exported(v.CodeName()), takenTypes)
 }
 
 func parameterName(p *contract.Parameter) string {

@@ -2,6 +2,7 @@ package golang
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/dave/jennifer/jen"
@@ -54,16 +55,23 @@ func addObject(f *jen.File, t *contract.Type) {
 		Add(inline(jen.Return(jen.Lit(t.Tag), jen.Lit(t.TagValue))))
 }
 
+// fitsJSONTag matches the names that every reader of json tags takes for names. Any other is in a tag
+// that only the generated codec reads.
+var fitsJSONTag = regexp.MustCompile(`^[\w.@$+-]+$`)
+
 // structField declares a field. An optional one is nil when it is absent.
 func structField(f *contract.Field) jen.Code {
-	field, tag := jen.Id(fieldName(f)), f.Name
+	field, tags := jen.Id(fieldName(f)), map[string]string{"json": f.Name}
+	if !fitsJSONTag.MatchString(f.Name) || f.Name == "-" {
+		tags = map[string]string{"fitz": f.Name}
+	}
 	if !f.Required {
-		tag += ",omitzero"
+		tags["json"] += ",omitzero"
 		if f.Type.Elem == nil && f.Type.Kind != contract.Bytes && f.Type.Kind != contract.JSON {
 			field.Op("*")
 		}
 	}
-	return field.Add(goType(f.Type)).Tag(map[string]string{"json": tag})
+	return field.Add(goType(f.Type)).Tag(tags)
 }
 
 func goType(t *contract.Type) jen.Code {

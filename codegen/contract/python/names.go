@@ -29,7 +29,7 @@ func escape(name, taken string) string { return script.Escape(name, taken, reser
 func typeName(t *contract.Type) string    { return escape(contract.Pascal(t.Name), takenByTypes) }
 func unknownName(t *contract.Type) string { return "Unknown" + contract.Pascal(t.Name) }
 func codecName(t *contract.Type) string   { return strings.ToUpper(contract.Snake(t.Name)) + "_CODEC" }
-func fieldName(f *contract.Field) string  { return escape(contract.Snake(f.Name), takenByFields) }
+func fieldName(f *contract.Field) string  { return escape(contract.Snake(f.CodeName()), takenByFields) }
 func methodName(e *contract.Entry) string { return escape(contract.Snake(e.Name), takenByMethods) }
 func anyName(e *contract.Entry) string    { return "any_" + contract.Snake(e.Name) }
 

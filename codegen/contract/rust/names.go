@@ -41,7 +41,7 @@ func typeName(t *contract.Type) string { return escape(contract.Pascal(t.Name), 
 // fieldsName is the private struct through which a union reads a variant that is also used alone.
 func fieldsName(t *contract.Type) string { return contract.Pascal(t.Name) + "Fields" }
 
-func valueName(v contract.Value) string { return escape(contract.Pascal(v.Text), "Self") }
+func valueName(v contract.Value) string { return escape(contract.Pascal(v.CodeName()), "Self") }
 
 func variantName(t *contract.Type) string {
 	return escape(contract.Pascal(t.Name), "Self", "Unknown")
@@ -71,7 +71,7 @@ func CheckNames(c *contract.Contract) findings.List {
 			members.Declare(valueName(v), fmt.Sprintf("value %q", v.Text), v.Pos)
 		}
 		for _, field := range t.Fields {
-			members.Declare(variableName(field.Name), fmt.Sprintf("field %q", field.Name), field.Pos)
+			members.Declare(variableName(field.CodeName()), fmt.Sprintf("field %q", field.Name), field.Pos)
 		}
 		if t.TagValue == systemTime { // serde passes a variant's tag as the name of its struct
 			found.Add(t.TagPos, "NAME_COLLISION", `Rust's codec takes the tag "SystemTime" for the standard type`, "rename it")

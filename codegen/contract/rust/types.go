@@ -96,7 +96,7 @@ func (f *file) structure(start string, fields []*contract.Field, documented bool
 	}
 	f.open(start)
 	for _, field := range fields {
-		name, typ := variableName(field.Name), f.typeOf(field.Type)
+		name, typ := variableName(field.CodeName()), f.typeOf(field.Type)
 		var options []string
 		if name != field.Name {
 			options = append(options, "rename = "+quote(field.Name))

@@ -36,14 +36,14 @@ func methodName(e *contract.Entry) string {
 	return script.Escape(contract.Camel(e.Name), takenByMethods, reserved.TypeScriptMembers)
 }
 
-// property returns the property of a field or a tag. An optional one that every object inherits would
-// never be absent.
+// property returns the property for the name in code of a field or a tag. An optional one that every
+// object inherits would never be absent.
 func property(name string) string {
 	return script.Escape(contract.Camel(name), "", reserved.TypeScriptMembers)
 }
 
 // unknownProperty returns the property in which an open union keeps an unknown tag.
-func unknownProperty(t *contract.Type) string { return "unknown" + contract.Pascal(t.Tag) }
+func unknownProperty(t *contract.Type) string { return "unknown" + contract.Pascal(t.TagCodeName()) }
 
 // variable returns the name of a parameter, or of the contract's function. It never hides a codec.
 func variable(name string) string {
@@ -79,10 +79,10 @@ func CheckNames(c *contract.Contract) findings.List {
 		}
 		properties := contract.NewScope("TypeScript", &found)
 		if t.Union != nil {
-			properties.Declare(property(t.Tag), fmt.Sprintf("field %q", t.Tag), t.TagPos)
+			properties.Declare(property(t.TagCodeName()), fmt.Sprintf("field %q", t.Tag), t.TagPos)
 		}
 		for _, f := range t.Fields {
-			properties.Declare(property(f.Name), fmt.Sprintf("field %q", f.Name), f.Pos)
+			properties.Declare(property(f.CodeName()), fmt.Sprintf("field %q", f.Name), f.Pos)
 		}
 	}
 	for _, e := range c.Entries {

@@ -83,12 +83,12 @@ func alternatives(t *contract.Type, members []string) string {
 func object(t *contract.Type) string {
 	var members []string
 	if t.Union != nil {
-		members = append(members, documented(step, step+property(t.Tag)+": "+quote(t.TagValue)+";"))
+		members = append(members, documented(step, step+property(t.TagCodeName())+": "+quote(t.TagValue)+";"))
 	}
 	for _, f := range t.Fields {
-		member := property(f.Name) + ": " + annotation(f.Type)
+		member := property(f.CodeName()) + ": " + annotation(f.Type)
 		if !f.Required {
-			member = property(f.Name) + "?: " + annotation(f.Type) + " | undefined"
+			member = property(f.CodeName()) + "?: " + annotation(f.Type) + " | undefined"
 		}
 		members = append(members, documented(step, step+member+";", f.Description))
 	}
@@ -103,7 +103,7 @@ func object(t *contract.Type) string {
 func unknownVariant(t *contract.Type) string {
 	doc := fmt.Sprintf("An unknown variant of `%s`. It cannot be written.", typeName(t))
 	return comment("", doc) + fmt.Sprintf("export interface %s {\n%s%s: undefined;\n%[2]s%[4]s: string;\n}",
-		unknownName(t), step, property(t.Tag), unknownProperty(t))
+		unknownName(t), step, property(t.TagCodeName()), unknownProperty(t))
 }
 
 // codecOf returns an expression for a type's codec.
@@ -140,28 +140,28 @@ func (m *module) codecs() []string {
 // fieldRows returns the table of an object. A variant's tag is a field with one value.
 func (m *module) fieldRows(t *contract.Type) []string {
 	var rows []string
-	add := func(presence, name, codec string) {
+	add := func(presence, name, codeName, codec string) {
 		arguments := []string{quote(name), codec}
-		if property(name) != name {
-			arguments = append(arguments, quote(property(name)))
+		if property(codeName) != name {
+			arguments = append(arguments, quote(property(codeName)))
 		}
 		rows = append(rows, script.Flat("", m.prelude.Use(presence)+"(", arguments, ")"))
 	}
 	if t.Union != nil {
-		add("$required", t.Tag, m.prelude.Use("$enum")+"(["+quote(t.TagValue)+"])")
+		add("$required", t.Tag, t.TagCodeName(), m.prelude.Use("$enum")+"(["+quote(t.TagValue)+"])")
 	}
 	for _, f := range t.Fields {
 		if f.Required {
-			add("$required", f.Name, m.codecOf(f.Type))
+			add("$required", f.Name, f.CodeName(), m.codecOf(f.Type))
 		} else {
-			add("$optional", f.Name, m.codecOf(f.Type))
+			add("$optional", f.Name, f.CodeName(), m.codecOf(f.Type))
 		}
 	}
 	return rows
 }
 
 func (m *module) unionCodec(head string, t *contract.Type) string {
-	properties := []string{"tag: [" + quote(t.Tag) + ", " + quote(property(t.Tag)) + "]"}
+	properties := []string{"tag: [" + quote(t.Tag) + ", " + quote(property(t.TagCodeName())) + "]"}
 	if t.Open {
 		properties = append(properties, "unknown: "+quote(unknownProperty(t)))
 	}

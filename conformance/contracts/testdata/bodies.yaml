@@ -93,6 +93,11 @@ valid:
     body: '{"from":"\\ud800\ufffd","tags":["\\\uD83D\uDE00"]}'
   - name: variant without its union
     body: '{"from":"a","tags":[],"cards":[{"last4":"1","kind":"card"}]}'
+  - name: other names in code
+    body: >-
+      {"from":"a","tags":[],"names":{"+1":1,"-1":2,"-":"a","a,omitzero":"b","2fa":true,"id":"c","_id":"d","ID":"e",
+      "left":"f","right":"g","first name.x":"h","\"it's\" `\\n` ${a} {b} %s */":"i","größe \ud83d\ude00":"+/8=",
+      "?":["+1","-1","<","é","a \"b\" \\"],"!":{"2 'type'":"+"}}}
   - name: null as free JSON is absent
     body: '{"from":"a","tags":[],"free":null}'
     writes: '{"from":"a","tags":[]}'
@@ -134,6 +139,9 @@ invalid:
   null list: '{"from":"a","tags":null}'
   null item: '{"from":"a","tags":[null]}'
   required in other case: '{"From":"a","tags":[]}'
+  field under its name in code: '{"from":"a","tags":[],"names":{"plusOne":1,"plus_one":1,"PlusOne":1,"a,omitzero":""}}'
+  value under its name in code: '{"from":"a","tags":[],"names":{"+1":1,"a,omitzero":"","?":["up"]}}'
+  missing field with a comma: '{"from":"a","tags":[],"names":{"+1":1}}'
   i32 overflow: '{"from":"a","tags":[],"small":2147483648}'
   i64 overflow: '{"from":"a","tags":[],"bigId":9223372036854775808}'
   number as string: '{"from":"a","tags":[],"bigId":"5"}'

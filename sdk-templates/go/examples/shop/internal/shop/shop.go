@@ -228,8 +228,13 @@ func within[Step string | int](step Step, err error) error {
 	return e
 }
 
+// jsonName reads a field's tags. The tag fitz has a name that the tag json cannot hold.
 func jsonName(f reflect.StructField) (name string, optional bool) {
-	return strings.CutSuffix(f.Tag.Get("json"), ",omitzero")
+	name, optional = strings.CutSuffix(f.Tag.Get("json"), ",omitzero")
+	if name == "" {
+		name = f.Tag.Get("fitz")
+	}
+	return name, optional
 }
 
 // unmarshal leaves the target unchanged if the data is invalid.
