@@ -28,20 +28,20 @@ const (
 
 // vectors is testdata/bodies.yaml.
 type vectors struct {
-	Valid      []struct{ Name, Body, Writes string }
-	Exact      []struct{ Name, Body, Writes string }
-	Unwritable map[string]string
-	Invalid    map[string]string
+	Valid   []struct{ Name, Body, Writes string }
+	Exact   []struct{ Name, Body, Writes string }
+	Invalid map[string]string
 }
 
 func testBodies(t *testing.T, w *workspace) {
 	var v vectors
 	check(t, yaml.Unmarshal([]byte(read(t, "testdata/bodies.yaml")), &v))
-	if len(v.Valid) == 0 || len(v.Exact) == 0 || len(v.Unwritable) == 0 || len(v.Invalid) == 0 {
+	if len(v.Valid) == 0 || len(v.Exact) == 0 || len(v.Invalid) == 0 {
 		t.Fatal("a section of the vectors is empty")
 	}
 	v.Valid = append(v.Valid, struct{ Name, Body, Writes string }{Name: "100 levels", Body: nested(49)})
-	v.Exact = append(v.Exact, struct{ Name, Body, Writes string }{Name: "100 levels with free JSON", Body: nestedJSON(99)})
+	v.Exact = append(v.Exact, struct{ Name, Body, Writes string }{Name: "100 levels with free JSON", Body: nestedJSON("free", 99)},
+		struct{ Name, Body, Writes string }{Name: "100 levels with an unknown member", Body: nestedJSON("new", 99)})
 	b := startBroker(t)
 	p := w.startProbe(t, b, everyShelf)
 	probeReads := func(t *testing.T, body string) answer {
@@ -73,15 +73,10 @@ func testBodies(t *testing.T, w *workspace) {
 			}
 		})
 	}
-	for name, body := range v.Unwritable {
-		if got := probeReads(t, body); got.String() != "ok" {
-			t.Errorf("%s: reading %s: %v", name, body, got)
-		} else if got := p.ask(t, "write", name); !got.fails(fitz.CodePayloadInvalid) {
-			t.Errorf("%s: writing %s: %v, want payload.invalid", name, body, got)
-		}
-	}
 	// A reader may take a body that is too deep for another language, but must not write it.
-	for name, body := range map[string]string{"102 levels": nested(50), "101 levels with free JSON": nestedJSON(100)} {
+	for name, body := range map[string]string{
+		"102 levels": nested(50), "101 levels with free JSON": nestedJSON("free", 100), "101 levels with an unknown member": nestedJSON("new", 100),
+	} {
 		got := probeReads(t, body)
 		if got.String() == "ok" {
 			got = p.ask(t, "write", "deep")
@@ -112,9 +107,9 @@ func nested(ancestors int) string {
 	return strings.Repeat(`{"from":"a","tags":[],"children":[`, ancestors) + `{"from":"\"[{\\","tags":["[{"]}` + strings.Repeat("]}", ancestors)
 }
 
-// nestedJSON returns a body whose free JSON has the given levels of lists.
-func nestedJSON(levels int) string {
-	return `{"from":"a","tags":[],"free":` + strings.Repeat("[", levels) + `"[{"` + strings.Repeat("]", levels) + "}"
+// nestedJSON returns a body whose member has the given levels of lists.
+func nestedJSON(member string, levels int) string {
+	return `{"from":"a","tags":[],"` + member + `":` + strings.Repeat("[", levels) + `"[{"` + strings.Repeat("]", levels) + "}"
 }
 
 // leniencies returns why a language accepts invalid bodies, by their names.

@@ -7,7 +7,6 @@ valid:
     body: '{"from":"a","tags":[]}'
   - name: unknown field
     body: '{"from":"a","tags":[],"zzz":{"a":[1]}}'
-    writes: '{"from":"a","tags":[]}'
   - name: null optional
     body: '{"from":"a","tags":[],"small":null,"at":null,"pay":null,"color":null,"counts":null,"data":null}'
     writes: '{"from":"a","tags":[]}'
@@ -39,7 +38,6 @@ valid:
     body: '{"from":"a","tags":[],"pay":{"last4":"1","kind":"card"}}'
   - name: empty variant
     body: '{"from":"a","tags":[],"pay":{"kind":"cash","x":1}}'
-    writes: '{"from":"a","tags":[],"pay":{"kind":"cash"}}'
   - name: astral
     body: '{"from":"\ud83d\ude00<&>\u0000","tags":["é"]}'
   - name: map key __proto__
@@ -48,19 +46,14 @@ valid:
     body: '{"from":"a","tags":[],"grid":[[0.1],[]],"children":[{"from":"a","tags":[]}]}'
   - name: unknown field in other case
     body: '{"from":"a","tags":[],"Small":"x"}'
-    writes: '{"from":"a","tags":[]}'
   - name: unknown field in other case, same type
     body: '{"from":"a","tags":[],"small":1,"SMALL":2}'
-    writes: '{"from":"a","tags":[],"small":1}'
   - name: ID before id
     body: '{"from":"a","tags":[],"ID":"x","id":"y"}'
-    writes: '{"from":"a","tags":[],"id":"y"}'
   - name: ID without id
     body: '{"from":"a","tags":[],"ID":"x"}'
-    writes: '{"from":"a","tags":[]}'
   - name: tag in other case
     body: '{"from":"a","tags":[],"pay":{"kind":"cash","KIND":"card","Last4":1}}'
-    writes: '{"from":"a","tags":[],"pay":{"kind":"cash"}}'
   - name: known variant, open
     body: '{"from":"a","tags":[],"move":{"type":"up","by":2147483647}}'
   - name: null optional in a variant
@@ -98,6 +91,34 @@ valid:
       {"from":"a","tags":[],"names":{"+1":1,"-1":2,"-":"a","a,omitzero":"b","2fa":true,"id":"c","_id":"d","ID":"e",
       "left":"f","right":"g","first name.x":"h","\"it's\" `\\n` ${a} {b} %s */":"i","größe \ud83d\ude00":"+/8=",
       "?":["+1","-1","<","é","a \"b\" \\"],"!":{"2 'type'":"+"}}}
+  - name: unknown members at every depth
+    body: >-
+      {"a":1,"from":"a","tags":[],"children":[{"from":"b","tags":[],"b":[2],"cards":[{"kind":"card","last4":"1","c":"3"}]}],
+      "pay":{"d":{"e":[null,{"f":null}]},"kind":"card","last4":"1"},"move":{"type":"up","by":1,"g":false}}
+  - name: numbers in unknown members
+    body: >-
+      {"from":"a","tags":[],"a":9007199254740993,"b":[-9223372036854775808,18446744073709551615],
+      "pay":{"kind":"cash","c":{"d":9223372036854775807}}}
+  - name: long numbers in unknown members
+    body: >-
+      {"from":"a","tags":[],"a":0.1234567890123456789012345,"b":[123456789012345678901234567890],
+      "pay":{"kind":"cash","c":{"d":19.990000000000000000001}},"move":{"type":"down","by":0.10000000000000000001}}
+  - name: text in unknown members
+    body: '{"from":"a","tags":[],"":"é<&>\u0000\"\\","\ud83d\ude00\"\\":1,"__proto__":{"toJSON":1},"constructor":2}'
+  - name: unknown member with a field's name in code
+    body: '{"from":"a","tags":[],"big_id":"x","BigId":"y","BigID":"z","from_":1,"_unknown":2,"unknown":3}'
+  - name: repeated unknown member
+    body: '{"from":"a","tags":[],"a":1,"a":2}'
+    writes: '{"from":"a","tags":[],"a":2}'
+  - name: retired fields
+    body: '{"from":"a","tags":[],"gone":1,"coins":2,"pay":{"kind":"cash","coins":3,"gone":4}}'
+    writes: '{"from":"a","tags":[],"coins":2,"pay":{"kind":"cash","gone":4}}'
+  - name: unknown variant, open
+    body: '{"from":"a","tags":[],"move":{"by":"x","type":"down","tag":1,"far":[9007199254740993,null]}}'
+  - name: unknown variant with only its tag
+    body: '{"from":"a","tags":[],"move":{"type":"down"}}'
+  - name: retired variant, open
+    body: '{"from":"a","tags":[],"move":{"type":"sideways","by":1}}'
   - name: null as free JSON is absent
     body: '{"from":"a","tags":[],"free":null}'
     writes: '{"from":"a","tags":[]}'
@@ -126,10 +147,6 @@ exact:
   - name: beside a repeated field
     body: '{"from":"b","from":"a","tags":[],"free":{"z":18446744073709551615,"a":1}}'
     writes: '{"from":"a","tags":[],"free":{"z":18446744073709551615,"a":1}}'
-
-# Every language reads these, and fails to write them back.
-unwritable:
-  unknown variant, open: '{"from":"a","tags":[],"move":{"type":"down","by":1}}'
 
 # Reading these fails with payload.invalid.
 invalid:
