@@ -22,7 +22,7 @@ type ValueError struct {
 func (e *ValueError) Error() string { return e.Path + ": " + e.Problem }
 
 // Validate returns nil if a reader of the type must accept the JSON, and otherwise a *ValueError for
-// the first problem. Like a reader, it ignores unknown fields and the unknown variants of an open
+// the first problem. Like a reader, it accepts unknown fields and the unknown variants of an open
 // union, and takes null for an absent field.
 func (t *Type) Validate(payload []byte) error {
 	root, err := parseJSON(payload)

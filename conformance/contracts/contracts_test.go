@@ -18,6 +18,9 @@ func TestContracts(t *testing.T) {
 			t.Run("bodies", func(t *testing.T) { testBodies(t, w) })
 			t.Run("writers", func(t *testing.T) { testWriters(t, w) })
 			t.Run("parameters", func(t *testing.T) { testParameters(t, w) })
+			if l.Name == languages.Go {
+				t.Run("encoding/json", func(t *testing.T) { w.run(t, "go", "test", ".") })
+			}
 			if l.Name == "python" || l.Name == "typescript" {
 				t.Run("flow", func(t *testing.T) { testTypedFlow(t, w) })
 			}

@@ -2,8 +2,8 @@
 // after the contract.
 //
 // Types are plain structs with JSON tags. Their MarshalJSON and UnmarshalJSON methods call a fixed
-// codec at the end of the file, because encoding/json ignores the case of names and accepts missing
-// fields.
+// codec at the end of the file, because encoding/json ignores the case of names, accepts missing
+// fields and drops unknown members.
 package golang
 
 import (
@@ -21,8 +21,8 @@ import (
 
 const sdkPath = "github.com/fitzwire/fitz/generated/go/fitz"
 
-const codecImports = "bytes encoding/base64 encoding/json errors fmt math reflect regexp slices strconv strings time " +
-	"unicode/utf16 unicode/utf8"
+const codecImports = "bytes encoding/base64 encoding/json encoding/json/jsontext errors fmt maps math reflect regexp " +
+	"slices strconv strings time unicode/utf16 unicode/utf8"
 
 // The hand-written parts of a generated file.
 var (

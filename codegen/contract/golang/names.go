@@ -32,6 +32,10 @@ var (
 	}
 )
 
+// unknownField is the last field of each struct, which has its unknown members. It is exported so that
+// programs can clear it, and so that go-cmp and gob accept it. No field of a contract can have this name.
+const unknownField = "Unknown_"
+
 // exported converts message_id to MessageID, and image_urls to ImageURLs.
 func exported(name string) string { return capitalize(contract.Words(name)) }
 

@@ -46,13 +46,27 @@ func addObject(f *jen.File, t *contract.Type) {
 			}
 			g.Add(structField(field))
 		}
+		addUnknownField(g, "is empty, or a JSON object of members that the contract lacks. They are written again.")
 	})
+	if len(t.Retired) > 0 {
+		names := jen.Index().String().ValuesFunc(func(g *jen.Group) {
+			for _, retired := range t.Retired {
+				g.Lit(retired.Text)
+			}
+		})
+		f.Line().Func().Params(jen.Id(name)).Id("retired").Params().Index().String().Block(jen.Return(names))
+	}
 	if t.Union == nil {
 		return
 	}
 	f.Line().Add(marker(name, t.Union))
 	f.Line().Func().Params(jen.Id(name)).Id("tag").Params().Params(jen.List(jen.Id("name"), jen.Id("value")).String()).
 		Add(inline(jen.Return(jen.Lit(t.Tag), jen.Lit(t.TagValue))))
+}
+
+func addUnknownField(g *jen.Group, predicate string) {
+	g.Comment(comment(unknownField + " " + predicate))
+	g.Id(unknownField).String().Tag(map[string]string{"json": "-"})
 }
 
 // fitsJSONTag matches the names that every reader of json tags takes for names. Any other is in a tag
@@ -149,9 +163,12 @@ func addUnion(f *jen.File, t *contract.Type) {
 
 	other := jen.Nil()
 	if t.Open {
-		other = jen.Id(unknown).Values(jen.Id("Tag").Op(":").Id("tag"))
-		addDoc(f, comment(unknown+" is a variant that this version of the contract lacks. It cannot be written."))
-		f.Type().Id(unknown).Struct(jen.Id("Tag").String())
+		other = jen.Id(unknown).Values()
+		addDoc(f, comment(unknown+" is a variant that this version of the contract lacks. One that was read is written again as it was."))
+		f.Type().Id(unknown).StructFunc(func(g *jen.Group) {
+			g.Id("Tag").String()
+			addUnknownField(g, "is the whole variant as a JSON object.")
+		})
 		f.Line().Add(marker(unknown, t))
 	}
 	f.Line().Func().Params(jen.Id(name)).Id("tagName").Params().String().Add(inline(jen.Return(jen.Lit(t.Tag))))

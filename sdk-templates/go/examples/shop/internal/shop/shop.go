@@ -7,8 +7,10 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"reflect"
 	"regexp"
@@ -76,6 +78,8 @@ func (h *Handles) AnyNews() *typed.Notice[News] {
 // Order is a customer's order of the item that its route names.
 type Order struct {
 	Quantity int32 `json:"quantity"`
+	// Unknown_ is empty, or a JSON object of members that the contract lacks. They are written again.
+	Unknown_ string `json:"-"`
 }
 
 // MarshalJSON implements json.Marshaler.
@@ -88,6 +92,8 @@ func (o *Order) UnmarshalJSON(data []byte) error { return unmarshal(data, o) }
 type Price struct {
 	// Cents is absent if the shop cannot fill the order.
 	Cents *int64 `json:"cents,omitzero"`
+	// Unknown_ is empty, or a JSON object of members that the contract lacks. They are written again.
+	Unknown_ string `json:"-"`
 }
 
 // MarshalJSON implements json.Marshaler.
@@ -101,6 +107,8 @@ type Sale struct {
 	// Order is the ID of the order's job.
 	Order int64 `json:"order"`
 	Cents int64 `json:"cents"`
+	// Unknown_ is empty, or a JSON object of members that the contract lacks. They are written again.
+	Unknown_ string `json:"-"`
 }
 
 // MarshalJSON implements json.Marshaler.
@@ -119,9 +127,12 @@ type NewsVariant interface {
 	isNews()
 }
 
-// UnknownNews is a variant that this version of the contract lacks. It cannot be written.
+// UnknownNews is a variant that this version of the contract lacks. One that was read is written
+// again as it was.
 type UnknownNews struct {
 	Tag string
+	// Unknown_ is the whole variant as a JSON object.
+	Unknown_ string `json:"-"`
 }
 
 func (UnknownNews) isNews() {}
@@ -135,7 +146,7 @@ func (News) variant(tag string) any {
 	case "refused":
 		return Refused{}
 	}
-	return UnknownNews{Tag: tag}
+	return UnknownNews{}
 }
 
 // MarshalJSON implements json.Marshaler.
@@ -149,6 +160,8 @@ type Sold struct {
 	Sale Sale `json:"sale"`
 	// Total is the sum of the item's sales, in cents.
 	Total int64 `json:"total"`
+	// Unknown_ is empty, or a JSON object of members that the contract lacks. They are written again.
+	Unknown_ string `json:"-"`
 }
 
 func (Sold) isNews() {}
@@ -164,6 +177,8 @@ func (s *Sold) UnmarshalJSON(data []byte) error { return unmarshal(data, s) }
 // Refused is the variant "refused" of [News].
 type Refused struct {
 	Order int64 `json:"order"`
+	// Unknown_ is empty, or a JSON object of members that the contract lacks. They are written again.
+	Unknown_ string `json:"-"`
 }
 
 func (Refused) isNews() {}
@@ -189,11 +204,14 @@ func segment[T ~string](name string, value T) string {
 }
 
 // The rest of this file is the JSON codec of the types above. Unlike encoding/json, it matches names
-// exactly, rejects a missing field or a null item, and writes only valid values.
+// exactly, rejects a missing field or a null item, keeps unknown members, and writes only valid values.
 
 type enum interface{ Valid() bool }
 
 type variant interface{ tag() (name, value string) }
+
+// retiring is an object whose former fields are not kept as unknown members.
+type retiring interface{ retired() []string }
 
 // A union is a struct whose only field holds a variant.
 type union interface {
@@ -239,13 +257,8 @@ func jsonName(f reflect.StructField) (name string, optional bool) {
 
 // unmarshal leaves the target unchanged if the data is invalid.
 func unmarshal[T any](data []byte, target *T) error {
-	if err := checkUnicode(data); err != nil {
-		return err
-	}
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	decoder.UseNumber()
-	var tree any
-	if err := decoder.Decode(&tree); err != nil {
+	tree, err := parse(data)
+	if err != nil {
 		return err
 	}
 	var value T
@@ -254,6 +267,77 @@ func unmarshal[T any](data []byte, target *T) error {
 	}
 	*target = value
 	return nil
+}
+
+// node is parsed JSON with its text, in which free JSON and unknown members keep their digits and their order.
+type node struct {
+	value  any // nil, a bool, a string, a json.Number, a []node or a map[string]node
+	text   []byte
+	levels int // of lists and objects
+}
+
+func parse(data []byte) (node, error) {
+	if err := checkUnicode(data); err != nil {
+		return node{}, err
+	}
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(data), jsontext.AllowDuplicateNames(true))
+	tree, err := parseValue(decoder, data)
+	if err == nil && len(bytes.TrimSpace(data[decoder.InputOffset():])) > 0 {
+		err = errors.New("there is text after the value")
+	}
+	return tree, err
+}
+
+func parseValue(decoder *jsontext.Decoder, data []byte) (n node, err error) {
+	start := decoder.InputOffset()
+	token, err := decoder.ReadToken()
+	if err != nil {
+		return n, err
+	}
+	switch token.Kind() {
+	case 't', 'f':
+		n.value = token.Bool()
+	case '"':
+		n.value = token.String()
+	case '0':
+		n.value = json.Number(token.String())
+	case '[':
+		n, err = parseList(decoder, data)
+	case '{':
+		n, err = parseObject(decoder, data)
+	}
+	n.text = bytes.TrimLeft(data[start:decoder.InputOffset()], ",: \t\r\n")
+	return n, err
+}
+
+func parseList(decoder *jsontext.Decoder, data []byte) (node, error) {
+	var items []node
+	levels := 0
+	for decoder.PeekKind() != ']' {
+		item, err := parseValue(decoder, data)
+		if err != nil {
+			return node{}, err
+		}
+		items, levels = append(items, item), max(levels, item.levels)
+	}
+	_, err := decoder.ReadToken()
+	return node{value: items, levels: levels + 1}, err
+}
+
+func parseObject(decoder *jsontext.Decoder, data []byte) (node, error) {
+	object, levels := map[string]node{}, 0
+	for {
+		token, err := decoder.ReadToken()
+		if err != nil || token.Kind() == '}' {
+			return node{value: object, levels: levels + 1}, err
+		}
+		name := token.String()
+		member, err := parseValue(decoder, data)
+		if err != nil {
+			return node{}, err
+		}
+		object[name], levels = member, max(levels, member.levels)
+	}
 }
 
 // checkUnicode rejects the text that encoding/json would replace with U+FFFD.
@@ -285,7 +369,8 @@ func escapedUnit(data []byte) rune {
 	return rune(unit)
 }
 
-func read(tree any, v reflect.Value) error {
+func read(n node, v reflect.Value) error {
+	tree := n.value
 	if tree == nil {
 		return errors.New("must not be null")
 	}
@@ -304,11 +389,11 @@ func read(tree any, v reflect.Value) error {
 	switch v.Kind() {
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		return read(tree, v.Elem())
+		return read(n, v.Elem())
 	case reflect.Slice:
 		return readList(tree, v)
 	}
-	object, ok := tree.(map[string]any)
+	object, ok := tree.(map[string]node)
 	if !ok {
 		return errors.New("expected an object")
 	}
@@ -362,7 +447,7 @@ func readScalar(tree any, v reflect.Value) (err error) {
 }
 
 func readList(tree any, v reflect.Value) error {
-	items, ok := tree.([]any)
+	items, ok := tree.([]node)
 	if !ok {
 		return errors.New("expected a list")
 	}
@@ -375,7 +460,7 @@ func readList(tree any, v reflect.Value) error {
 	return nil
 }
 
-func readMap(object map[string]any, v reflect.Value) error {
+func readMap(object map[string]node, v reflect.Value) error {
 	v.Set(reflect.MakeMapWithSize(v.Type(), len(object)))
 	for key, member := range object {
 		item := reflect.New(v.Type().Elem()).Elem()
@@ -387,27 +472,70 @@ func readMap(object map[string]any, v reflect.Value) error {
 	return nil
 }
 
-func readStruct(object map[string]any, v reflect.Value) error {
+// readStruct takes the declared members out of the object, and keeps the rest.
+func readStruct(object map[string]node, v reflect.Value) error {
 	if tagged, ok := v.Addr().Interface().(variant); ok {
-		if name, value := tagged.tag(); object[name] != value {
+		name, value := tagged.tag()
+		if text, _ := object[name].value.(string); text != value {
 			return within(name, fmt.Errorf("expected %q", value))
 		}
+		delete(object, name)
 	}
-	for i := range v.NumField() {
+	for i := range v.NumField() - 1 {
 		name, optional := jsonName(v.Type().Field(i))
-		if member := object[name]; member != nil {
+		if member := object[name]; member.value != nil {
 			if err := read(member, v.Field(i)); err != nil {
 				return within(name, err)
 			}
 		} else if !optional {
 			return within(name, errors.New("is missing or null"))
 		}
+		delete(object, name)
 	}
-	return nil
+	return keep(object, v)
 }
 
-func readUnion(object map[string]any, u union, v reflect.Value) error {
-	tag, ok := object[u.tagName()].(string)
+// keep stores unknown members in a struct's last field, which is a string so that == still applies.
+func keep(unknown map[string]node, v reflect.Value) error {
+	dropRetired(unknown, v)
+	if len(unknown) == 0 {
+		return nil
+	}
+	w := newWriter()
+	w.WriteByte('{')
+	err := w.endObject(unknown)
+	v.Field(v.NumField() - 1).SetString(w.String())
+	return err
+}
+
+// kept returns the unknown members of a struct. It checks them, because a program can set the field.
+func kept(v reflect.Value) (map[string]node, error) {
+	text := v.Field(v.NumField() - 1).String()
+	if text == "" {
+		return nil, nil
+	}
+	tree, err := parse([]byte(text))
+	unknown, ok := tree.value.(map[string]node)
+	if err != nil || !ok {
+		return nil, within("Unknown_", errors.New("is not a JSON object"))
+	}
+	dropRetired(unknown, v)
+	return unknown, nil
+}
+
+func dropRetired(unknown map[string]node, v reflect.Value) {
+	if len(unknown) == 0 {
+		return
+	}
+	if object, ok := v.Interface().(retiring); ok {
+		for _, name := range object.retired() {
+			delete(unknown, name)
+		}
+	}
+}
+
+func readUnion(object map[string]node, u union, v reflect.Value) error {
+	tag, ok := object[u.tagName()].value.(string)
 	if !ok {
 		return within(u.tagName(), errors.New("expected a string"))
 	}
@@ -420,8 +548,11 @@ func readUnion(object map[string]any, u union, v reflect.Value) error {
 		v.Field(0).Set(value)
 		return err
 	default: // the unknown variant of an open union
-		v.Field(0).Set(reflect.ValueOf(chosen))
-		return nil
+		value := reflect.New(reflect.TypeOf(chosen)).Elem()
+		value.Field(0).SetString(tag)
+		err := keep(object, value)
+		v.Field(0).Set(value)
+		return err
 	}
 }
 
@@ -431,10 +562,15 @@ type writer struct {
 	depth   int
 }
 
-func marshal(value any) ([]byte, error) {
-	var w writer
-	w.scalars = json.NewEncoder(&w)
+func newWriter() *writer {
+	w := &writer{}
+	w.scalars = json.NewEncoder(w)
 	w.scalars.SetEscapeHTML(false)
+	return w
+}
+
+func marshal(value any) ([]byte, error) {
+	w := newWriter()
 	if err := w.write(reflect.ValueOf(value)); err != nil {
 		return nil, err
 	}
@@ -538,19 +674,53 @@ func (w *writer) writeMap(v reflect.Value) error {
 }
 
 func (w *writer) writeStruct(v reflect.Value) error {
+	unknown, err := kept(v)
+	if err != nil {
+		return err
+	}
 	w.WriteByte('{')
 	if tagged, ok := v.Interface().(variant); ok {
 		name, value := tagged.tag()
+		delete(unknown, name)
 		if err := w.writeMember(name, reflect.ValueOf(value)); err != nil {
 			return err
 		}
 	}
-	for i := range v.NumField() {
+	for i := range v.NumField() - 1 {
 		name, optional := jsonName(v.Type().Field(i))
+		delete(unknown, name)
 		if optional && v.Field(i).IsNil() {
 			continue
 		}
 		if err := w.writeMember(name, v.Field(i)); err != nil {
+			return err
+		}
+	}
+	return w.writeUnknown(unknown)
+}
+
+// writeUnknown ends an object with its unknown members, unless they make the value too deep.
+func (w *writer) writeUnknown(unknown map[string]node) error {
+	for name, member := range unknown {
+		if w.depth+member.levels > depthMax {
+			return within(name, fmt.Errorf("is nested more than %d levels deep", depthMax))
+		}
+	}
+	return w.endObject(unknown)
+}
+
+// endObject writes members in the order of their names, and then the closing brace.
+func (w *writer) endObject(members map[string]node) error {
+	if len(members) == 0 {
+		return w.WriteByte('}')
+	}
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		w.separate()
+		if err := w.writeScalar(name); err != nil {
+			return err
+		}
+		w.WriteByte(':')
+		if err := json.Compact(&w.Buffer, members[name].text); err != nil {
 			return err
 		}
 	}
@@ -559,12 +729,29 @@ func (w *writer) writeStruct(v reflect.Value) error {
 
 func (w *writer) writeUnion(u union, v reflect.Value) error {
 	if value := reflect.Indirect(v.Field(0).Elem()); value.IsValid() {
+		// A caller's struct that embeds a variant has its methods too, so the types are compared.
 		if tagged, ok := value.Interface().(variant); ok {
-			// A caller's struct that embeds a variant has its methods too.
 			if _, tag := tagged.tag(); reflect.TypeOf(u.variant(tag)) == value.Type() {
 				return w.writeStruct(value)
 			}
+		} else if reflect.TypeOf(u.variant("")) == value.Type() { // no variant has the empty tag
+			return w.writeUnknownVariant(u, value)
 		}
 	}
-	return fmt.Errorf("holds no known variant of %s", v.Type().Name())
+	return fmt.Errorf("holds no variant of %s", v.Type().Name())
+}
+
+// writeUnknownVariant writes a variant as it was read. A program cannot build one, because it does not
+// know which members the tag needs.
+func (w *writer) writeUnknownVariant(u union, v reflect.Value) error {
+	members, err := kept(v)
+	if err != nil {
+		return err
+	}
+	tag, wasRead := members[u.tagName()].value.(string)
+	if _, known := u.variant(tag).(variant); known || !wasRead || tag != v.Field(0).String() {
+		return errors.New("holds an unknown variant that was not read with this tag")
+	}
+	w.WriteByte('{')
+	return w.writeUnknown(members)
 }
