@@ -3,8 +3,9 @@
 // Types are compared by structure, so renaming one changes nothing. Each pair of a writer's and a
 // reader's type is examined once (graph.go, pairs.go), and its problems then spread to the entries
 // that contain it. The cost is linear in the pairs, however the types recur or share each other.
-// Only an entry that has gained a field or variant, and whose readers also write, costs a walk of its
-// own (rewriters.go).
+//
+// Generated types keep the members and open variants that they do not know, and write them again. So
+// an old reader needs no place in the order for a new one, whatever it does with the value.
 package compat
 
 import (
@@ -50,6 +51,7 @@ type Effect string
 const (
 	Rejects  Effect = "rejects"
 	Changes  Effect = "changes"        // it reads the payload, and loses a part of it
+	Ignores  Effect = "ignores"        // it reads the payload, and no program of that version sees a part of it
 	Misreads Effect = "misreads"       // it gives the value another meaning, as when it takes Base64 for the text itself
 	Misses   Effect = "never receives" // it does not use the route
 )
@@ -103,7 +105,6 @@ type part struct {
 func Compare(old, now *contract.Contract) (Report, error) {
 	backward, fore := newGraph(New), newGraph(Old)
 	c := comparison{users: usersOf(old), successors: usersOf(now)}
-	c.rewriters = rewritersOf(old, c.users)
 	entries := newMatcher(now)
 	var steps []func()
 	compareTypes := func(p part, from, to *contract.Type) {
@@ -144,7 +145,6 @@ type comparison struct {
 	Report
 	users      users // of the old version, because only a service that runs already can be out of date
 	successors users // of the new version
-	rewriters  rewriters
 }
 
 // partNames has the names of an entry's payload and result.
@@ -153,10 +153,8 @@ var partNames = map[contract.EntryKind][2]string{
 	contract.Key: {"value"}, contract.Call: {"request", "response"}, contract.Notices: {"body"},
 }
 
-func isStored(e *contract.Entry) bool { return e.Kind != contract.Call && e.Kind != contract.Notices }
-
 func partsOf(was, is *contract.Entry) []part {
-	stored := isStored(was)
+	stored := was.Kind != contract.Call && was.Kind != contract.Notices
 	parts := []part{{old: was, now: is, name: partNames[was.Kind][0], stored: stored}}
 	if was.Result != nil && is.Result != nil {
 		parts = append(parts, part{old: was, now: is, name: partNames[was.Kind][1], stored: stored, result: true})
@@ -173,11 +171,8 @@ func typeOf(e *contract.Entry, result bool) *contract.Type {
 
 // judge adds the findings of one part.
 func (c *comparison) judge(p part) {
-	oldData := slices.Concat(p.backward.reached[unreadable], p.backward.reached[droppedField])
+	oldData := slices.Concat(p.backward.reached[unreadable], p.backward.reached[ignored])
 	newData := p.fore.reached[unreadable]
-	if p.old.Kind == contract.Key { // whoever writes a key may have read it
-		newData = slices.Concat(newData, p.fore.reached[droppedField], p.fore.reached[unknownVariant])
-	}
 	writers, readers := c.users.of(p.old, p.result)
 	verdicts := [2]Finding{
 		{Verdict: WritersFirst, First: writers, Then: readers},
@@ -192,9 +187,6 @@ func (c *comparison) judge(p part) {
 	c.add(p, Finding{Verdict: Break}, New, p.backward.reached[retirement])
 	c.add(p, verdicts[0], New, oldData)
 	c.add(p, verdicts[1], Old, newData)
-	if p.old.Kind != contract.Key && verdicts[0].Verdict != Break {
-		c.addRewrites(p, writers, readers)
-	}
 }
 
 func (c *comparison) add(p part, f Finding, reader Version, trails []*trail) {

@@ -76,8 +76,9 @@ func TestVerdictsOfEachKindOfChange(t *testing.T) {
 			want: "break orders record []; break invoices job []"},
 		"new closed variant": {old: slices.Concat(closed, oneVariant), now: closed,
 			want: "readers first orders record [billing]; readers first invoices job [billing]"},
-		"field of a key": {now: edits{"{item: {", "{note: {type: string}, item: {"},
-			want: "readers first stock value.note [billing web]; readers first reserve request.note [billing]"},
+		"field of a key": {now: edits{"{item: {", "{note: {type: string}, item: {"}},
+		"closed":         {now: closed, want: "break orders record []; break invoices job []"},
+		"opened":         {old: closed, want: "readers first orders record [billing]; readers first invoices job [billing]"},
 		"required in a call": {old: with("[item, count]", "[item]"), now: notInKey,
 			want: "writers first reserve request.count [web]; writers first low_stock body.count [billing]"},
 		"both in a call": {old: notInKey, now: with("item: {type: string}", "item: {type: boolean}", "body: Stock",
@@ -192,14 +193,13 @@ func rewrite(value any, t *contract.Type) any {
 		if variant := t.Variant(members[t.Tag].(string)); variant != nil {
 			return rewrite(value, variant)
 		}
-		return map[string]any{compattest.Unknown: members[t.Tag]}
 	case contract.Map, contract.Object:
 		for name, member := range members {
 			if f := t.Field(name); f != nil {
 				members[name] = rewrite(member, f.Type)
 			} else if t.Elem != nil {
 				members[name] = rewrite(member, t.Elem)
-			} else if name != t.Tag {
+			} else if t.HasRetired(name) {
 				delete(members, name)
 			}
 		}

@@ -22,10 +22,9 @@ const (
 type class int
 
 const (
-	unreadable     class = iota // the reader rejects a value, or takes it for another
-	droppedField                // the reader ignores a part of the value
-	unknownVariant              // an old reader of an open union takes the value, but cannot write it
-	retirement                  // x-retired is not kept up
+	unreadable class = iota // the reader rejects a value, or takes it for another
+	ignored                 // the reader keeps a part of the value as unknown, which matters only if the new version is the reader
+	retirement              // x-retired is not kept up
 	classes
 )
 
@@ -61,7 +60,7 @@ type member struct{ name, value string }
 // pair is a writer's type with the type that reads it.
 type pair struct {
 	pairKey
-	parents, children []edge
+	parents []edge
 
 	// reached has the nearest problems at or below the pair: one more than findingsMax, if there are more.
 	reached [classes][]*trail

@@ -26,6 +26,7 @@ func (x examination) run() {
 		for _, variant := range w.Variants {
 			x.contains(nil, variant, r, false)
 		}
+		x.checkUnknownVariants()
 		x.checkRetiredVariants()
 	case w.Kind == contract.Object && r.Kind == contract.Union:
 		x.chooseVariants()
@@ -46,7 +47,6 @@ func (x examination) run() {
 func (x examination) contains(at *step, writer, reader *contract.Type, chosen bool) {
 	inner := x.graph.pair(writer, reader, chosen)
 	inner.parents = append(inner.parents, edge{x.pair, at})
-	x.children = append(x.children, edge{inner, at})
 }
 
 // report records a problem, by default at the position of the new version's type.
@@ -142,9 +142,9 @@ func (x examination) compareFields() {
 			at.pos = x.newer(f.Pos, same.Pos)
 			x.contains(at, f.Type, same.Type, false)
 		case !retired[f.Name]:
-			x.report(droppedField, problem{
-				pos: x.newer(f.Pos, x.reader.Pos), effect: Changes, at: x.field(f.Name), sample: f.Type,
-				text: x.say("the field has vanished", "an old service erases the new field when it rewrites the value"),
+			x.report(ignored, problem{
+				pos: x.newer(f.Pos, x.reader.Pos), effect: Ignores, at: x.field(f.Name), sample: f.Type,
+				text: "the field has vanished",
 				fix:  fmt.Sprintf("keep it, or list it in the x-retired of %s to accept the loss", x.reader),
 			})
 		}
@@ -178,7 +178,7 @@ func (x examination) compareKeys() {
 	for _, f := range read {
 		x.contains(x.field(f.Name), x.writer.Elem, f.Type, false)
 	}
-	x.report(droppedField, problem{text: x.retyped(), effect: Changes, at: x.field(fresh("key", taken)),
+	x.report(ignored, problem{text: x.retyped(), effect: Ignores, at: x.field(fresh("key", taken)),
 		sample: x.writer.Elem})
 }
 
@@ -219,15 +219,29 @@ func (x examination) chooseVariants() {
 			x.contains(nil, w, variants[v.Text], true)
 		case !r.Open:
 			x.report(unreadable, p)
-		case retired[v.Text]:
-		case x.graph.reader == Old:
-			p.effect, p.text = Changes, fmt.Sprintf("an old service fails when it rewrites the new variant %q", v.Text)
-			x.report(unknownVariant, p)
-		default:
-			p.effect, p.fix = Changes, fmt.Sprintf("keep it, or list it in the x-retired of %s to accept the loss", r)
-			x.report(unreadable, p)
+		case !retired[v.Text]:
+			p.effect, p.fix = Ignores, fmt.Sprintf("keep it, or list it in the x-retired of %s to accept the loss", r)
+			x.report(ignored, p)
 		}
 	}
+}
+
+// checkUnknownVariants examines an open union that is read as a closed one. The open one writes every
+// variant that it has read, such as a retired one or one from a request's body.
+func (x examination) checkUnknownVariants() {
+	w, r := x.writer, x.reader
+	if !w.Open || r.Kind != contract.Union || r.Open {
+		return
+	}
+	taken := map[string]bool{}
+	for _, v := range slices.Concat(w.Variants, r.Variants) {
+		taken[v.TagValue] = true
+	}
+	x.report(unreadable, problem{
+		text: x.say("the union has become closed, and older data may have unknown variants",
+			"the union has become open, so it passes unknown variants on"),
+		fix: "keep x-open as it was", effect: Rejects, literal: "{" + quote(w.Tag) + ":" + quote(fresh("other", taken)) + "}",
+	})
 }
 
 // checkRetiredFields reports the old version's retired fields that the new one uses or forgets.
@@ -252,7 +266,7 @@ func (x examination) checkRetiredFields() {
 	}
 }
 
-// checkRetiredVariants reports the old version's retired variants that the new one uses, rejects or forgets.
+// checkRetiredVariants reports the old version's retired variants that the new one uses or forgets.
 func (x examination) checkRetiredVariants() {
 	w, r := x.writer, x.reader
 	if x.graph.reader != New || len(w.Retired) == 0 {
@@ -266,16 +280,12 @@ func (x examination) checkRetiredVariants() {
 			p.pos, p.fix = v.TagPos, "choose another tag"
 			p.text = fmt.Sprintf("the retired variant %q has returned, and older data may have other fields", name.Text)
 			if w.Open && w.Tag == r.Tag {
-				p.effect = Changes
+				p.effect = Misreads
 				if hasRequired(v) {
 					p.effect = Rejects
 				}
 			}
 			x.report(retirement, p)
-		case w.Open && r.Kind == contract.Union && !r.Open:
-			p.text = fmt.Sprintf("the union is closed, and older data may have the retired variant %q", name.Text)
-			p.effect, p.fix = Rejects, "keep x-open"
-			x.report(unreadable, p)
 		case !retired[name.Text]:
 			x.reportForgotten(name.Text)
 		}

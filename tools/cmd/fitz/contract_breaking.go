@@ -15,9 +15,9 @@ type contractBreakingCmd struct {
 
 // Help is the long help text.
 func (*contractBreakingCmd) Help() string {
-	return `The command compares what each version writes with what the other reads, and shows each problem with a payload. It exits
-with 100 on a break, or if a file has errors. "readers first" and "writers first" name the services to deploy first,
-and exit with 0. It needs no broker.`
+	return `The command compares what each version writes with what the other reads, and shows each problem with a payload. "readers
+first" and "writers first" name the services to deploy first. It exits with 100 on a break, if no order of deployment
+suits the services, or if a file has errors. It needs no broker.`
 }
 
 // Run prints the findings, and then the order of deployment.
@@ -51,12 +51,15 @@ func (cmd *contractBreakingCmd) Run(a *app, group *contractCmds) error {
 	if report.Breaks() { // also if nobody reads the output
 		return &failure{code: exitFindings, err: fmt.Errorf("%s breaks %s", group.File, cmd.Against)}
 	}
-	if err != nil {
-		return err
-	}
 	stages, circular := report.Order()
 	summary := map[string]any{"compatible": len(circular) == 0, "order": orEmpty(stages), "circular": orEmpty(circular)}
-	return a.printEither(summary, orderText(stages, circular))
+	if err == nil {
+		err = a.printEither(summary, orderText(stages, circular))
+	}
+	if len(circular) > 0 {
+		return &failure{code: exitFindings, err: fmt.Errorf("no order of deployment leads from %s to %s", cmd.Against, group.File)}
+	}
+	return err
 }
 
 // orEmpty returns a list that is not null in JSON.
@@ -95,16 +98,19 @@ func findingText(f compat.Finding) string {
 		text += "\n  the payload that shows it is larger than " + display.Size(compat.WitnessBytesMax)
 	case f.Witness != nil:
 		effect := string(f.Effect)
-		if f.Effect == compat.Changes {
+		switch f.Effect {
+		case compat.Changes:
 			effect = "loses a part of"
+		case compat.Ignores:
+			effect = "ignores a part of"
 		}
 		text += fmt.Sprintf("\n  the %s version %s %s", f.Reader, effect, display.Text(string(f.Witness)))
 	}
 	return text
 }
 
-// orderText returns the last line of the output. It does not call a change compatible that loses
-// data in whichever order the services are deployed.
+// orderText returns the last line of the output. It does not call a change compatible whose payloads
+// are rejected in whichever order the services are deployed.
 func orderText(stages [][]string, circular []string) string {
 	var steps []string
 	for _, stage := range stages {

@@ -30,13 +30,13 @@ func TestBreakingShowsTheLossOrTheOrder(t *testing.T) {
 	}
 	renamed := against("attachment:", "file:")
 	asked(t, nil, exitOK, "compatible\n", against()...)
-	asked(t, nil, exitFindings, `the new version loses a part of {"from":"text?","to":[],"attachment":"AQ=="}`, renamed...)
+	asked(t, nil, exitFindings, `the new version ignores a part of {"from":"text?","to":[],"attachment":"AQ=="}`, renamed...)
 	asked(t, nil, exitFindings, `"witness":{"from":"text?","to":[],"attachment":"AQ=="}`, append(renamed, "--json")...)
 	asked(t, nil, exitFindings, `the new version misreads {"from":"text?","to":[],"attachment":"AQ=="}`,
 		against(", contentEncoding: base64", "")...)
 	asked(t, nil, exitOK, "compatible; deploy mailer, then web\n", against("[from, to]", "[from]")...)
-	asked(t, nil, exitOK, "unsafe as one release; deploy billing, web (no order suits these", against("[item, count]", "[item]")...)
-	asked(t, nil, exitOK, `"compatible":false`, append(against("[item, count]", "[item]"), "--json")...)
+	asked(t, nil, exitFindings, "unsafe as one release; deploy billing, web (no order suits these", against("[item, count]", "[item]")...)
+	asked(t, nil, exitFindings, `"compatible":false`, append(against("[item, count]", "[item]"), "--json")...)
 	asked(t, nil, exitOK, `"compatible":true`, append(against("[from, to]", "[from]"), "--json")...)
 	asked(t, nil, exitFailure, "is empty; check the command", "contract", "breaking", "--file", editedShop(t),
 		"--against", file(t, "released.yaml", nil))
@@ -44,15 +44,17 @@ func TestBreakingShowsTheLossOrTheOrder(t *testing.T) {
 }
 
 func TestBreakingFindsNoOrderForServicesThatWriteAndRead(t *testing.T) {
-	expect := func(says string, edits ...string) {
+	expect := func(code int, says string, change []string, edits ...string) {
 		t.Helper()
-		asked(t, nil, exitOK, says, "contract", "breaking", "--against", editedShop(t, edits...),
-			"--file", editedShop(t, append(edits, "{item: {", "{note: {type: string}, item: {")...))
+		asked(t, nil, code, says, "contract", "breaking", "--against", editedShop(t, edits...),
+			"--file", editedShop(t, append(edits, change...)...))
 	}
-	expect("use the change in billing only after all instances are replaced")
-	expect("compatible; deploy web, then billing\n", "calls: [reserve], ", "")
-	expect("reserve request.note: an old service erases the new field when it rewrites the value; deploy billing first")
-	expect("unsafe as one release; deploy billing, web (no order suits these", "reads: [stock, low_stock]", "writes: [stock]")
+	field, optional := []string{"{item: {", "{note: {type: string}, item: {"}, []string{"[item, count]", "[item]"}
+	twoWriters := []string{"reads: [stock, low_stock]", "writes: [stock]"}
+	expect(exitOK, "compatible\n", field, twoWriters...)
+	expect(exitOK, "use the change in billing only after all instances are replaced", optional, "calls: [reserve], ", "")
+	expect(exitOK, "compatible; deploy web, then billing\n", optional, "calls: [reserve], ", "")
+	expect(exitFindings, "unsafe as one release; deploy billing, web (no order suits these", optional, twoWriters...)
 }
 
 func TestCheckWarnsAndSucceeds(t *testing.T) {

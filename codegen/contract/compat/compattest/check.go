@@ -14,9 +14,6 @@ import (
 	"github.com/fitzwire/fitz/codegen/contract/compat"
 )
 
-// Unknown is the one member of the object that stands for an open union's unknown variant.
-const Unknown = "(unknown)"
-
 // Reader reads a payload as the contract's type Root, and returns what it writes back, or nil if it rejects it.
 type Reader func(c *contract.Contract, payload []byte) []byte
 
@@ -41,9 +38,12 @@ func Check(t *testing.T, old, now *contract.Contract, read Reader) []compat.Find
 			continue
 		}
 		meant, got := read(versions[f.Reader.Other()], f.Witness), read(versions[f.Reader], f.Witness)
-		changed := got != nil && !(keeps{}).all(Decode(meant), Decode(got), nil)
-		misread := f.Effect == compat.Misreads // which changes the meaning, and not the JSON
-		if meant == nil || got != nil && !misread && (f.Effect == compat.Rejects || !changed) {
+		shown := map[compat.Effect]bool{
+			compat.Changes:  !keeps(Decode(meant), Decode(got), nil),
+			compat.Ignores:  hides(Decode(got), versions[f.Reader].Type("Root")),
+			compat.Misreads: true, // it changes the meaning, and not the JSON
+		}
+		if meant == nil || got != nil && !shown[f.Effect] {
 			t.Errorf("%s: %s: the %s version %s %s? It reads %s, and the other %s", now.Name, f.Problem, f.Reader, f.Effect,
 				f.Witness, got, meant)
 		}
@@ -53,12 +53,11 @@ func Check(t *testing.T, old, now *contract.Contract, read Reader) []compat.Find
 	}
 	r := rand.New(rand.NewPCG(1, 0))
 	for _, reader := range []compat.Version{compat.Old, compat.New} {
-		onlyReads := reader == compat.Old && old.Entries[0].Kind != contract.Key
-		k := keeps{newVariants: onlyReads, newFields: onlyReads}
+		root := versions[reader].Type("Root")
 		for i := 0; i < 20 && !reported[reader]; i++ {
 			payload := encode(randomValue(r, versions[reader.Other()].Type("Root"), 5))
 			got := read(versions[reader], payload)
-			if got == nil || !k.all(Decode(payload), Decode(got), versions[reader].Type("Root")) {
+			if got == nil || !keeps(Decode(payload), Decode(got), root) || reader == compat.New && hides(Decode(got), root) {
 				t.Errorf("%s: no finding, but the %s version reads %s as %s", now.Name, reader, payload, got)
 				break
 			}
@@ -75,25 +74,41 @@ func Decode(text []byte) (value any) {
 	return value
 }
 
-// keeps says which losses are expected, besides what the reader's type has retired.
-type keeps struct{ newFields, newVariants bool }
+// hides reports whether a value has a member or a variant that its type neither declares nor has retired.
+func hides(value any, t *contract.Type) bool {
+	if t == nil || t.Kind == contract.JSON {
+		return false
+	}
+	switch value := value.(type) {
+	case []any:
+		return slices.ContainsFunc(value, func(item any) bool { return hides(item, t.Elem) })
+	case object:
+		if tag, _ := value[t.Tag].(string); t.Kind == contract.Union {
+			return t.Variant(tag) == nil && !t.HasRetired(tag) || hides(value, t.Variant(tag))
+		}
+		for name, member := range value {
+			if inside(t, name) == nil && name != t.Tag || hides(member, inside(t, name)) {
+				return true
+			}
+		}
+	}
+	return false
+}
 
-// all reports whether a reader has kept a value. Without a type it may lose nothing.
-func (k keeps) all(sent, got any, t *contract.Type) bool {
+// keeps reports whether a reader has kept a value, except the fields that its type has retired.
+// Without a type it may lose nothing.
+func keeps(sent, got any, t *contract.Type) bool {
 	switch sent := sent.(type) {
 	case object:
 		got, _ := got.(object)
-		if tag, unknown := got[Unknown].(string); unknown && t != nil {
-			return k.newVariants || t.HasRetired(tag)
-		}
 		if t != nil && t.Kind == contract.Union {
 			t = t.Variant(got[t.Tag].(string))
 		}
 		for name, value := range sent {
-			if got[name] == nil && t != nil && (k.newFields || t.HasRetired(name)) {
+			if got[name] == nil && t != nil && t.HasRetired(name) {
 				continue
 			}
-			if !k.all(value, got[name], inside(t, name)) {
+			if !keeps(value, got[name], inside(t, name)) {
 				return false
 			}
 		}
@@ -101,7 +116,7 @@ func (k keeps) all(sent, got any, t *contract.Type) bool {
 	case []any:
 		got, _ := got.([]any)
 		for i, item := range sent {
-			if len(got) != len(sent) || !k.all(item, got[i], inside(t, "")) {
+			if len(got) != len(sent) || !keeps(item, got[i], inside(t, "")) {
 				return false
 			}
 		}
