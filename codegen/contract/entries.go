@@ -152,6 +152,8 @@ func (r *reader) cron(n *yaml.Node) string {
 		r.add(n, "CRON", fmt.Sprintf("the expression is longer than %d bytes", bounds.ScheduleCronBytesMax), "use ranges and steps")
 	} else if _, err := cron.Parse(text); err != nil {
 		r.add(n, "CRON", err.Error(), `write five fields such as "0 7 * * MON-FRI", and try them with "fitz schedule next"`)
+	} else if mistake := cron.Warning(text); mistake != "" {
+		r.add(n, "CRON", mistake, "remove that part, because the broker rejects the schedule")
 	}
 	return text
 }

@@ -209,6 +209,8 @@ var invalid = []struct{ file, message string }{
 	{typed + `streams: {s: {record: T, route: "stream://a/b/c", retention: {max_age: »1500ms}}}`, "in whole s"},
 	{typed + `streams: {s: {record: T, route: "stream://a/b/c", retention: {max_bytes: »64M}}}`, "a size such as"},
 
+	{withSchedule("cron: »CRON_TZ=Asia/Tokyo @every 1d, to: q, parameters: {r: eu}, job: {n: 1}"), "a time zone does not affect @every"},
+	{withSchedule("cron: »0 9-17/12 * * *, to: q, parameters: {r: eu}, job: {n: 1}"), "larger than its range"},
 	{withSchedule("cron: »61 * * * *, to: q, parameters: {r: eu}, job: {n: 1}"), "CRON"},
 	{withSchedule("cron: '@daily', to: »nobody, job: {n: 1}"), "ENTRY_UNKNOWN"},
 	{withSchedule("cron: '@daily', to: »q, job: {n: 1}"), `needs a value for "r"`},

@@ -24,6 +24,9 @@ func (s *Service) Grants() []string {
 		for _, access := range accessOf[use.Verb] {
 			grants = append(grants, use.Entry.Route.Selector()+"#"+access)
 		}
+		if use.Verb == Consumes && use.Entry.Kind == Consumer { // its worker asks whether the consumer exists
+			grants = append(grants, use.Entry.Route.Selector()+"#read")
+		}
 	}
 	slices.Sort(grants)
 	return slices.Compact(grants)

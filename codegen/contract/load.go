@@ -81,9 +81,8 @@ func (r *reader) root(document *yaml.Node) {
 	r.overlaps()
 	services, _ := r.section(&root, "services", EntriesMax)
 	r.services(services)
-	if len(r.found) == 0 { // these checks need complete types and settings
+	if len(r.found) == 0 { // this check needs complete types and settings
 		r.checkEndings()
-		r.checkConsumerResults()
 	}
 }
 

@@ -114,6 +114,13 @@ var trials = map[string]func(trial) error{
 			errOf(q.Submit(x.ctx, "a", &fitz.QueueSubmitOptions{Unique: "u"})))
 	},
 	"consumes: [mail]": func(x trial) error { return errOf(x.work(x.service)) },
+	"consumes: [invoices]": func(x trial) error {
+		const route = "queue://shop/billing/invoices"
+		if _, err := x.service.Stream().ConsumerInfo(x.ctx, route, nil); fitz.CodeOf(err) != fitz.CodeStreamConsumerNotFound {
+			return errors.Join(err, errors.New("the worker cannot see that its consumer is missing"))
+		}
+		return errOf(x.service.Queue().Receive(x.ctx, route, nil))
+	},
 	"awaits: [mail]": func(x trial) error {
 		id, q := must(x.work(x.other)), x.queue(x.service, "eu")
 		return errors.Join(errOf(q.Get(x.ctx, id, nil)), errOf(q.Wait(x.ctx, id, time.Minute, nil)))
