@@ -81,7 +81,8 @@ func NewScope(language string, found *findings.List, reserved ...string) *Scope 
 func (s *Scope) Declare(identifier, what string, pos Pos) {
 	if owner, taken := s.owners[identifier]; taken {
 		problem := fmt.Sprintf("%s becomes %s in %s, and so does %s", what, identifier, s.language, owner)
-		s.found.Add(pos, "NAME_COLLISION", problem, "rename it, which x-name and x-names do for a field and a value without changing the JSON")
+		s.found.Add(pos, "NAME_COLLISION", problem,
+			"rename it, which x-name and x-names do for a field and a value without changing the JSON")
 		return
 	}
 	s.owners[identifier] = what
