@@ -1400,7 +1400,7 @@ types:
       - {name: progress, type: string, optional: true, doc: "What its handler has last reported."}
       - {name: result, type: string, optional: true, doc: "Its result in base64, cut to max_bytes and to queue_result_bytes_max."}
       - {name: result_size, type: u64, optional: true, doc: "Bytes of the complete result."}
-      - {name: result_dropped, type: bool, optional: true, doc: "True if its result was not stored because storage was full."}
+      - {name: result_dropped, type: bool, optional: true, doc: "True if its result is gone: storage was full, or the state is unknown and the results of that time were deleted early."}
       - {name: max_attempts, type: u32, optional: true, doc: "Its limit of attempts."}
       - {name: priority, type: string, optional: true, doc: "Its priority in decimal digits, unless that is 0."}
       - {name: ready_at, type: string, optional: true, doc: "When a delayed job becomes ready, or when the step that it waits for times out, RFC 3339."}

@@ -955,6 +955,10 @@ bounds:
     {default: 86400000, unit: "ms", scope: "record in a queue with keep_history, if neither its job nor the policy has keep_finished", chosen_by: local, reaction: evict,
      beyond: "the record is deleted with its history (Q-205)",
      because: "keep_history alone must keep something, and typed queues keep their results as long."}
+  queue_result_keep_ms:
+    {default: 86400000, unit: "ms", scope: "record of a job with a result, if neither the job nor its queue has a time for it", chosen_by: local, reaction: evict,
+     beyond: "the record is deleted (Q-222)",
+     because: "A program that collects results later must find them, and keep_finished sets any other time."}
   queue_keep_ms_max:
     {default: 31536000000, unit: "ms", scope: "keep_finished, keep_dead and the expires_after of a schedule", chosen_by: peer, reaction: refuse,
      beyond: "the request's error for a bad value",
@@ -981,7 +985,7 @@ bounds:
      because: "It leaves room for the causes of later releases."}
   queue_records_max:
     {default: 1000000, unit: "records of finished jobs", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: evict,
-     beyond: "the queue with the most loses those that finished first, which are counted and logged",
+     beyond: "the oldest records that are kept only for a result go first; then the queue with the most loses those that finished first, which are counted and logged",
      because: "A job must complete whatever its history costs, and a start counts the records."}
   queue_endings_max:
     {default: 8192, unit: "endings of jobs in memory", scope: "tenant", chosen_by: peer, reaction: evict,
@@ -989,7 +993,7 @@ bounds:
      because: "A wait that comes a moment late needs no record, and a job costs no allocation."}
   queue_endings_bytes_max:
     {default: 1048576, unit: "bytes", scope: "results, groups and unique keys of a tenant's endings", chosen_by: peer, reaction: evict,
-     beyond: "the oldest are overwritten, and a WAIT for such a result gets result_dropped",
+     beyond: "the oldest are overwritten, and a WAIT for such a result without a record gets queue.result_dropped",
      because: "Results are in memory for a moment only."}
   queue_rate_max:
     {default: 1000000, unit: "deliveries", scope: "rate and burst of a queue", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],

@@ -553,6 +553,9 @@ clauses:
   Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {test: broker/queue TestMemoryStorageDisownsIdsFromBeforeItsStart}, {scenario: queue/CONTROL-WAIT}, {scenario: queue/CONTROL-SDK-OUTAGE}]}
   Q-78: {proof: [{test: broker/queue TestLateWaitLearnsHowTheJobEnded}, {test: broker/queue TestLateWaitReportsOnlyDurableEndings}, {scenario: queue/CONTROL-WAIT}]}
   Q-80: {proof: [{test: broker/queue TestRecordOfACancelledJobSaysThatItWasCompleted}, {scenario: queue/CONTROL-RECALL}]}
+  Q-222: {proof: [{test: broker/queue TestResultIsKeptForADay}, {test: broker/queue TestLateAndLargeResultsAreKept}, {test: broker/queue TestOlderFormatKeepsNoResult}, {scenario: queue/CONTROL-RESULTS}]}
+  Q-223: {proof: [{test: broker/queue TestResultsGiveWayToRecordsThatWereAskedFor}, {test: broker/queue TestResultsRejectNoWrite}]}
+  Q-224: {proof: [{test: broker/queue TestEvictedResultIsAnError}, {test: broker/queue TestFullStorageDropsOnlyTheResult}, {scenario: queue/CONTROL-RESULTS}]}
   Q-120: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsNeedAValidStream}, {test: broker/queue TestPendingEndingsKeepTheirStream}]}
   Q-121: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEveryEndOfAJobIsInTheStream}, {test: broker/queue TestEndingIsJSONWithAnyResult}]}
   Q-122: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestEndingsWaitForAnAppendSession}, {test: broker/queue TestPurgeOfManyJobsLeavesNoGap}]}

@@ -146,6 +146,7 @@ metrics:
     - {name: fitz_queue_ending_gaps_total, type: counter, doc: "Endings of jobs that could not be appended to their queue's stream."}
     - {name: fitz_queue_records, type: gauge, doc: "Stored records of finished jobs."}
     - {name: fitz_queue_records_evicted_total, type: counter, doc: "Records that were deleted before their time because of queue_records_max."}
+    - {name: fitz_queue_results_evicted_total, type: counter, doc: "Results of jobs without keep_finished that were deleted before their day was over, to make room."}
     - {name: fitz_queue_failures_dropped_total, type: counter, doc: "Failures of jobs that were deleted early or not stored, because of queue_failure_bytes_max or full storage."}
     - {name: fitz_queue_histories_dropped_total, type: counter, doc: "Jobs that left only a plain record despite keep_history, because storage was nearly full."}
     - {name: fitz_queue_dead_letters_expired_total, type: counter, doc: "Dead letters that were deleted because of their queue's keep_dead."}

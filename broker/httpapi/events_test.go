@@ -131,6 +131,18 @@ func TestJobIsFollowedToItsEnd(t *testing.T) {
 	stream.next("event: end")
 }
 
+// Q-224
+func TestFollowedJobWhoseResultIsGoneEndsWithAnError(t *testing.T) {
+	r := start(t)
+	c := r.dial()
+	id := member(c.call("queue.send", jobs+`,"body":"x"`), "id")
+	receipt := fmt.Sprintf(`%s,"receipt":%q`, jobs, member(c.call("queue.receive", jobs+`,"reservation":"1h"`), "receipt"))
+	stream := r.follow("queue.follow?route=queue://a/b/c&id=" + id)
+	stream.next("event: job", "running")
+	c.call("queue.complete", receipt+`,"result_dropped":true`)
+	stream.next("event: error", "410", "queue.result_dropped")
+}
+
 func TestLeaseListingHasEveryPage(t *testing.T) {
 	r := start(t)
 	r.dial().call("lease.list", `"selector":"lease://**"`, `{"leases":[]}`)

@@ -239,9 +239,9 @@ func TestResultWithoutRoomIsDropped(t *testing.T) {
 	c.rejected(429, "queue.set_step", job+`,"name":"a",`+text("value", large), "attachment.full")
 	c.rejected(429, "commit.apply", `"parts":[{"complete":{`+reserved+","+text("result", large)+`}}]`, "attachment.full")
 	c.call("queue.complete", reserved+","+text("result", large))
-	c.call("queue.get", job, `"state":"completed"`, `"result_dropped":true`)
+	c.rejected(410, "queue.get", job, "queue.result_dropped")
 
 	job = c.newJob()
 	c.call("queue.complete", c.reserve()+`,"result_dropped":true`)
-	c.call("queue.get", job, `"state":"completed"`, `"result_dropped":true`)
+	c.rejected(410, "queue.get", job, "queue.result_dropped")
 }

@@ -74,6 +74,7 @@ func (d *Domain) Unload(number uint32) {
 	d.Durable.Unload(number)
 	if b != nil {
 		b.Do(b.Family.ReleaseIndex)
+		b.Family.Store.ReportSpare(0)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 
 // noteEnding remembers how a job that is being removed has ended. A dead letter that is
 // dropped had ended before.
-func (f *family) noteEnding(j *backlog.Job, e *ending, stored bool) {
+func (f *family) noteEnding(j *backlog.Job, e *ending, stored, keepsResult bool) {
 	if e.forget && j.State() == backlog.Dead {
 		return
 	}
@@ -23,7 +23,7 @@ func (f *family) noteEnding(j *backlog.Job, e *ending, stored bool) {
 	f.Endings.Add(j.Queue.Route.Path(), j.ID, history.Ending{
 		Token: j.Token(), SentMs: uint64(j.SentMs()), FinishedMs: uint64(f.Clock.Wall().UnixMilli()),
 		Attempts: j.Attempts, MaxAttempts: j.AttemptLimit(), Priority: j.Priority, State: e.state, Cause: j.Cause, Stored: stored,
-		Fields: x.StoredRecord(), Dropped: e.result.Dropped,
+		Fields: x.StoredRecord(), Dropped: e.result.Dropped, KeepsResult: keepsResult,
 	}, x.Group, x.Unique, e.result.Value)
 }
 

@@ -2,6 +2,7 @@ package queue_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -186,13 +187,12 @@ func TestLateWaitSaysThatAResultIsGone(t *testing.T) {
 	s := w.session()
 	const fit = bounds.QueueEndingsBytesMax / bounds.QueueResultBytesMax
 	result := strings.Repeat("r", bounds.QueueResultBytesMax)
-	id := s.send(append([]entry{keptFor(1, entry{})}, make([]entry, fit+1)...)...)
+	id := s.send(append([]entry{keptFor(1, entry{})}, slices.Repeat([]entry{keptFor(0, entry{})}, fit+1)...)...)
 	for range fit + 2 {
 		s.settle(withResult(s.take(1, "")[0], result))
 	}
 	w.Advance(time.Second)
-	for i, want := range []string{"completed true 0", "completed true 0", fmt.Sprint("completed false ", len(result))} {
-		r := s.waitFor(wire.QueueWaitRequest{Route: jobs, MessageID: id + uint64(i)})
-		equal(t, fmt.Sprint(r.State, r.ResultDropped, len(r.Result)), want)
-	}
+	equal(t, s.beginWait(id, 0).Result(nil), wire.CodeQueueResultDropped)
+	equal(t, s.beginWait(id+1, 0).Result(nil), wire.CodeQueueResultDropped)
+	w.awaited(s.beginWait(id+2, 0), "completed "+result)
 }

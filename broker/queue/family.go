@@ -74,7 +74,7 @@ func (f *family) Init() {
 
 // install gives an index to a family that has had no request.
 func (f *family) install(x index.Index) {
-	f.Index, f.sweeper = x, history.NewSweeper(&f.Base, x.Records, x.Wheel, f.domain.metrics)
+	f.Index, f.sweeper = x, history.NewSweeper(&f.Base, x.Records, x.Wheel, f.domain.metrics, f.domain.storesResults)
 	f.failures = failures.NewWriter(&f.Base, x.Wheel, f.domain.metrics)
 	f.Matcher.Use(x.Jobs, x.Wheel)
 	f.Outbox = f.newOutbox()

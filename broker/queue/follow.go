@@ -28,16 +28,29 @@ func (d *Domain) Get(s peer.Session, call peer.Call, r pattern.Route, req wire.Q
 }
 
 // get answers after the writes that the job waits for, which may be the session's own (ST-04). Without
-// a record it answers with recent, unless that is nil.
+// a record, or if only the record lacks the result, it answers with recent, unless that is nil.
 func (f *family) get(s peer.Session, call peer.Call, r pattern.Route, id uint64, recent *rows.Record) {
 	j := f.Jobs.Find(r, id)
 	removed := j == nil || j.Erased()
 	answer := func(call peer.Call) {
 		whole, err := f.LookUp(r, id, removed)
-		if recent != nil && err == nil && whole.State == wire.QueueJobStateUnknown {
+		var evicted bool
+		unknown := err == nil && whole.State == wire.QueueJobStateUnknown
+		fromMemory := recent != nil && (unknown || whole.ResultDropped && !recent.ResultDropped)
+		if unknown && (recent == nil || recent.ResultDropped) {
+			evicted, err = f.Stored.Evicted(r.Path(), id)
+		}
+		if fromMemory && err == nil {
 			whole, err = f.Stored.WithLastError(recent)
 		}
-		f.answerRecord(s, call, r.Path(), whole, err)
+		switch {
+		case evicted:
+			f.rejectDroppedResult(s, call, r.Path(), id, textResultEvicted)
+		case fromMemory && err == nil && whole.ResultDropped:
+			f.rejectDroppedResult(s, call, r.Path(), id, textResultForgotten)
+		default:
+			f.answerRecord(s, call, r.Path(), whole, err)
+		}
 	}
 	switch {
 	case f.sweeper.Amending(id):
@@ -65,21 +78,11 @@ func (f *family) answerRecord(s peer.Session, call peer.Call, path string, r wir
 		return
 	}
 	if r.ResultDropped {
-		f.reportDroppedResult(path, r.ID)
+		f.rejectDroppedResult(s, call, path, r.ID, textResultNotStored)
+		return
 	}
 	fieldset.RestrictQueueJobRecord(&r, s.Wants)
 	s.Reply(call, domain.Encode(&wire.QueueGetReply{Record: r}))
-}
-
-// reportDroppedResult warns at most once a minute, because a program that ignores result_dropped takes the result for an
-// empty one. It takes the lock.
-func (f *family) reportDroppedResult(path string, id uint64) {
-	var due bool
-	f.Do(func() { due = f.resultWarning.Take(f.Clock.Now()) })
-	if due {
-		f.Log.Warn("a client has read a job whose result is gone", "family", f.Number, "route", rows.RouteText(path), "id", id,
-			"remedy", "set keep_finished on the job or its queue, or free storage if that is full")
-	}
 }
 
 // Wait is Get once the job has finished, or the time is over. It also knows the latest endings

@@ -225,8 +225,7 @@ func TestDroppedResultIsNeverAnEmptyOne(t *testing.T) {
 	}
 	alone := s.send(plain("alone")...)
 	s.settle(dropped(s.next()))
-	equal(t, s.record(alone).State, wire.QueueJobStateCompleted)
-	equal(t, s.record(alone).ResultDropped, true)
+	s.w.readsFrom(alone, "dropped")
 
 	s.send(plain("parent")...)
 	child := s.fanOut(s.next(), "child")[0]
@@ -245,7 +244,7 @@ func TestLateCompletionKeepsALargeResult(t *testing.T) {
 	}
 	equal(t, w.storedFiles(), 1)
 	equal(t, s.wordIn(s.record(both[0].MessageID).ResultFile), "late")
-	equal(t, s.record(both[1].MessageID).ResultDropped, true)
+	w.readsFrom(both[1].MessageID, "dropped")
 	w.Check()
 	w.Advance(time.Hour)
 	equal(t, w.storedFiles(), 0)
@@ -255,7 +254,7 @@ func TestLateCompletionKeepsALargeResult(t *testing.T) {
 func TestWaitHasALargeResultWithoutARecord(t *testing.T) {
 	w := newWorld(t, nil)
 	s := w.historian()
-	id := s.send(plain("a")...)
+	id := s.send(keptFor(0, entry{}))
 	resultOf := func(r *request) wire.QueueJobRecord {
 		var reply wire.QueueWaitReply
 		equal(t, r.Result(&reply), 0)
@@ -266,8 +265,7 @@ func TestWaitHasALargeResultWithoutARecord(t *testing.T) {
 	equal(t, s.wordIn(resultOf(early).ResultFile), "result")
 	equal(t, s.wordIn(resultOf(s.beginWait(id, 0)).ResultFile), "result")
 	equal(t, w.storedFiles(), 0)
-	late := resultOf(s.beginWait(id, 0))
-	equal(t, late.ResultDropped && !late.HasResultFile, true)
+	equal(t, s.beginWait(id, 0).Result(nil), wire.CodeQueueResultDropped)
 }
 
 // Q-78
@@ -275,19 +273,19 @@ func TestReadOfAResultThatIsGoneIsLogged(t *testing.T) {
 	var log bytes.Buffer
 	w := world{storetest.New(t, storetest.Options{Memory: true, Log: slog.New(slog.NewTextHandler(&log, nil))}), t}
 	s := w.historian()
-	id := s.send(plain("a")...)
+	id := s.send(keptFor(0, entry{}))
 	s.settle(withFile(s.next(), s.large("result")))
-	warningsAfterWait := func() int {
-		equal(t, s.beginWait(id, 0).Result(&wire.QueueWaitReply{}), 0)
+	warningsAfterWait := func(want wire.Code) int {
+		equal(t, s.beginWait(id, 0).Result(nil), want)
 		w.Settle()
 		return strings.Count(log.String(), `msg="a client has read a job whose result is gone" family=1 route=`+jobs+" id=1")
 	}
-	equal(t, warningsAfterWait(), 0)
+	equal(t, warningsAfterWait(0), 0)
 	equal(t, w.storedFiles(), 0)
-	equal(t, warningsAfterWait(), 1)
-	equal(t, warningsAfterWait(), 1)
+	equal(t, warningsAfterWait(wire.CodeQueueResultDropped), 1)
+	equal(t, warningsAfterWait(wire.CodeQueueResultDropped), 1)
 	w.Advance(time.Minute)
-	equal(t, warningsAfterWait(), 2)
+	equal(t, warningsAfterWait(wire.CodeQueueResultDropped), 2)
 }
 
 // limitedFiles returns the options of two worlds, in which a quota or the limit of files has a size.
@@ -420,11 +418,11 @@ func TestSalvageOfLargeValues(t *testing.T) {
 		finished bool
 		want     string
 	}{
-		"first step": {step("draft").Key(1), false, "dead false: review pack last"},
-		"last step":  {step("last").Key(1), false, "dead false: draft review pack"},
-		"outcome":    {rows.OutcomeKey(1, path, 2), false, "dead false: draft review pack last"},
-		"kept step":  {step("draft").KeptKey(1), true, "completed false: review pack last"},
-		"record":     {store.QueueRecords.At(1, path, 1), true, "completed true: draft review pack last"},
+		"first step": {step("draft").Key(1), false, "dead: review pack last"},
+		"last step":  {step("last").Key(1), false, "dead: draft review pack"},
+		"outcome":    {rows.OutcomeKey(1, path, 2), false, "dead: draft review pack last"},
+		"kept step":  {step("draft").KeptKey(1), true, "completed: review pack last"},
+		"record":     {store.QueueRecords.At(1, path, 1), true, "dropped: draft review pack last"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, s := keeping(t, nil)
@@ -444,7 +442,7 @@ func TestSalvageOfLargeValues(t *testing.T) {
 			equal(t, len(w.Repair(nil)) > 0, true)
 			w.Check()
 			s = w.historian()
-			got := fmt.Sprint(s.record(1).State, " ", s.record(1).ResultDropped, ":")
+			got := w.read(1) + ":"
 			for _, step := range s.listSteps(finishedSteps(1)) {
 				got += " " + step.Name
 			}

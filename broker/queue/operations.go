@@ -318,7 +318,7 @@ func (f *family) discard(slice, stubs []*backlog.Job, o operation) {
 			e := ending{state: wire.QueueJobStateCancelled, forget: !cancel, freeSlot: o.freeSlots}
 			hidden = append(hidden, f.remove(&batch, j, e))
 		} else {
-			f.noteEnding(j, &ending{state: wire.QueueJobStateCancelled, forget: true}, false)
+			f.noteEnding(j, &ending{state: wire.QueueJobStateCancelled, forget: true}, false, false)
 			j.Erase(&batch, false)
 			shown = append(shown, j)
 		}

@@ -75,17 +75,19 @@ func TestRecordsBeyondTheirLimitAreEvicted(t *testing.T) {
 func TestFullStorageDropsOnlyTheResult(t *testing.T) {
 	w := newWorld(t, nil)
 	s := w.session()
-	id := s.send(keptFor(hourMs, entry{}), keptFor(hourMs, entry{}))
-	held := s.take(2, " ")
+	id := s.send(keptFor(hourMs, entry{}), keptFor(hourMs, entry{}), entry{})
+	held := s.take(3, "  ")
 	w.Fill(true)
 	w.Advance(time.Second)
 	s.settle(withResult(held[0], "42"))
 	part := completePart(held[1], true)
 	part.Complete.Result, part.Complete.HasResult = []byte("42"), true
 	equal(t, s.commit(part).Kind, wire.CommitVerdictKindCommitted)
-	for _, r := range []wire.QueueJobRecord{w.get(id), w.get(id + 1)} {
-		equal(t, fmt.Sprint(r.State, r.ResultDropped, len(r.Result)), "completed true 0")
-	}
+	s.settle(withResult(held[2], "42"))
+	w.readsFrom(id, "dropped", "dropped", "dropped")
+	equal(t, s.beginWait(id, 0).Result(nil), wire.CodeQueueResultDropped)
+	w.awaited(s.beginWait(id+2, 0), "completed 42") // from its ending
+	equal(t, w.info().Finished, 2)
 }
 
 func TestWaitEndsWithTheJob(t *testing.T) {

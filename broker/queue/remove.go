@@ -78,8 +78,9 @@ type ending struct {
 type removal struct {
 	job       *backlog.Job
 	completed bool
-	recalled  bool         // it was cancelled under its holder, who is to be told
-	record    *rows.Record // nil unless it is stored or awaited
+	recalled  bool               // it was cancelled under its holder, who is to be told
+	record    *rows.Record       // nil unless it is stored or awaited
+	result    *rows.ResultExpiry // nil unless it leaves a default record
 }
 
 // remove adds the removal of a job to a batch, with its record if one is kept.
@@ -89,10 +90,13 @@ func (f *family) remove(batch *store.Batch, j *backlog.Job, e ending) removal {
 	if e.forget {
 		keepMs = 0
 	}
-	if keepMs > 0 || f.waiters.await(j) {
+	// A cancelled job that was delivered may still get a result.
+	keepsResult := keepMs == 0 && !e.forget && (e.result.Present() || !x.completed && j.Token() != 0) && f.keepsResult(j)
+	savesResult := keepsResult && x.completed
+	if keepMs > 0 || savesResult || f.waiters.await(j) {
 		x.record = finalRecord(f.Clock, j, e, keepMs)
 	}
-	f.noteEnding(j, &e, keepMs > 0)
+	f.noteEnding(j, &e, keepMs > 0, keepsResult && !x.completed)
 	f.streamRemoval(batch, j, &e)
 	if x.completed {
 		f.Flows.Complete(batch, j, e.result.Value) // first, so that a mirror never takes the job for cancelled
@@ -106,6 +110,8 @@ func (f *family) remove(batch *store.Batch, j *backlog.Job, e ending) removal {
 	f.erase(batch, j, x.record)
 	if keepMs > 0 {
 		x.record.Save(batch, f.Number, j.Queue.Route.Path())
+	} else if savesResult {
+		x.result = f.saveResult(batch, j.Queue.Route.Path(), *x.record, e.result.Storable(e.noRoom))
 	}
 	if !leavesStub {
 		f.Jobs.Move(j, backlog.Completing)
@@ -142,6 +148,9 @@ func (x removal) publish(f *family) {
 		f.Jobs.Move(x.job, backlog.Gone)
 	}
 	f.Flows.Removed(x.job)
+	if x.result != nil {
+		f.sweeper.NoteResult(*x.result)
+	}
 	if x.record != nil {
 		f.sweeper.Note(x.job.Queue.Route.Path(), x.record)
 		f.waiters.answer(x.job, x.record)

@@ -87,6 +87,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 					late := history.LateCompletion{
 						Path: r.Path(), ID: x.MessageID, SentMs: x.SentAt, Result: resultOf(&x), NoRoom: changes.noRoom,
 					}
+					changes.keepLateResult(f, &late)
 					amends = f.completeLate(late) || amends
 				}
 			}
@@ -129,6 +130,8 @@ type settlements struct {
 	failed  []fate
 	steps   []*flow.Step // that the batch writes
 	noRoom  bool         // for reasons and results; workers must still be able to go on in full storage (ST-06)
+
+	lateResults []*rows.ResultExpiry // the default records of cancelled jobs
 }
 
 // measureRoom may ask the disk, so it precedes the lock.
@@ -231,6 +234,9 @@ func (c *settlements) publish(f *family) {
 			x.job.Queue.ClearFailures()
 		}
 		x.publish(f)
+	}
+	for _, e := range c.lateResults {
+		f.sweeper.NoteResult(*e)
 	}
 	f.Flows.Publish(c.steps...)
 	f.announce()

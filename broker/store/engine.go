@@ -135,6 +135,9 @@ const (
 	QueueOutcomes       Table = 'O' // path, id: the result of a completed job that a flow still needs
 	QueueKeptSteps      Table = 'K' // path, id and name: a finished job's step; without a name: the order and last states of its steps
 	QueueRecordKeys     Table = 'U' // path, unique key and id: nothing; it finds the record of a finished job
+	QueueResults        Table = 'Q' // path, id: the record of a finished job that is kept only for its result
+	QueueResultExpiries Table = 'J' // expiry, id, the sizes of such a record and its file, path: nothing
+	QueueEvictedResults Table = 'V' // path: the range of ids whose results were deleted early, and until when that matters
 	QueueIDs            Table = 'i' // the largest id that may be in use
 	StreamHeads         Table = 'h' // path: next, first, bytes, oldest, newest, and an unfinished deletion
 	StreamRecords       Table = 'r' // path, offset: record
@@ -158,8 +161,10 @@ const (
 )
 
 // Counts reports whether the table's rows count for their family's quota. Failures have a limit of their own, so that an
-// outage of workers cannot stop sends.
-func (t Table) Counts() bool { return t != QueueFailures }
+// outage of workers cannot stop sends. Results that nobody has asked to keep are spare data.
+func (t Table) Counts() bool {
+	return t != QueueFailures && t != QueueResults && t != QueueResultExpiries && t != QueueEvictedResults
+}
 
 // Counted reports whether a key belongs to such a table.
 func Counted(key []byte) bool { return len(key) == 0 || Table(key[0]).Counts() }

@@ -122,7 +122,7 @@ func (r *FileReceiver) Close() (err error) {
 
 // valueOwners are the tables whose rows lose only their reference with their file. The queue's repair then tells which
 // job needs the value.
-var valueOwners = []Table{QueueSteps, QueueKeptSteps, QueueOutcomes, QueueRecords}
+var valueOwners = []Table{QueueSteps, QueueKeptSteps, QueueOutcomes, QueueRecords, QueueResults}
 
 // SalvageFiles copies the intact files that references name. It removes the owners of the others, so it precedes the repairs of the
 // domains (ST-16).

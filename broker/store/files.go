@@ -57,7 +57,7 @@ func (s *Store) openFiles() error {
 			t.noteOwner(Table(key[nameOffset]))
 			for file := range f.all {
 				own(t.nameOf(file.ID), file.Size)
-				s.files.AddOwners(t.nameOf(file.ID), 1)
+				s.addOwners(key, file, 1)
 			}
 			return nil
 		})

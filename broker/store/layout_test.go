@@ -186,6 +186,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	writeStateLayouts(t, s)
 	writeHistoryLayouts(t, w, s)
 	writeValueLayouts(t, w, s)
+	writeResultLayouts(t, w, s)
 	writeDeletionLayouts(t, w, s) // last, since it leaves a deletion unfinished
 }
 

@@ -76,6 +76,16 @@ func (c *ownerCount) deleteRange(op Op) {
 func (c *ownerCount) add(key, reference []byte, count int) {
 	files, _ := DecodeFiles(reference)
 	for file := range files.all {
-		c.store.files.AddOwners(filestore.Name{Family: familyOf(key), ID: file.ID}, count)
+		c.store.addOwners(key, file, count)
+	}
+}
+
+// addOwners counts a reference that begins to name a file, or with -1 one that ceases to.
+func (s *Store) addOwners(key []byte, file File, count int) {
+	name := filestore.Name{Family: familyOf(key), ID: file.ID}
+	if len(key) > nameOffset && Table(key[nameOffset]) == QueueResults {
+		s.files.AddSpareOwners(name, count)
+	} else {
+		s.files.AddOwners(name, count)
 	}
 }

@@ -140,7 +140,9 @@ func Describe(key []byte) string {
 		}
 	case QueueOutcomes:
 		what = fmt.Sprintf("the result of %q message %d", "queue://"+k.Name, n)
-	case QueueRecords:
+	case QueueEvictedResults:
+		what = fmt.Sprintf("the range of the evicted results of %q", "queue://"+k.Name)
+	case QueueRecords, QueueResults:
 		what = fmt.Sprintf("the record of %q message %d", "queue://"+k.Name, n)
 	case ScheduleOptions:
 		what = fmt.Sprintf("the job options of %q", "schedule://"+k.Name)
@@ -155,7 +157,7 @@ func Describe(key []byte) string {
 		}
 	case StreamRecords:
 		what = fmt.Sprintf("%q offset %d", "stream://"+k.Name, n)
-	case StreamCommits, KVExpiries, QueueRecordExpiries, QueueRecordKeys:
+	case StreamCommits, KVExpiries, QueueRecordExpiries, QueueRecordKeys, QueueResultExpiries:
 		what = "an index entry, which is rebuilt"
 	case Schedules:
 		what = fmt.Sprintf("%q", "schedule://"+k.Name)

@@ -251,6 +251,7 @@ func (s *Store) measure() {
 	if free < s.reserve.Load() {
 		s.files.Reclaim()
 	}
+	s.shedSpare()
 }
 
 // Reserve returns the reserve of a file system with a total size (ST-06).

@@ -17,11 +17,12 @@ type Quotas map[uint32]int64
 
 // tenants is what the store knows of the families (ST-20, ST-21).
 type tenants struct {
-	families uint32
-	quotas   Quotas
-	queued   *share.Pool  // of storage_pending_bytes_max
-	written  atomic.Int64 // bytes since the start
-	rooms    []room       // by family; index 0 is for all that are not configured
+	families   uint32
+	quotas     Quotas
+	queued     *share.Pool  // of storage_pending_bytes_max
+	written    atomic.Int64 // bytes since the start
+	spareBytes atomic.Int64 // of all families
+	rooms      []room       // by family; index 0 is for all that are not configured
 
 	dividing sync.Mutex
 	division atomic.Pointer[division]
@@ -33,6 +34,7 @@ type room struct {
 	quota, disk atomic.Int64  // the values of added that use up the quota and the share of the disk, as Full last found them
 	owners      atomic.Uint64 // the tables whose rows may have files, by ownerBit
 	sealed      atomic.Bool   // see Seal
+	spare       spare
 }
 
 // plenty is a room that cannot be used up, and to which bytes can be added without an overflow.
@@ -276,10 +278,11 @@ func (s *Store) divide() *division {
 		d.until += spare / divisionsPerShare
 		return d
 	}
+	spare += min(t.spareBytes.Load(), spare/2) // spare data gives way, so it takes no family's share
 	usage, capacity := make([]int64, t.families+1), spare
 	for family := uint32(1); family <= t.families; family++ {
-		// A removed file takes space until it is swept.
-		usage[family] = s.engine.Usage(family) + s.files.Usage(family).Bytes
+		files := s.files.Usage(family) // a removed file takes space until it is swept
+		usage[family] = s.engine.Usage(family) + files.Bytes - files.SpareBytes
 		capacity += usage[family]
 	}
 	pool, each, most := share.NewPool(capacity, t.families), share.Of(capacity, t.families), slices.Max(usage)

@@ -305,6 +305,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="FitzQueueSlotHeld"}', value: 1}
 
+  - name: results that are deleted early are reported
+    interval: 1m
+    input_series:
+      - {series: 'fitz_queue_results_evicted_total{job="brokers", instance="a"}', values: 0x5 9x30}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="FitzJobResultsEvicted"}', value: 1}
+      - expr: *firing
+        eval_time: 30m
+        exp_samples: []
+
   - name: the budget of the index is reported before it is full, unless there is none
     interval: 1m
     input_series:

@@ -42,7 +42,7 @@ func brokerArgs(dir string, attempts int) []string {
 	args := []string{
 		"--data-dir", dir, "--tcp", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--http", "off",
 		"--auth", "token", "--families", "258", "--family", "f1=1,f2=2,f3=3,f257=257,f258=258", "--limit", fmt.Sprint("queue_attempts_max=", attempts),
-		"--limit", "queue_pending_endings_max=1",
+		"--limit", "queue_pending_endings_max=1", "--limit", fmt.Sprint("queue_records_max=", recordsMax),
 	}
 	for _, name := range []string{
 		"command_deadline_kv_ms", "command_deadline_stream_ms", "connect_wait_ms", "session_write_timeout_ms",

@@ -64,7 +64,8 @@ func (w *workload) each(s site, part func(*family)) {
 // finish runs the second half of the workload, and leaves work in flight.
 func (w *workload) finish(s site) {
 	w.files = slices.Concat(w.files, writeFiles(s, fileFamilies[1]), writeControl(s), writeSharing(s), writePassing(s),
-		w.writeSteering(s), writeFlows(s), writeScope(s), writeStates(s), writeHistory(s), writeRevocations(s), writeFrozen(s))
+		w.writeSteering(s), writeFlows(s), writeScope(s), writeStates(s), writeHistory(s), writeResults(s),
+		writeRevocations(s), writeFrozen(s))
 	w.each(s, (*family).writeSecond)
 	w.awaitOccurrence(s)
 	w.each(s, (*family).leaveInFlight)

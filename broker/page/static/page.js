@@ -1611,7 +1611,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x674b5a63b0170cd6n;
+var specFingerprint = 0x3847a354667eb2e5n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -5866,7 +5866,7 @@ var LeaseClient = class extends LeaseMethods {
    * is left behind.
    *
    * Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is released
-   * or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in the wait queue
+   * or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the tail of the line
    * (L-101).
    *
    * While the broker stops in order, it waits for the next session. In Node, it rejects with `conn.goaway` instead if

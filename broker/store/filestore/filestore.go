@@ -45,13 +45,14 @@ type Store struct {
 	clock  clock.Clock
 	dir    Directory
 
-	mu      sync.Mutex
-	settled sync.Cond      // a handle is unused or closed, or a removal is over
-	files   map[Name]*file // without the packed files that only wait to be read (see update)
-	usage   map[uint32]Usage
-	total   Usage
-	handles int       // open, or being opened
-	unused  list.List // of *file: open handles without a user, the least recently used first
+	mu          sync.Mutex
+	settled     sync.Cond       // a handle is unused or closed, or a removal is over
+	files       map[Name]*file  // without the packed files that only wait to be read (see update)
+	spareOwners map[Name]uint32 // of the files that have any, because a record has no room for that
+	usage       map[uint32]Usage
+	total       Usage
+	handles     int       // open, or being opened
+	unused      list.List // of *file: open handles without a user, the least recently used first
 	ownership
 	packing
 }
@@ -82,6 +83,7 @@ type file struct {
 func New(limits *bounds.Limits, c clock.Clock) *Store {
 	s := &Store{limits: limits, clock: c, files: map[Name]*file{}, usage: map[uint32]Usage{}}
 	s.settled.L, s.added.L, s.packs = &s.mu, &s.mu, map[uint32]*pack{}
+	s.spareOwners = map[Name]uint32{}
 	s.epoch, s.pins, s.kept = 1, map[uint64]int{}, map[Name]bool{}
 	return s
 }
@@ -119,6 +121,7 @@ func (s *Store) find(name Name) *file {
 	return &file{name: name, state: complete, size: uint64(r.size), packed: true, claims: claims{
 		owned: true, claimed: s.epoch, // a survey that runs has not noted its rows
 		confirmed: r.owners > 0 || s.allConfirmed, owners: r.owners, released: r.owners == 0,
+		spareOwners: s.spareOwners[name],
 	}}
 }
 

@@ -15,16 +15,17 @@ import (
 
 // claims are the reasons to keep a file.
 type claims struct {
-	owned     bool // a row may name it
-	confirmed bool // it may get an owner
-	released  bool // it has lost its last owner, by the count
-	lingers   bool // reads have kept it for long since then
-	owners    uint32
-	holds     int
-	claimed   uint64 // the last epoch in which a row named it, or a hold ended
-	disowned  uint64 // the epoch in which it lost its owner
-	used      clock.Instant
-	lost      clock.Instant // when it was released
+	owned       bool // a row may name it
+	confirmed   bool // it may get an owner
+	released    bool // it has lost its last owner, by the count
+	lingers     bool // reads have kept it for long since then
+	owners      uint32
+	spareOwners uint32 // those of them that are spare data
+	holds       int
+	claimed     uint64 // the last epoch in which a row named it, or a hold ended
+	disowned    uint64 // the epoch in which it lost its owner
+	used        clock.Instant
+	lost        clock.Instant // when it was released
 }
 
 // ownership is the state of surveys and the sweep.
@@ -96,7 +97,7 @@ func (h *Hold) Add(name Name, size uint64) error {
 	case f.size != size:
 		return ErrSize
 	}
-	h.Revived = h.Revived || f.released
+	h.Revived = h.Revived || f.released || f.spare()
 	s.update(f, func() { f.owned, f.holds = true, f.holds+1 })
 	s.holds++
 	h.files = append(h.files, f)
@@ -221,7 +222,7 @@ func (s *Store) Survey(scan Scan) error {
 		}
 		f.owned, f.disowned, f.used = false, epoch, max(f.used, s.changedAt)
 		if f.owners > 0 { // a row could not be read when it was deleted
-			s.setOwners(f, 0)
+			s.setOwners(f, 0, 0)
 		}
 		if f.state == missing {
 			s.move(f, absent, 0)

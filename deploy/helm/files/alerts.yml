@@ -417,7 +417,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} deletes the records of finished jobs early"
           description: >-
-            A tenant has reached queue_records_max, so clients find jobs unknown and lose their results. Shorten keep_finished, or raise the limit.
+            A tenant has reached queue_records_max, so clients lose the states and results of jobs. Shorten keep_finished, or raise the limit.
+
+      - alert: FitzJobResultsEvicted
+        expr: increase(fitz_queue_results_evicted_total[15m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} deletes the results of jobs before their day is over"
+          description: >-
+            Reading such a result fails with queue.result_dropped. The broker's log names the tenant and the limit. Raise it,
+            or send jobs whose results nobody reads with a keep_finished of 0.
 
       - alert: FitzJobEndingsMissing
         expr: increase(fitz_queue_ending_gaps_total[15m]) > 0

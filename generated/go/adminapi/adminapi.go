@@ -548,7 +548,7 @@ type QueuePolicy struct {
 	// The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever is
 	// longer.
 	LongestBackoffMs uint64 `json:"longest_backoff_ms,omitempty"`
-	// How long the record of a completed or cancelled job stays, or 0 for no record.
+	// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a day.
 	KeepFinishedMs uint64 `json:"keep_finished_ms,omitempty"`
 	// How long a dead letter stays, or 0 for ever.
 	KeepDeadMs uint64 `json:"keep_dead_ms,omitempty"`
@@ -635,7 +635,8 @@ type QueueJob struct {
 	Result string `json:"result,omitempty"`
 	// Bytes of the complete result.
 	ResultSize uint64 `json:"result_size,omitempty"`
-	// True if its result was not stored because storage was full.
+	// True if its result is gone: storage was full, or the state is unknown and the results of that time were deleted
+	// early.
 	ResultDropped bool `json:"result_dropped,omitempty"`
 	// Its limit of attempts.
 	MaxAttempts uint32 `json:"max_attempts,omitempty"`

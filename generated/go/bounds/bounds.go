@@ -585,6 +585,9 @@ const (
 	// QueueHistoryKeepMs: ms, per record in a queue with keep_history, if neither its job nor the policy has keep_finished.
 	// Beyond it: the record is deleted with its history.
 	QueueHistoryKeepMs = 86400000
+	// QueueResultKeepMs: ms, per record of a job with a result, if neither the job nor its queue has a time for it. Beyond
+	// it: the record is deleted.
+	QueueResultKeepMs = 86400000
 	// QueueKeepMsMax: ms, per keep_finished, keep_dead and the expires_after of a schedule. Beyond it: the request's error
 	// for a bad value.
 	QueueKeepMsMax = 31536000000
@@ -602,14 +605,15 @@ const (
 	// QueueWaitCauseBytesMax: bytes, per name of a cause in the record of a job. Beyond it: never reached, because the
 	// broker chooses the names.
 	QueueWaitCauseBytesMax = 32
-	// QueueRecordsMax: records of finished jobs, per tenant. An operator may change it. Beyond it: the queue with the most
-	// loses those that finished first, which are counted and logged.
+	// QueueRecordsMax: records of finished jobs, per tenant. An operator may change it. Beyond it: the oldest records that
+	// are kept only for a result go first; then the queue with the most loses those that finished first, which are counted
+	// and logged.
 	QueueRecordsMax = 1000000
 	// QueueEndingsMax: endings of jobs in memory, per tenant. Beyond it: the oldest is forgotten, so a WAIT for that job
 	// needs its record; as many jobs that were cancelled after a delivery count apart.
 	QueueEndingsMax = 8192
 	// QueueEndingsBytesMax: bytes, per results, groups and unique keys of a tenant's endings. Beyond it: the oldest are
-	// overwritten, and a WAIT for such a result gets result_dropped.
+	// overwritten, and a WAIT for such a result without a record gets queue.result_dropped.
 	QueueEndingsBytesMax = 1048576
 	// QueueRateMax: deliveries, per rate and burst of a queue. Beyond it: 4006.
 	QueueRateMax = 1000000
@@ -1356,15 +1360,16 @@ var All = []Bound{
 	{Name: "queue_value_bytes_max", Default: QueueValueBytesMax, Unit: "bytes", Scope: "value of a step, signal or result of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10005 for the upload. An SDK makes the job a dead letter, and rejects a signal", Because: "A worker holds it in memory, and fetches it again whenever its flow resumes."},
 	{Name: "queue_progress_bytes_max", Default: QueueProgressBytesMax, Unit: "bytes", Scope: "progress of a reservation", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "Progress is in memory."},
 	{Name: "queue_history_keep_ms", Default: QueueHistoryKeepMs, Unit: "ms", Scope: "record in a queue with keep_history, if neither its job nor the policy has keep_finished", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "the record is deleted with its history (Q-205)", Because: "keep_history alone must keep something, and typed queues keep their results as long."},
+	{Name: "queue_result_keep_ms", Default: QueueResultKeepMs, Unit: "ms", Scope: "record of a job with a result, if neither the job nor its queue has a time for it", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "the record is deleted (Q-222)", Because: "A program that collects results later must find them, and keep_finished sets any other time."},
 	{Name: "queue_keep_ms_max", Default: QueueKeepMsMax, Unit: "ms", Scope: "keep_finished, keep_dead and the expires_after of a schedule", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
 	{Name: "queue_stall_ms", Default: QueueStallMs, Least: 1, Unit: "ms", Scope: "wait of a ready or blocked job", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "INFO, the overview and the metrics name the cause (Q-85)", Because: "Only an operator knows how long a backlog is normal."},
 	{Name: "queue_overtaken_ms", Default: QueueOvertakenMs, Unit: "ms, 0 for queue_stall_ms", Scope: "how far a unique key falls behind its group", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "a replacement lets the key's waiting job run first (Q-68)", Because: "A key that changes faster than its group drains would never run."},
 	{Name: "queue_wait_causes_max", Default: QueueWaitCausesMax, Unit: "causes", Scope: "record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because each cause is named once", Because: "It leaves room for the causes of later releases."},
 	{Name: "queue_waits_bytes_max", Default: QueueWaitsBytesMax, Unit: "bytes", Scope: "causes in the record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because each cause is named once", Because: "It leaves room for the causes of later releases."},
 	{Name: "queue_wait_cause_bytes_max", Default: QueueWaitCauseBytesMax, Unit: "bytes", Scope: "name of a cause in the record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because the broker chooses the names", Because: "It leaves room for the causes of later releases."},
-	{Name: "queue_records_max", Default: QueueRecordsMax, Least: 1, Unit: "records of finished jobs", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the queue with the most loses those that finished first, which are counted and logged", Because: "A job must complete whatever its history costs, and a start counts the records."},
+	{Name: "queue_records_max", Default: QueueRecordsMax, Least: 1, Unit: "records of finished jobs", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest records that are kept only for a result go first; then the queue with the most loses those that finished first, which are counted and logged", Because: "A job must complete whatever its history costs, and a start counts the records."},
 	{Name: "queue_endings_max", Default: QueueEndingsMax, Unit: "endings of jobs in memory", Scope: "tenant", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest is forgotten, so a WAIT for that job needs its record; as many jobs that were cancelled after a delivery count apart", Because: "A wait that comes a moment late needs no record, and a job costs no allocation."},
-	{Name: "queue_endings_bytes_max", Default: QueueEndingsBytesMax, Unit: "bytes", Scope: "results, groups and unique keys of a tenant's endings", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest are overwritten, and a WAIT for such a result gets result_dropped", Because: "Results are in memory for a moment only."},
+	{Name: "queue_endings_bytes_max", Default: QueueEndingsBytesMax, Unit: "bytes", Scope: "results, groups and unique keys of a tenant's endings", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest are overwritten, and a WAIT for such a result without a record gets queue.result_dropped", Because: "Results are in memory for a moment only."},
 	{Name: "queue_rate_max", Default: QueueRateMax, Unit: "deliveries", Scope: "rate and burst of a queue", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_rate_period_ms_max", Default: QueueRatePeriodMsMax, Unit: "ms", Scope: "period of a queue's or group's rate", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "The quotas of other services rarely span more than a day."},
 	{Name: "queue_rate_unstored_ms", Default: QueueRateUnstoredMs, Unit: "ms", Scope: "time in which a rate's bucket fills", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the bucket is stored before each delivery", Because: "A bucket that is not stored is empty after a restart, which must not stop a queue for longer."},

@@ -21,7 +21,8 @@ type JobOptions struct {
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
 	// needs write access.
 	Replace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+	// such time, only a job with a result leaves a record, for a day. With 0 it leaves none.
 	KeepFinished    uint64
 	HasKeepFinished bool
 	// How long the job's record stays if neither the job nor the queue's policy has keep_finished.
@@ -388,7 +389,8 @@ type PolicySettings struct {
 	// The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever is
 	// longer.
 	LongestBackoff uint64
-	// How long the record of a completed or cancelled job stays, or 0 for no record.
+	// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a
+	// day.
 	KeepFinished uint64
 	// How long a dead letter stays, or 0 for ever.
 	KeepDead uint64

@@ -514,6 +514,9 @@ type Queue struct {
 	// RecordsEvictedTotal is fitz_queue_records_evicted_total: records that were deleted before their time because of
 	// queue_records_max.
 	RecordsEvictedTotal prometheus.Counter
+	// ResultsEvictedTotal is fitz_queue_results_evicted_total: results of jobs without keep_finished that were deleted
+	// before their day was over, to make room.
+	ResultsEvictedTotal prometheus.Counter
 	// FailuresDroppedTotal is fitz_queue_failures_dropped_total: failures of jobs that were deleted early or not stored,
 	// because of queue_failure_bytes_max or full storage.
 	FailuresDroppedTotal prometheus.Counter
@@ -583,6 +586,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		EndingGapsTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_ending_gaps_total", Help: "Endings of jobs that could not be appended to their queue's stream."}),
 		Records:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_records", Help: "Stored records of finished jobs."}),
 		RecordsEvictedTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_records_evicted_total", Help: "Records that were deleted before their time because of queue_records_max."}),
+		ResultsEvictedTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_results_evicted_total", Help: "Results of jobs without keep_finished that were deleted before their day was over, to make room."}),
 		FailuresDroppedTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_failures_dropped_total", Help: "Failures of jobs that were deleted early or not stored, because of queue_failure_bytes_max or full storage."}),
 		HistoriesDroppedTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_histories_dropped_total", Help: "Jobs that left only a plain record despite keep_history, because storage was nearly full."}),
 		DeadLettersExpiredTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_expired_total", Help: "Dead letters that were deleted because of their queue's keep_dead."}),

@@ -526,7 +526,7 @@ var QueueGetOperation = Operation{
 }
 
 // QueueGet: read the record of a job. The broker may reject it with queue.bad_request, queue.unauthorized, queue.full,
-// queue.result_dropped, storage.corrupt, attachment.unsupported.
+// queue.result_dropped, storage.corrupt, attachment.unsupported.
 func QueueGet(ctx context.Context, c Caller, request *wire.QueueGetRequest) (reply wire.QueueGetReply, err error) {
 	err = c.Exchange(ctx, &QueueGetOperation, request.Route, request, &reply)
 	return reply, err

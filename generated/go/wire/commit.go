@@ -480,8 +480,9 @@ type CommitPartJobControl struct {
 	// write access; on the wire only with HasReplace.
 	Replace    bool
 	HasReplace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
-	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any such
+	// time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+	// queue_keep_ms_max, on the wire only with HasKeepFinished.
 	KeepFinished    uint64
 	HasKeepFinished bool
 	// When the job becomes ready, instead of a delay. A time in the past means now; on the wire only with HasRunAt.
@@ -1392,8 +1393,9 @@ type CommitPartSend struct {
 	// write access; on the wire only with HasReplace and only in the carrier of a list.
 	Replace    bool
 	HasReplace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
-	// at most queue_keep_ms_max, on the wire only with HasKeepFinished and only in the carrier of a list.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any such
+	// time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+	// queue_keep_ms_max, on the wire only with HasKeepFinished and only in the carrier of a list.
 	KeepFinished    uint64
 	HasKeepFinished bool
 	// When the job becomes ready, instead of a delay. A time in the past means now; on the wire only with HasRunAt and only

@@ -212,7 +212,7 @@ var layoutCommitPartJobControl = codec.Layout{
 			Name:     "keep_finished",
 			Field:    &fieldCommitPartJobControl_KeepFinished,
 			Type:     codec.TypeU64,
-			Doc:      "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy.",
+			Doc:      "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any such time, only a job with a result leaves a record, for a day. With 0 it leaves none.",
 			Unit:     "ms",
 			Ranged:   true,
 			Most:     bounds.QueueKeepMsMax,

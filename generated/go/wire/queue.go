@@ -567,8 +567,9 @@ type QueueEntry struct {
 	// write access; on the wire only with HasReplace and only in the carrier of a list.
 	Replace    bool
 	HasReplace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
-	// at most queue_keep_ms_max, on the wire only with HasKeepFinished and only in the carrier of a list.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any such
+	// time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+	// queue_keep_ms_max, on the wire only with HasKeepFinished and only in the carrier of a list.
 	KeepFinished    uint64
 	HasKeepFinished bool
 	// When the job becomes ready, instead of a delay. A time in the past means now; on the wire only with HasRunAt and only
@@ -1694,7 +1695,8 @@ type QueueJobRecord struct {
 	Progress string
 	// The result that its handler has set, or empty; at most queue_result_bytes_max bytes.
 	Result []byte
-	// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+	// Always false, because reading a job whose result is gone fails with queue.result_dropped. Only a broker of 0.5.0 sets
+	// it instead.
 	ResultDropped bool
 	// The step that it is a child of, if any; on the wire only with HasParent.
 	Parent    QueueParent
@@ -2866,8 +2868,9 @@ type QueueEntryJobControl struct {
 	// write access; on the wire only with HasReplace.
 	Replace    bool
 	HasReplace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
-	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any such
+	// time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+	// queue_keep_ms_max, on the wire only with HasKeepFinished.
 	KeepFinished    uint64
 	HasKeepFinished bool
 	// When the job becomes ready, instead of a delay. A time in the past means now; on the wire only with HasRunAt.
@@ -4248,8 +4251,9 @@ type QueueEnqueueRequest struct {
 	// write access; on the wire only with HasReplace.
 	Replace    bool
 	HasReplace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
-	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any such
+	// time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+	// queue_keep_ms_max, on the wire only with HasKeepFinished.
 	KeepFinished    uint64
 	HasKeepFinished bool
 	// When the job becomes ready, instead of a delay. A time in the past means now; on the wire only with HasRunAt.
@@ -7379,8 +7383,8 @@ type QueueConfigureRequest struct {
 	// longer; in milliseconds, at most queue_retry_delay_ms_max, on the wire only with HasLongestBackoff.
 	LongestBackoff    uint64
 	HasLongestBackoff bool
-	// How long the record of a completed or cancelled job stays, or 0 for no record; in milliseconds, at most
-	// queue_keep_ms_max, on the wire only with HasKeepFinished.
+	// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a day; in
+	// milliseconds, at most queue_keep_ms_max, on the wire only with HasKeepFinished.
 	KeepFinished    uint64
 	HasKeepFinished bool
 	// How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max, on the wire only with
@@ -8597,7 +8601,7 @@ func (v *QueuePurgeReplyView) read(r *codec.Reader) {
 
 // QueueGetRequest asks for queue.get (message 221). Read the record of a job.
 //
-// Rules.
+// Rules.
 type QueueGetRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -8663,7 +8667,7 @@ func (v *QueueGetRequestView) read(r *codec.Reader) {
 
 // QueueGetReply is the success of queue.get (message 221).
 //
-// Rules.
+// Rules.
 type QueueGetReply struct {
 	// The job.
 	Record QueueJobRecord

@@ -795,7 +795,7 @@ var (
 	fieldQueuePurgeReply_Count = codec.Field{Name: "queue.purge.reply.count", Clause: rulesQueuePurgeReply}
 )
 
-const rulesQueueGetRequest = "Q-70, Q-185"
+const rulesQueueGetRequest = "Q-70, Q-185, Q-222, Q-223, Q-224"
 
 // Fields of QueueGetRequest as errors name them.
 var (
@@ -804,7 +804,7 @@ var (
 	fieldQueueGetRequest_MessageID = codec.Field{Name: "queue.get.message_id", Clause: rulesQueueGetRequest}
 )
 
-const rulesQueueGetReply = "Q-70, Q-185"
+const rulesQueueGetReply = "Q-70, Q-185, Q-222, Q-223, Q-224"
 
 // Fields of QueueGetReply as errors name them.
 var (

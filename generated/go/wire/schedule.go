@@ -195,8 +195,9 @@ type ScheduleInfo struct {
 	// write access; on the wire only with HasReplace and only in the carrier of a list.
 	Replace    bool
 	HasReplace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
-	// at most queue_keep_ms_max, on the wire only with HasKeepFinished and only in the carrier of a list.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any such
+	// time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+	// queue_keep_ms_max, on the wire only with HasKeepFinished and only in the carrier of a list.
 	KeepFinished    uint64
 	HasKeepFinished bool
 	// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
@@ -364,8 +365,9 @@ type ScheduleInfoJobControl struct {
 	// write access; on the wire only with HasReplace.
 	Replace    bool
 	HasReplace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
-	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any such
+	// time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+	// queue_keep_ms_max, on the wire only with HasKeepFinished.
 	KeepFinished    uint64
 	HasKeepFinished bool
 }
@@ -1593,8 +1595,9 @@ type ScheduleDefineRequest struct {
 	// write access; on the wire only with HasReplace.
 	Replace    bool
 	HasReplace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
-	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any such
+	// time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+	// queue_keep_ms_max, on the wire only with HasKeepFinished.
 	KeepFinished    uint64
 	HasKeepFinished bool
 	// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to

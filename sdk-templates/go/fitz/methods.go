@@ -121,9 +121,9 @@ type QueueEntry struct {
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
 	// needs write access. The default is false.
 	Replace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-	// is unset.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+	// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+	// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
 	KeepFinished *time.Duration
 	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
 	// The default is unset.
@@ -726,7 +726,8 @@ type QueueJobRecord struct {
 	Progress string
 	// The result that its handler has set, or empty. The limit is queue_value_bytes_max.
 	Result []byte
-	// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+	// Always false, because reading a job whose result is gone fails with queue.result_dropped. Only a broker of 0.5.0
+	// sets it instead.
 	ResultDropped bool
 	// When the broker accepted it. It is truncated to milliseconds. The default is unset.
 	SentAt time.Time
@@ -1364,9 +1365,9 @@ type ScheduleInfo struct {
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
 	// needs write access. The default is false.
 	Replace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-	// is unset.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+	// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+	// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
 	KeepFinished *time.Duration
 	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
 	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
@@ -1521,9 +1522,9 @@ type SendOptions struct {
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
 	// needs write access. The default is false.
 	Replace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-	// is unset.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+	// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+	// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
 	KeepFinished *time.Duration
 	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
 	// The default is unset.
@@ -1660,9 +1661,9 @@ type QueueSubmitOptions struct {
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
 	// needs write access. The default is false.
 	Replace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-	// is unset.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+	// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+	// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
 	KeepFinished *time.Duration
 	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
 	// The default is unset.
@@ -2041,8 +2042,9 @@ type QueueConfigureOptions struct {
 	// longer. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
 	// (queue_retry_delay_ms_max). The default is unset.
 	LongestBackoff *time.Duration
-	// How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole number of
-	// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+	// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a
+	// day. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+	// (queue_keep_ms_max). The default is unset.
 	KeepFinished *time.Duration
 	// How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never rounded. The
 	// maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
@@ -2196,8 +2198,9 @@ func (c *QueueClient) Purge(ctx context.Context, route string, o *QueuePurgeOpti
 type QueueGetOptions struct {
 }
 
-// Get returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
-// unless it or its queue has keep_finished. It needs await access, which write access includes.
+// Get returns the state, progress and result of a job, and why it waits. A job with a result is known for a day
+// after its completion. Any other finished job is unknown unless it or its queue has keep_finished. If a result is
+// gone, the call fails with queue.result_dropped. It needs await access, which write access includes.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
 // storage.corrupt, attachment.unsupported.
@@ -2231,9 +2234,10 @@ type QueueWaitOptions struct {
 
 // Wait waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over,
 // it returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that
-// has finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max)
-// since the broker's start, or has keep_finished. It needs await access, which write access includes. Its time
-// limit grows by wait, and cancelling it ends the wait in the broker.
+// has finished before the call is known for a day if it has a result, for its keep_finished if it has one, and
+// otherwise while it is among the tenant's latest 8,192 endings (queue_endings_max) since the broker's start. If a
+// result is gone, the call fails with queue.result_dropped. It needs await access, which write access includes. Its
+// time limit grows by wait, and cancelling it ends the wait in the broker.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
 // request.cancelled, storage.corrupt, attachment.unsupported.
@@ -3401,9 +3405,9 @@ type DefineOptions struct {
 	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
 	// needs write access. The default is false.
 	Replace bool
-	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-	// is unset.
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+	// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+	// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
 	KeepFinished *time.Duration
 	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
 	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is

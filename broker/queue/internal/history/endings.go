@@ -32,7 +32,8 @@ type Ending struct {
 	State                 wire.QueueJobState
 	Cause                 rows.Cause
 	Fields                wire.QueueStoredRecord
-	Stored                bool // it has a record
+	Stored                bool // it has a record other than a default one
+	KeepsResult           bool // it was cancelled, and a late result would get a default record
 	Dropped               bool // it had a result that was never among the texts
 
 	large                                bool // its result among the texts names a file

@@ -40,8 +40,13 @@ func (s *Sweeper) evict(excess int64) {
 		x, reader, start := own.search, Reader{s.family}, own.search.from
 		readErr := x.advance(reader, path)
 		empty := x.complete && len(x.selected) == 0
-		due, takeErr := x.take(reader, path, int(min(excess, bounds.StorageSliceMax)))
-		s.erase(due, store.Buffered, func() {
+		early := evictions{}
+		due, takeErr := x.take(reader, path, int(min(excess, bounds.StorageSliceMax)), early)
+		if !s.storesResults() {
+			clear(early)
+		}
+		s.erase(s.mark(early), due, store.Buffered, func() {
+			s.noteMarks(early)
 			if x.complete && len(x.selected) == 0 {
 				own.search, own.lowestID = nil, min(own.lowestID, x.firstID)
 			}
@@ -60,7 +65,7 @@ func (x *search) advance(reader Reader, path string) error {
 		return nil
 	}
 	read, end := 0, store.QueueRecords.End(reader.Family.Number, path)
-	err := reader.scan(path, x.from, end, false, func(r *rows.Record, _ int) bool {
+	err := reader.scan(store.QueueRecords, path, x.from, end, false, func(r *rows.Record, _ int) bool {
 		if len(x.selected) >= x.wanted && r.SentAt >= x.latestMs {
 			return false
 		}
@@ -97,15 +102,18 @@ func (x *search) trim() {
 }
 
 // take removes up to a number of records from a complete search, and returns those that have neither
-// expired nor been purged since.
-func (x *search) take(reader Reader, path string, most int) (due []rows.Expiry, err error) {
+// expired nor been purged since. It adds those with a result to early.
+func (x *search) take(reader Reader, path string, most int, early evictions) (due []rows.Expiry, err error) {
 	for ; x.complete && most > 0 && len(x.selected) > 0 && err == nil; most-- {
 		var r *rows.Record
 		var size int
-		r, size, err = reader.read(path, x.selected[0].id)
+		r, size, err = reader.read(store.QueueRecords, path, x.selected[0].id)
 		x.selected = x.selected[1:]
 		if r != nil {
 			due = append(due, r.Expiry(reader.Family.Number, path, size))
+		}
+		if r != nil && r.HasResult() {
+			early.add(path, r.ID, r.ExpiryMs)
 		}
 	}
 	return due, err

@@ -9,6 +9,9 @@
 // With keep_history, a record owns its job's body, failures and steps. Only a sweep copies steps to a record or
 // deletes them, so none can arrive after its record has gone.
 //
+// A job that leaves a record only because it has a result leaves a default record. Those have tables of their own, count
+// for no limit that rejects anything, and give way to all other data.
+//
 // [Endings] has the latest endings in memory, also of jobs without a record.
 //
 // The family lock protects the Index and the [Sweeper]. A [Reader] needs no lock, and a sweep reads
@@ -16,9 +19,11 @@
 package history
 
 import (
+	"cmp"
 	"container/heap"
 	"context"
 	"math"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -35,6 +40,9 @@ type Index struct {
 	earliestMs   uint64                   // none expires before
 	byPath       map[string]*queueRecords // which can outlast their queue
 	byCount      largestFirst
+
+	results results
+	marksMs uint64 // no mark of evicted results is to be deleted before
 }
 
 type queueRecords struct {
@@ -46,9 +54,14 @@ type queueRecords struct {
 }
 
 // NewIndex returns an index without records.
-func NewIndex() *Index { return &Index{earliestMs: math.MaxUint64, byPath: map[string]*queueRecords{}} }
+func NewIndex() *Index {
+	return &Index{
+		earliestMs: math.MaxUint64, byPath: map[string]*queueRecords{}, marksMs: math.MaxUint64,
+		results: results{earliestMs: math.MaxUint64, byPath: map[string]uint64{}},
+	}
+}
 
-// Len returns the number of records.
+// Len returns the number of records, without the default ones.
 func (x *Index) Len() int64 { return x.count }
 
 // Bytes returns what the index counts for queue_index_bytes_max.
@@ -56,7 +69,7 @@ func (x *Index) Bytes() int64 { return x.bytes }
 
 func charge(path string) int64 { return bounds.QueueMessageOverhead + int64(len(path)) }
 
-// Count returns how many records a queue has.
+// Count returns how many records a queue has, without the default ones.
 func (x *Index) Count(path string) uint64 {
 	if own := x.byPath[path]; own != nil {
 		return uint64(own.count)
@@ -112,7 +125,10 @@ func (x Reader) Get(path string, id uint64) (wire.QueueJobRecord, error) {
 
 // Find returns the row of a record that has not expired, or nil.
 func (x Reader) Find(path string, id uint64) (*rows.Record, error) {
-	r, _, err := x.read(path, id)
+	r, _, err := x.read(store.QueueRecords, path, id)
+	if r == nil && err == nil {
+		r, _, err = x.read(store.QueueResults, path, id)
+	}
 	if r == nil || r.ExpiryMs <= x.reachedMs() {
 		return nil, err
 	}
@@ -120,8 +136,8 @@ func (x Reader) Find(path string, id uint64) (*rows.Record, error) {
 }
 
 // read returns a stored record and the size of its row, or nil.
-func (x Reader) read(path string, id uint64) (*rows.Record, int, error) {
-	key := store.QueueRecords.At(x.Family.Number, path, id)
+func (x Reader) read(t store.Table, path string, id uint64) (*rows.Record, int, error) {
+	key := t.At(x.Family.Number, path, id)
 	value, found, err := x.Family.Store.Get(key)
 	if !found {
 		return nil, 0, err
@@ -156,11 +172,7 @@ const listPage = 64
 // List yields the records of a queue with an id below before, by falling id.
 func (x Reader) List(ctx context.Context, path string, before uint64, yield func(wire.QueueJobRecord) bool) error {
 	for ctx.Err() == nil {
-		var page []*rows.Record
-		err := x.scan(path, 0, store.QueueRecords.At(x.Family.Number, path, before), true, func(r *rows.Record, _ int) bool {
-			page = append(page, r)
-			return len(page) < listPage
-		})
+		page, err := x.pageBefore(path, before)
 		if err != nil || len(page) == 0 {
 			return err
 		}
@@ -175,9 +187,27 @@ func (x Reader) List(ctx context.Context, path string, before uint64, yield func
 	return ctx.Err()
 }
 
-// scan yields a queue's records between an id and a key, with the sizes of their rows.
-func (x Reader) scan(path string, from uint64, end []byte, reverse bool, yield func(*rows.Record, int) bool) (err error) {
-	for key, value := range x.Family.Store.Scan(store.QueueRecords.At(x.Family.Number, path, from), end, reverse, &err) {
+// pageBefore returns the next page for List, with records of both kinds.
+func (x Reader) pageBefore(path string, before uint64) (page []*rows.Record, err error) {
+	for _, t := range [...]store.Table{store.QueueRecords, store.QueueResults} {
+		full := len(page) + listPage
+		err := x.scan(t, path, 0, t.At(x.Family.Number, path, before), true, func(r *rows.Record, _ int) bool {
+			page = append(page, r)
+			return len(page) < full
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.SortFunc(page, func(a, b *rows.Record) int { return cmp.Compare(b.ID, a.ID) })
+	return page[:min(len(page), listPage)], nil
+}
+
+// scan yields a queue's records in a table between an id and a key, with the sizes of their rows.
+func (x Reader) scan(
+	t store.Table, path string, from uint64, end []byte, reverse bool, yield func(*rows.Record, int) bool,
+) (err error) {
+	for key, value := range x.Family.Store.Scan(t.At(x.Family.Number, path, from), end, reverse, &err) {
 		r, ok := rows.DecodeRecord(store.Split(key), value)
 		if !ok {
 			return x.Family.Store.Corrupt(key)

@@ -41,7 +41,7 @@ func (x Reader) Kept(path string, id uint64) (Kept, error) {
 
 // missing returns the error for a row that is not as the record announces (ST-13).
 func (k Kept) missing(key []byte) error {
-	switch r, _, err := k.reader.read(k.Path, k.ID); {
+	switch r, _, err := k.reader.read(store.QueueRecords, k.Path, k.ID); {
 	case err != nil:
 		return err
 	case r == nil:

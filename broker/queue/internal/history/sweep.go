@@ -32,18 +32,25 @@ type Sweeper struct {
 	late    amendments
 	copies  stepCopies
 	warning timer.Reminder // of evictions
+
+	resultWarning timer.Reminder // of those of default records
+	resultsTurn   bool           // default records go before the others
+	storesResults func() bool    // whether the data format has marks
 }
 
 // purge is a queue whose records from an id on are still to be deleted.
 type purge struct {
 	path        string
+	inResults   bool // only its default records are left
 	from, count uint64
 	done        func(count uint64, err error)
 }
 
 // NewSweeper returns a sweeper that is idle until Schedule, Note or Purge.
-func NewSweeper(family *domain.Base, index *Index, wheel *timer.Wheel, m *metrics.Queue) *Sweeper {
-	return &Sweeper{family: family, index: index, wheel: wheel, metrics: m}
+func NewSweeper(family *domain.Base, index *Index, wheel *timer.Wheel, m *metrics.Queue, storesResults func() bool) *Sweeper {
+	s := &Sweeper{family: family, index: index, wheel: wheel, metrics: m, storesResults: storesResults}
+	family.Store.OnSpareExcess(func() { family.Do(s.Schedule) })
+	return s
 }
 
 // Note counts a queue's record whose batch can be read, if it is a stored one.
@@ -53,7 +60,7 @@ func (s *Sweeper) Note(path string, r *rows.Record) {
 	}
 	earlier := r.ExpiryMs < s.index.earliestMs
 	s.index.Add(path, r.ID, r.ExpiryMs)
-	if earlier || !s.Links().Filed() || s.index.count == s.family.Limits.QueueRecordsMax+1 {
+	if earlier || !s.Links().Filed() || s.index.count == s.family.Limits.QueueRecordsMax+1 || s.resultExcess().positive() {
 		s.Schedule()
 	}
 }
@@ -61,7 +68,7 @@ func (s *Sweeper) Note(path string, r *rows.Record) {
 // Purge deletes the records of a queue. Once that is durable, it calls done with their number and
 // the lock.
 func (s *Sweeper) Purge(path string, done func(count uint64, err error)) {
-	if s.index.Count(path) == 0 {
+	if s.index.Finished(path) == 0 && s.index.marksMs == math.MaxUint64 {
 		done(0, nil)
 		return
 	}
@@ -71,13 +78,15 @@ func (s *Sweeper) Purge(path string, done func(count uint64, err error)) {
 
 // Schedule sets the timer of the next sweep, if one is needed.
 func (s *Sweeper) Schedule() {
-	now := Reader{s.family}.reachedMs()
+	x, now := s.index, Reader{s.family}.reachedMs()
+	s.family.Store.ReportSpare(x.results.bytes)
 	switch {
 	case s.running:
-	case s.awaited(), s.index.count > s.family.Limits.QueueRecordsMax:
+	case s.awaited(), x.count > s.family.Limits.QueueRecordsMax, s.resultExcess().positive():
 		s.sweepAfter(0)
-	case s.index.count > 0:
-		s.sweepAfter(domain.Ms(int64(min(max(s.index.earliestMs, now)-now, uint64(sweepHorizon.Milliseconds())))))
+	case x.count+x.results.count > 0 || x.marksMs < math.MaxUint64:
+		earliestMs := min(x.earliestMs, x.results.earliestMs, x.marksMs)
+		s.sweepAfter(domain.Ms(int64(min(max(earliestMs, now)-now, uint64(sweepHorizon.Milliseconds())))))
 	}
 }
 
@@ -96,7 +105,9 @@ func (s *Sweeper) sweepAfter(wait time.Duration) {
 func (s *Sweeper) Expire() {
 	from, until := s.index.earliestMs, Reader{s.family}.reachedMs()
 	excess := s.index.count - s.family.Limits.QueueRecordsMax
-	onlyCopies := len(s.late.queued) == 0 && len(s.purges) == 0 && excess <= 0 && from > until
+	resultsFrom, resultExcess := s.index.results.earliestMs, s.resultExcess()
+	recordsDue, resultsDue := excess > 0 || from <= until, resultExcess.positive() || resultsFrom <= until
+	onlyCopies := len(s.late.queued) == 0 && len(s.purges) == 0 && !recordsDue && !resultsDue && s.index.marksMs > until
 	s.copies.hasTurn = onlyCopies || !s.copies.hasTurn // a busy queue always has some, and must not starve the rest
 	switch {
 	case onlyCopies && len(s.copies.queued) == 0:
@@ -109,10 +120,17 @@ func (s *Sweeper) Expire() {
 		s.amendSlice()
 	case len(s.purges) > 0:
 		s.purgeSlice(s.purges[0])
+	case s.index.marksMs <= until:
+		s.running = true
+		s.family.Then(func() { s.sweepMarks(until) })
+	case resultsDue && (s.resultsTurn || !recordsDue): // the two kinds take turns, because both may always be due
+		s.running, s.resultsTurn, s.index.results.earliestMs = true, false, math.MaxUint64
+		s.family.Then(func() { s.sweepResults(resultsFrom, until, resultExcess) })
 	case from <= until:
-		s.running, s.index.earliestMs = true, math.MaxUint64
+		s.running, s.resultsTurn, s.index.earliestMs = true, true, math.MaxUint64
 		s.family.Then(func() { s.sweepExpired(from, until) })
 	default:
+		s.resultsTurn = true
 		s.evict(excess)
 	}
 }
@@ -137,7 +155,7 @@ func (s *Sweeper) sweepExpired(from, until uint64) {
 	if err != nil {
 		next = from
 	}
-	s.erase(due, store.Buffered, func() {
+	s.erase(nil, due, store.Buffered, func() {
 		s.index.earliestMs = min(s.index.earliestMs, next)
 		s.proceed(err == nil)
 	})
@@ -155,16 +173,25 @@ func (s *Sweeper) proceed(succeeded bool) {
 // purgeSlice starts to delete the next slice of a purged queue's records.
 func (s *Sweeper) purgeSlice(p *purge) {
 	s.running = true
+	if p.inResults {
+		s.family.Then(func() { s.purgeResults(p) })
+		return
+	}
 	s.family.Then(func() {
 		var due []rows.Expiry
 		end := store.QueueRecords.End(s.family.Number, p.path)
-		err := Reader{s.family}.scan(p.path, p.from, end, false, func(r *rows.Record, size int) bool {
+		err := Reader{s.family}.scan(store.QueueRecords, p.path, p.from, end, false, func(r *rows.Record, size int) bool {
 			due, p.from = append(due, r.Expiry(s.family.Number, p.path, size)), r.ID+1
 			return len(due) < bounds.StorageSliceMax
 		})
-		s.erase(due, 0, func() {
+		s.erase(nil, due, 0, func() {
 			p.count += uint64(len(due))
-			if len(due) < bounds.StorageSliceMax {
+			hasMore := s.index.results.byPath[p.path] > 0 || s.index.marksMs < math.MaxUint64
+			switch {
+			case len(due) == bounds.StorageSliceMax:
+			case hasMore && err == nil:
+				p.inResults, p.from = true, 0
+			default:
 				s.purges = s.purges[1:]
 				p.done(p.count, err)
 			}
@@ -173,9 +200,42 @@ func (s *Sweeper) purgeSlice(p *purge) {
 	})
 }
 
-// erase ends a sweep. It is called without the lock, and done runs with it.
-func (s *Sweeper) erase(due []rows.Expiry, within time.Duration, done func()) {
+// purgeResults deletes the next slice of a purged queue's default records, and its mark.
+func (s *Sweeper) purgeResults(p *purge) {
 	var batch store.Batch
+	var due []rows.ResultExpiry
+	number := s.family.Number
+	end := store.QueueResults.End(number, p.path)
+	err := Reader{s.family}.scan(store.QueueResults, p.path, p.from, end, false, func(r *rows.Record, size int) bool {
+		due, p.from = append(due, r.ResultExpiry(number, p.path, size)), r.ID+1
+		return len(due) < bounds.StorageSliceMax
+	})
+	batch.Delete(rows.EvictedKey(number, p.path))
+	s.eraseResults(batch, due, 0, func() {
+		p.count += uint64(len(due))
+		if len(due) < bounds.StorageSliceMax {
+			s.purges = s.purges[1:]
+			p.done(p.count, err)
+		}
+		s.Schedule()
+	})
+}
+
+// eraseResults is erase for default records.
+func (s *Sweeper) eraseResults(batch store.Batch, due []rows.ResultExpiry, within time.Duration, done func()) {
+	for _, e := range due {
+		e.Erase(&batch)
+	}
+	s.erase(batch, nil, within, func() {
+		for _, e := range due {
+			s.index.DropResult(e)
+		}
+		done()
+	})
+}
+
+// erase ends a sweep, which may have other writes in a batch. It is called without the lock, and done runs with it.
+func (s *Sweeper) erase(batch store.Batch, due []rows.Expiry, within time.Duration, done func()) {
 	for _, e := range due {
 		e.Erase(&batch)
 		if e.Steps() > 0 {

@@ -14,7 +14,7 @@ import (
 // tables are those from which the index follows, in the order of loading.
 var tables = []store.Table{
 	store.QueueIDs, store.QueuePolicies, store.QueueMessages, store.QueueKeys, store.QueueRecordExpiries,
-	store.QueueThrottles, store.QueueOutcomes, store.QueueSteps,
+	store.QueueThrottles, store.QueueOutcomes, store.QueueSteps, store.QueueResultExpiries, store.QueueEvictedResults,
 }
 
 // Loader adds rows to an index at one moment.
@@ -74,6 +74,14 @@ func (l Loader) Add(x *Index, t store.Table, k store.Key, value []byte) (j *back
 	case store.QueueRecordExpiries:
 		e, ok := rows.DecodeExpiry(k, value)
 		x.Records.Add(e.Path, e.ID, e.AtMs)
+		return nil, ok
+	case store.QueueResultExpiries:
+		e, ok := rows.DecodeResultExpiry(k)
+		x.Records.AddResult(e)
+		return nil, ok
+	case store.QueueEvictedResults:
+		mark, ok := rows.DecodeEvicted(k, value)
+		x.Records.AddMark(mark)
 		return nil, ok
 	}
 	if row, ok := rows.DecodeJob(k, value); ok && l.ids.Issued(max(row.ID, row.Position)) {

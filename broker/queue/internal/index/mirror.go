@@ -177,6 +177,9 @@ func (f *mirroredFamily) forget(t store.Table, k store.Key, deleted bool) *backl
 		delete(f.expiredKeys, f.Idempotency.Forget(k.Name, k.Suffix))
 	case t == store.QueueRecords: // which is set once and deleted once
 		f.Records.Drop(k.Name)
+	case t == store.QueueResultExpiries && deleted:
+		e, _ := rows.DecodeResultExpiry(k)
+		f.Records.DropResult(e)
 	case t == store.QueuePolicies && q != nil && deleted:
 		q.SetPolicy(rows.Policy{})
 		return q

@@ -53,6 +53,9 @@ func Check(s *store.Store, ids *index.IDs, families map[uint32]*backlog.Backlog)
 	if err := checkRecords(s, ids, jobs, failed); err != nil {
 		return "", err
 	}
+	if err := checkResults(s, ids, jobs); err != nil {
+		return "", err
+	}
 	if err := checkFailures(s, jobs); err != nil {
 		return "", err
 	}

@@ -33,6 +33,7 @@ func Salvage(r *store.Repair) {
 	r.Each(store.QueueRecordExpiries, func(k store.Key, _ []byte) { r.Delete(store.QueueRecordExpiries, k) })
 	r.Each(store.QueueRecordKeys, func(k store.Key, _ []byte) { r.Delete(store.QueueRecordKeys, k) })
 	r.Each(store.QueueRecords, s.record)
+	s.results()
 	s.dropOrphans()
 	r.Each(store.QueuePolicies, func(k store.Key, value []byte) {
 		if _, ok := rows.DecodePolicy(k, value); !ok {
@@ -173,10 +174,7 @@ func (s *salvage) record(k store.Key, value []byte) {
 	if s.lostReason(k, r.ID, r.ReasonBytes) {
 		r.ReasonBytes = 0
 	}
-	if s.lostFile(store.QueueRecords.Join(k), rows.ResultOf(&r.QueueJobRecord).File) {
-		s.Lost(k.Family, "the large result in the record of %q message %d", rows.RouteText(k.Name), r.ID)
-		r.SetResult(rows.Value{}, true)
-	}
+	s.checkResultFile(store.QueueRecords, k, r)
 	var batch store.Batch
 	if r.HistoryKept {
 		s.history(&batch, k, r)

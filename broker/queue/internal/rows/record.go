@@ -47,6 +47,9 @@ func (r *Record) SetStored(stored wire.QueueStoredRecord) {
 // ResultOf returns the result of a record.
 func ResultOf(r *wire.QueueJobRecord) Value { return Value{r.Result, store.File(r.ResultFile)} }
 
+// HasResult reports whether the job was completed with a result, even if that is gone.
+func (r *Record) HasResult() bool { return r.ResultDropped || ResultOf(&r.QueueJobRecord).Size() > 0 }
+
 // SetResult gives the record a result, or says that it had one.
 func (r *Record) SetResult(v Value, dropped bool) {
 	r.Result, r.ResultFile, r.HasResultFile = v.Wire()
@@ -59,8 +62,7 @@ const (
 	resultLarge   // from format 14 on
 )
 
-// Save adds a record and its Expiry to a batch, and with a history the row of its unique key.
-func (r *Record) Save(batch *store.Batch, family uint32, path string) {
+func (r *Record) encode() []byte {
 	row := store.AppendNumbers(nil, r.ExpiryMs, flag(r.State == wire.QueueJobStateCancelled), uint64(r.Attempts),
 		uint64(r.MaxAttempts), storedPriority(int8(r.Priority)), r.SentAt, r.FinishedAt, uint64(r.Cause),
 		uint64(r.ReasonBytes), flag(r.ResultDropped)*resultDropped|flag(r.HasResultFile)*resultLarge)
@@ -68,9 +70,13 @@ func (r *Record) Save(batch *store.Batch, family uint32, path string) {
 	if r.HistoryKept {
 		row = r.History.append(row)
 	}
-	result := ResultOf(&r.QueueJobRecord)
-	row = domain.JoinFields(r.Stored, result.Append(row))
-	saveWithValue(batch, store.QueueRecords.At(family, path, r.ID), row, result.File)
+	return domain.JoinFields(r.Stored, ResultOf(&r.QueueJobRecord).Append(row))
+}
+
+// Save adds a record and its Expiry to a batch, and with a history the row of its unique key.
+func (r *Record) Save(batch *store.Batch, family uint32, path string) {
+	row := r.encode()
+	saveWithValue(batch, store.QueueRecords.At(family, path, r.ID), row, ResultOf(&r.QueueJobRecord).File)
 	e := r.Expiry(family, path, len(row))
 	batch.Set(e.Key(), e.value())
 	if e.unique != "" {

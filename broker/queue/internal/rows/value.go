@@ -76,6 +76,9 @@ func (r Result) Storable(noRoom bool) Result {
 	return r
 }
 
+// Present reports whether the handler had a result, even if that was dropped.
+func (r Result) Present() bool { return r.Dropped || r.Size() > 0 }
+
 // saveWithValue adds a row that ends with a value to a batch, and the reference of a large one.
 func saveWithValue(batch *store.Batch, key, row []byte, file store.File) {
 	batch.Set(key, row)

@@ -13,13 +13,13 @@ import (
 func Info(f *state.Family, path string, wants func(wire.Capabilities) bool) *wire.QueueInfoReply {
 	q := f.Jobs.Queue(path)
 	if q == nil {
-		return &wire.QueueInfoReply{Finished: f.Records.Count(path)}
+		return &wire.QueueInfoReply{Finished: f.Records.Finished(path)}
 	}
 	n := q.Shown()
 	reply := &wire.QueueInfoReply{
 		Ready: n[backlog.Ready], Delayed: n[backlog.Delayed], Blocked: n.Blocked(),
 		Running: n[backlog.Reserved] + n[backlog.Settling], Dead: n[backlog.Dead],
-		Finished: f.Records.Count(path), Groups: q.Groups(), Gate: q.Gate(),
+		Finished: f.Records.Finished(path), Groups: q.Groups(), Gate: q.Gate(),
 	}
 	q.Policy().ToQueueInfoReply(reply)
 	for g := range q.HeldGroups {

@@ -47,7 +47,8 @@ func (v *View[F]) Sample() {
 	for _, b := range v.families.All {
 		totals := b.Family.State().Jobs.Totals()
 		ordinary, long := b.Family.State().Idempotency.Counts()
-		idempotencyKeys, records = idempotencyKeys+ordinary+long, records+b.Family.State().Records.Len()
+		finished := b.Family.State().Records
+		idempotencyKeys, records = idempotencyKeys+ordinary+long, records+finished.Len()+finished.Results()
 		kept, failing = kept+totals.Kept, failing+totals.Failing
 		pausedGroups, deadHeld = pausedGroups+totals.PausedGroups, deadHeld+totals.HeldGroups[backlog.BehindDeadLetter]
 		waitingForRoom += totals.WaitingForRoom

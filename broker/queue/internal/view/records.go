@@ -46,6 +46,9 @@ func (v *View[F]) job(number uint32, r pattern.Route, id uint64) (adminapi.Queue
 		}
 	}
 	whole, err := f.LookUp(r, id, removed)
+	if err == nil && whole.State == wire.QueueJobStateUnknown {
+		whole.ResultDropped, err = f.Stored.Evicted(r.Path(), id)
+	}
 	return adminJob(f, whole, math.MaxInt32), err
 }
 

@@ -154,7 +154,7 @@ func (s *search) nextJobs(f *state.Family) (slice []glimpse, more bool) {
 	inScope := s.count(q)
 	s.page.Total = inScope
 	if len(s.records) > 0 {
-		s.page.Total += f.Records.Count(s.path)
+		s.page.Total += f.Records.Finished(s.path)
 	}
 	if s.inRecords || inScope == 0 || s.last == math.MaxUint64 {
 		return nil, false

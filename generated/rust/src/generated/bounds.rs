@@ -713,6 +713,9 @@ pub const QUEUE_PROGRESS_BYTES_MAX: u64 = 256;
 /// Ms, per record in a queue with keep_history, if neither its job nor the policy has keep_finished.
 pub const QUEUE_HISTORY_KEEP_MS: u64 = 86400000;
 
+/// Ms, per record of a job with a result, if neither the job nor its queue has a time for it.
+pub const QUEUE_RESULT_KEEP_MS: u64 = 86400000;
+
 /// Ms, per keep_finished, keep_dead and the expires_after of a schedule.
 pub const QUEUE_KEEP_MS_MAX: u64 = 31536000000;
 

@@ -211,8 +211,9 @@ pub struct CommitPartJobControl {
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     /// needs write access.
     pub replace: Option<bool>,
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     pub keep_finished: Option<u64>,
     /// When the job becomes ready, instead of a delay. A time in the past means now.
     pub run_at: Option<u64>,
@@ -583,8 +584,9 @@ pub struct CommitPartSend {
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     /// needs write access.
     pub replace: Option<bool>,
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     pub keep_finished: Option<u64>,
     /// When the job becomes ready, instead of a delay. A time in the past means now.
     pub run_at: Option<u64>,

@@ -129,9 +129,9 @@ pub struct QueueEntry {
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     /// needs write access. The default is false.
     pub replace: bool,
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     pub keep_finished: Option<std::time::Duration>,
     /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
     /// The default is unset.
@@ -214,9 +214,9 @@ impl QueueEntry {
         self
     }
 
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);
@@ -958,7 +958,8 @@ pub struct QueueJobRecord {
     pub progress: String,
     /// The result that its handler has set, or empty. The limit is queue_value_bytes_max.
     pub result: Vec<u8>,
-    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+    /// Always false, because reading a job whose result is gone fails with queue.result_dropped. Only a broker of 0.5.0
+    /// sets it instead.
     pub result_dropped: bool,
     /// When the broker accepted it. It is truncated to milliseconds. The default is unset.
     pub sent_at: Option<std::time::SystemTime>,
@@ -1890,9 +1891,9 @@ pub struct ScheduleInfo {
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     /// needs write access. The default is false.
     pub replace: bool,
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     pub keep_finished: Option<std::time::Duration>,
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
     /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
@@ -1970,9 +1971,9 @@ impl ScheduleInfo {
         self
     }
 
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);
@@ -2220,9 +2221,9 @@ impl SendOptions {
         self
     }
 
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);
@@ -2439,9 +2440,9 @@ impl QueueSubmitOptions {
         self
     }
 
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);
@@ -2998,8 +2999,9 @@ impl QueueConfigureOptions {
         self
     }
 
-    /// How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole number of
-    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+    /// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a
+    /// day. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+    /// (queue_keep_ms_max). The default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);
@@ -3191,8 +3193,9 @@ pub struct QueueGetOptions {
 }
 
 impl crate::QueueClient {
-    /// Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
-    /// unless it or its queue has keep_finished. It needs await access, which write access includes.
+    /// Returns the state, progress and result of a job, and why it waits. A job with a result is known for a day after
+    /// its completion. Any other finished job is unknown unless it or its queue has keep_finished. If a result is gone,
+    /// the call fails with queue.result_dropped. It needs await access, which write access includes.
     ///
     /// route: The queue.
     ///
@@ -3237,9 +3240,10 @@ impl QueueWaitOptions {
 impl crate::QueueClient {
     /// Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
     /// returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that has
-    /// finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max) since
-    /// the broker's start, or has keep_finished. It needs await access, which write access includes. Its time limit
-    /// grows by wait, and cancelling it ends the wait in the broker.
+    /// finished before the call is known for a day if it has a result, for its keep_finished if it has one, and
+    /// otherwise while it is among the tenant's latest 8,192 endings (queue_endings_max) since the broker's start. If a
+    /// result is gone, the call fails with queue.result_dropped. It needs await access, which write access includes.
+    /// Its time limit grows by wait, and cancelling it ends the wait in the broker.
     ///
     /// route: The queue.
     ///
@@ -4902,9 +4906,9 @@ impl DefineOptions {
         self
     }
 
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     #[must_use]
     pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
         self.keep_finished = Some(keep_finished);

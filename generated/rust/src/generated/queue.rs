@@ -393,8 +393,9 @@ pub struct QueueEntry {
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     /// needs write access.
     pub replace: Option<bool>,
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     pub keep_finished: Option<u64>,
     /// When the job becomes ready, instead of a delay. A time in the past means now.
     pub run_at: Option<u64>,
@@ -886,7 +887,8 @@ pub struct QueueJobRecord {
     pub progress: String,
     /// The result that its handler has set, or empty; at most queue_result_bytes_max bytes.
     pub result: Vec<u8>,
-    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+    /// Always false, because reading a job whose result is gone fails with queue.result_dropped. Only a broker of 0.5.0
+    /// sets it instead.
     pub result_dropped: bool,
     /// The step that it is a child of, if any.
     pub parent: Option<QueueParent>,
@@ -1399,8 +1401,9 @@ pub struct QueueEntryJobControl {
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     /// needs write access.
     pub replace: Option<bool>,
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     pub keep_finished: Option<u64>,
     /// When the job becomes ready, instead of a delay. A time in the past means now.
     pub run_at: Option<u64>,
@@ -1951,8 +1954,9 @@ pub struct QueueEnqueueRequest {
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     /// needs write access.
     pub replace: Option<bool>,
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     pub keep_finished: Option<u64>,
     /// When the job becomes ready, instead of a delay. A time in the past means now.
     pub run_at: Option<u64>,
@@ -3170,8 +3174,8 @@ pub struct QueueConfigureRequest {
     /// The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever
     /// is longer; in milliseconds, at most queue_retry_delay_ms_max.
     pub longest_backoff: Option<u64>,
-    /// How long the record of a completed or cancelled job stays, or 0 for no record; in milliseconds, at most
-    /// queue_keep_ms_max.
+    /// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a
+    /// day; in milliseconds, at most queue_keep_ms_max.
     pub keep_finished: Option<u64>,
     /// How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max.
     pub keep_dead: Option<u64>,
@@ -3695,7 +3699,7 @@ impl Record for QueuePurgeReply {
 }
 
 /// Read the record of a job.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueGetRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -3719,7 +3723,7 @@ impl Record for QueueGetRequest {
 }
 
 /// Read the record of a job.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueGetReply {
     /// The job.

@@ -134,8 +134,9 @@ pub struct ScheduleInfo {
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     /// needs write access.
     pub replace: Option<bool>,
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     pub keep_finished: Option<u64>,
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
     /// to queue_keep_ms_max.
@@ -207,8 +208,9 @@ pub struct ScheduleInfoJobControl {
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     /// needs write access.
     pub replace: Option<bool>,
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     pub keep_finished: Option<u64>,
     pub _extensible: (),
 }
@@ -658,8 +660,9 @@ pub struct ScheduleDefineRequest {
     /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     /// needs write access.
     pub replace: Option<bool>,
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     pub keep_finished: Option<u64>,
     /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
     /// to queue_keep_ms_max.

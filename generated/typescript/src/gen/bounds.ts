@@ -714,6 +714,9 @@ export const queueProgressBytesMax = 256;
 /** Ms, per record in a queue with keep_history, if neither its job nor the policy has keep_finished. */
 export const queueHistoryKeepMs = 86400000;
 
+/** Ms, per record of a job with a result, if neither the job nor its queue has a time for it. */
+export const queueResultKeepMs = 86400000;
+
 /** Ms, per keep_finished, keep_dead and the expires_after of a schedule. */
 export const queueKeepMsMax = 31536000000;
 

@@ -199,8 +199,9 @@ export interface CommitPartJobControl {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-   * milliseconds, at most queue_keep_ms_max.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+   * queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
   /** When the job becomes ready, instead of a delay. A time in the past means now. */
@@ -541,8 +542,9 @@ export interface CommitPartSend {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-   * milliseconds, at most queue_keep_ms_max.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+   * queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
   /** When the job becomes ready, instead of a delay. A time in the past means now. */

@@ -284,8 +284,9 @@ export interface QueueEntry {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-   * milliseconds, at most queue_keep_ms_max.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+   * queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
   /** When the job becomes ready, instead of a delay. A time in the past means now. */
@@ -711,7 +712,10 @@ export interface QueueJobRecord {
   readonly progress: string;
   /** The result that its handler has set, or empty; at most queue_result_bytes_max bytes. */
   readonly result: Uint8Array;
-  /** Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait. */
+  /**
+   * Always false, because reading a job whose result is gone fails with queue.result_dropped. Only a broker of 0.5.0
+   * sets it instead.
+   */
   readonly resultDropped: boolean;
   /** The step that it is a child of, if any. */
   readonly parent?: QueueParent | undefined;
@@ -1173,8 +1177,9 @@ export interface QueueEntryJobControl {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-   * milliseconds, at most queue_keep_ms_max.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+   * queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
   /** When the job becomes ready, instead of a delay. A time in the past means now. */
@@ -1678,8 +1683,9 @@ export interface QueueEnqueueRequest {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-   * milliseconds, at most queue_keep_ms_max.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+   * queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
   /** When the job becomes ready, instead of a delay. A time in the past means now. */
@@ -2922,8 +2928,8 @@ export interface QueueConfigureRequest {
    */
   readonly longestBackoff?: bigint | undefined;
   /**
-   * How long the record of a completed or cancelled job stays, or 0 for no record; in milliseconds, at most
-   * queue_keep_ms_max.
+   * How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a day;
+   * in milliseconds, at most queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
   /** How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max. */
@@ -3408,7 +3414,7 @@ function readQueuePurgeReply(r: Reader): QueuePurgeReply {
 
 /**
  * Read the record of a job.
- * Rules: Q-70, Q-185.
+ * Rules: Q-70, Q-185, Q-222, Q-223, Q-224.
  */
 export interface QueueGetRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -3430,7 +3436,7 @@ function readQueueGetRequest(r: Reader): QueueGetRequest {
 
 /**
  * Read the record of a job.
- * Rules: Q-70, Q-185.
+ * Rules: Q-70, Q-185, Q-222, Q-223, Q-224.
  */
 export interface QueueGetReply {
   /** The job. */
@@ -5202,7 +5208,7 @@ export const queuePurge: Operation<QueuePurgeRequest, QueuePurgeReply> = {
  * Read the record of a job.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
  * storage.corrupt, attachment.unsupported.
- * Rules: Q-70, Q-185.
+ * Rules: Q-70, Q-185, Q-222, Q-223, Q-224.
  */
 export const queueGet: Operation<QueueGetRequest, QueueGetReply> = {
   name: 'queue.get',

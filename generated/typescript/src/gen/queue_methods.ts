@@ -226,9 +226,9 @@ export interface QueueEntry<Payload = Uint8Array | string> {
    */
   readonly replace?: boolean;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
-   * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
-   * unset.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+   * milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**
@@ -722,7 +722,10 @@ export interface QueueJobRecord<Payload = Uint8Array | string> {
   readonly progress: string;
   /** The result that its handler has set, or empty. The limit is queue_value_bytes_max. */
   readonly result: Payload;
-  /** Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait. */
+  /**
+   * Always false, because reading a job whose result is gone fails with queue.result_dropped. Only a broker of 0.5.0
+   * sets it instead.
+   */
   readonly resultDropped: boolean;
   /** When the broker accepted it. It is truncated to milliseconds. The default is unset. */
   readonly sentAt?: Date | undefined;
@@ -1176,9 +1179,9 @@ export interface SendOptions extends CallOptions {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
-   * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
-   * unset.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+   * milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**
@@ -1271,9 +1274,9 @@ export interface QueueSubmitOptions extends CallOptions {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
-   * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
-   * unset.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+   * milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**
@@ -1450,8 +1453,9 @@ export interface QueueConfigureOptions extends CallOptions {
    */
   readonly longestBackoffMs?: number | undefined;
   /**
-   * How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole number of milliseconds
-   * and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+   * How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a day.
+   * It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+   * default is unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**
@@ -1962,8 +1966,9 @@ export class QueueMethods {
   }
 
   /**
-   * Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown unless
-   * it or its queue has keep_finished. It needs await access, which write access includes.
+   * Returns the state, progress and result of a job, and why it waits. A job with a result is known for a day after its
+   * completion. Any other finished job is unknown unless it or its queue has keep_finished. If a result is gone, the
+   * call fails with queue.result_dropped. It needs await access, which write access includes.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
    * storage.corrupt, attachment.unsupported.
    * route: The queue.
@@ -1982,9 +1987,10 @@ export class QueueMethods {
   /**
    * Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
    * returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that has
-   * finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max) since the
-   * broker's start, or has keep_finished. It needs await access, which write access includes. Its time limit grows by
-   * wait, and cancelling it ends the wait in the broker.
+   * finished before the call is known for a day if it has a result, for its keep_finished if it has one, and otherwise
+   * while it is among the tenant's latest 8,192 endings (queue_endings_max) since the broker's start. If a result is
+   * gone, the call fails with queue.result_dropped. It needs await access, which write access includes. Its time limit
+   * grows by wait, and cancelling it ends the wait in the broker.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
    * request.cancelled, storage.corrupt, attachment.unsupported.
    * route: The queue.

@@ -122,8 +122,9 @@ export interface ScheduleInfo {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-   * milliseconds, at most queue_keep_ms_max.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+   * queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
   /**
@@ -194,8 +195,9 @@ export interface ScheduleInfoJobControl {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-   * milliseconds, at most queue_keep_ms_max.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+   * queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
 }
@@ -624,8 +626,9 @@ export interface ScheduleDefineRequest {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-   * milliseconds, at most queue_keep_ms_max.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+   * queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
   /**

@@ -157,9 +157,9 @@ export interface ScheduleInfo<Payload = Uint8Array | string> {
    */
   readonly replace?: boolean;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
-   * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
-   * unset.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+   * milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**
@@ -247,9 +247,9 @@ export interface DefineOptions extends CallOptions {
    */
   readonly replace?: boolean | undefined;
   /**
-   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
-   * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
-   * unset.
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+   * such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+   * milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
    */
   readonly keepFinishedMs?: number | undefined;
   /**

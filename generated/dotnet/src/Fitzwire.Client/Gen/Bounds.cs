@@ -731,6 +731,9 @@ internal static class Bounds
     /// </summary>
     public const int QueueHistoryKeepMs = 86400000;
 
+    /// <summary>Ms, per record of a job with a result, if neither the job nor its queue has a time for it.</summary>
+    public const int QueueResultKeepMs = 86400000;
+
     /// <summary>Ms, per keep_finished, keep_dead and the expires_after of a schedule.</summary>
     public const long QueueKeepMsMax = 31536000000;
 

@@ -232,8 +232,9 @@ internal sealed record CommitPartJobControl
     public bool? Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
 
@@ -702,8 +703,9 @@ internal sealed record CommitPartSend : CommitPart
     public bool? Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
 

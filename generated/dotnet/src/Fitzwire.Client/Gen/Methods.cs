@@ -103,9 +103,9 @@ public sealed record QueueEntry(ReadOnlyMemory<byte> Body)
     public bool Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 
@@ -510,7 +510,7 @@ public sealed record QueueJobWait(string Cause)
 /// <param name="LastError">Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is 1024 bytes (queue_reason_bytes_max).</param>
 /// <param name="Progress">What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).</param>
 /// <param name="Result">The result that its handler has set, or empty. The limit is queue_value_bytes_max.</param>
-/// <param name="ResultDropped">Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.</param>
+/// <param name="ResultDropped">Always false, because reading a job whose result is gone fails with queue.result_dropped. Only a broker of 0.5.0 sets it instead.</param>
 public sealed record QueueJobRecord(ulong Id, QueueJobState State, uint Attempts, uint MaxAttempts, int Priority, string Group, string Unique, string LastError, string Progress, ReadOnlyMemory<byte> Result, bool ResultDropped)
 {
     /// <summary>When the broker accepted it. It is truncated to milliseconds. The default is unset.</summary>
@@ -966,9 +966,9 @@ public sealed record ScheduleInfo(string Route, string Cron, ReadOnlyMemory<byte
     public bool Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 
@@ -1133,9 +1133,9 @@ public sealed record SendOptions
     public bool Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 
@@ -1307,9 +1307,9 @@ public sealed record QueueSubmitOptions
     public bool Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 
@@ -1764,8 +1764,9 @@ public sealed record QueueConfigureOptions
     public TimeSpan? LongestBackoff { get; init; }
 
     /// <summary>
-    /// How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole number of
-    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+    /// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a
+    /// day. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+    /// (queue_keep_ms_max). The default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 
@@ -1935,8 +1936,9 @@ public sealed record QueueGetOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
-    /// unless it or its queue has keep_finished. It needs await access, which write access includes.
+    /// Returns the state, progress and result of a job, and why it waits. A job with a result is known for a day after
+    /// its completion. Any other finished job is unknown unless it or its queue has keep_finished. If a result is gone,
+    /// the call fails with queue.result_dropped. It needs await access, which write access includes.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
     /// storage.corrupt, attachment.unsupported.
     /// </summary>
@@ -1976,9 +1978,10 @@ public partial class QueueClient
     /// <summary>
     /// Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
     /// returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that has
-    /// finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max) since
-    /// the broker's start, or has keep_finished. It needs await access, which write access includes. Its time limit
-    /// grows by wait, and cancelling it ends the wait in the broker.
+    /// finished before the call is known for a day if it has a result, for its keep_finished if it has one, and
+    /// otherwise while it is among the tenant's latest 8,192 endings (queue_endings_max) since the broker's start. If a
+    /// result is gone, the call fails with queue.result_dropped. It needs await access, which write access includes.
+    /// Its time limit grows by wait, and cancelling it ends the wait in the broker.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
     /// request.cancelled, storage.corrupt, attachment.unsupported.
     /// </summary>
@@ -3477,9 +3480,9 @@ public sealed record DefineOptions
     public bool Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
-    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
-    /// default is unset.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
 

@@ -311,8 +311,9 @@ internal sealed record QueueEntry
     public bool? Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
 
@@ -901,7 +902,8 @@ internal sealed record QueueJobRecord
     public required byte[] Result { get; init; }
 
     /// <summary>
-    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+    /// Always false, because reading a job whose result is gone fails with queue.result_dropped. Only a broker of 0.5.0
+    /// sets it instead.
     /// </summary>
     public required bool ResultDropped { get; init; }
 
@@ -1511,8 +1513,9 @@ internal sealed record QueueEntryJobControl
     public bool? Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
 
@@ -2217,8 +2220,9 @@ internal sealed record QueueEnqueueRequest
     public bool? Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
 
@@ -3846,8 +3850,8 @@ internal sealed record QueueConfigureRequest
     public ulong? LongestBackoff { get; init; }
 
     /// <summary>
-    /// How long the record of a completed or cancelled job stays, or 0 for no record; in milliseconds, at most
-    /// queue_keep_ms_max.
+    /// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a
+    /// day; in milliseconds, at most queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
 
@@ -4447,7 +4451,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read the record of a job.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueGetRequest
 {
@@ -4476,7 +4480,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read the record of a job.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueGetReply
 {
@@ -6747,7 +6751,7 @@ internal static partial class Operations
     /// Read the record of a job.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
     /// storage.corrupt, attachment.unsupported.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueGetRequest, QueueGetReply> QueueGet = new()
     {

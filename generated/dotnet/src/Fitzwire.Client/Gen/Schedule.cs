@@ -134,8 +134,9 @@ internal sealed record ScheduleInfo
     public bool? Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
 
@@ -224,8 +225,9 @@ internal sealed record ScheduleInfoJobControl
     public bool? Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
 }
@@ -800,8 +802,9 @@ internal sealed record ScheduleDefineRequest
     public bool? Replace { get; init; }
 
     /// <summary>
-    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    /// milliseconds, at most queue_keep_ms_max.
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    /// such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    /// queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
 

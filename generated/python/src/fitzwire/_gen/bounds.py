@@ -718,6 +718,9 @@ QUEUE_PROGRESS_BYTES_MAX: Final = 256
 QUEUE_HISTORY_KEEP_MS: Final = 86400000
 """Ms, per record in a queue with keep_history, if neither its job nor the policy has keep_finished."""
 
+QUEUE_RESULT_KEEP_MS: Final = 86400000
+"""Ms, per record of a job with a result, if neither the job nor its queue has a time for it."""
+
 QUEUE_KEEP_MS_MAX: Final = 31536000000
 """Ms, per keep_finished, keep_dead and the expires_after of a schedule."""
 

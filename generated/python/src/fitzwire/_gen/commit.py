@@ -215,8 +215,9 @@ class CommitPartJobControl:
     needs write access.
     """
     keep_finished: int | None = None
-    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    milliseconds, at most queue_keep_ms_max.
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    queue_keep_ms_max.
     """
     run_at: int | None = None
     """When the job becomes ready, instead of a delay. A time in the past means now."""
@@ -578,8 +579,9 @@ class CommitPartSend:
     needs write access.
     """
     keep_finished: int | None = None
-    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    milliseconds, at most queue_keep_ms_max.
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    queue_keep_ms_max.
     """
     run_at: int | None = None
     """When the job becomes ready, instead of a delay. A time in the past means now."""

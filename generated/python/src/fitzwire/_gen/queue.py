@@ -290,8 +290,9 @@ class QueueEntry:
     needs write access.
     """
     keep_finished: int | None = None
-    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    milliseconds, at most queue_keep_ms_max.
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    queue_keep_ms_max.
     """
     run_at: int | None = None
     """When the job becomes ready, instead of a delay. A time in the past means now."""
@@ -769,7 +770,9 @@ class QueueJobRecord:
     result: bytes
     """The result that its handler has set, or empty; at most queue_result_bytes_max bytes."""
     result_dropped: bool
-    """Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."""
+    """Always false, because reading a job whose result is gone fails with queue.result_dropped. Only a broker of 0.5.0
+    sets it instead.
+    """
     parent: QueueParent | None = None
     """The step that it is a child of, if any."""
     depth: int | None = None
@@ -1286,8 +1289,9 @@ class QueueEntryJobControl:
     needs write access.
     """
     keep_finished: int | None = None
-    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    milliseconds, at most queue_keep_ms_max.
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    queue_keep_ms_max.
     """
     run_at: int | None = None
     """When the job becomes ready, instead of a delay. A time in the past means now."""
@@ -1814,8 +1818,9 @@ class QueueEnqueueRequest:
     needs write access.
     """
     keep_finished: int | None = None
-    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    milliseconds, at most queue_keep_ms_max.
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    queue_keep_ms_max.
     """
     run_at: int | None = None
     """When the job becomes ready, instead of a delay. A time in the past means now."""
@@ -3091,8 +3096,8 @@ class QueueConfigureRequest:
     longer; in milliseconds, at most queue_retry_delay_ms_max.
     """
     keep_finished: int | None = None
-    """How long the record of a completed or cancelled job stays, or 0 for no record; in milliseconds, at most
-    queue_keep_ms_max.
+    """How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a
+    day; in milliseconds, at most queue_keep_ms_max.
     """
     keep_dead: int | None = None
     """How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max."""
@@ -3622,7 +3627,7 @@ def read_queue_purge_reply(r: Reader) -> QueuePurgeReply:
 @dataclass(slots=True, kw_only=True)
 class QueueGetRequest:
     """Read the record of a job.
-    Rules: Q-70, Q-185.
+    Rules: Q-70, Q-185, Q-222, Q-223, Q-224.
     """
 
     route: str
@@ -3645,7 +3650,7 @@ def read_queue_get_request(r: Reader) -> QueueGetRequest:
 @dataclass(slots=True, kw_only=True)
 class QueueGetReply:
     """Read the record of a job.
-    Rules: Q-70, Q-185.
+    Rules: Q-70, Q-185, Q-222, Q-223, Q-224.
     """
 
     record: QueueJobRecord
@@ -5461,7 +5466,7 @@ QUEUE_GET: Final[Operation[QueueGetRequest, QueueGetReply]] = Operation(
 """Read the record of a job.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
 storage.corrupt, attachment.unsupported.
-Rules: Q-70, Q-185.
+Rules: Q-70, Q-185, Q-222, Q-223, Q-224.
 """
 
 QUEUE_WAIT: Final[Operation[QueueWaitRequest, QueueWaitReply]] = Operation(

@@ -73,8 +73,9 @@ class BlockingQueueMethods(Domain):
         replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
         running. It needs write access. The default is false.
         keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
-        policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
-        (queue_keep_ms_max). The default is unset.
+        policy. Without any such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It
+        is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max).
+        The default is unset.
         run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
         milliseconds. The default is unset.
         default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
@@ -124,8 +125,9 @@ class BlockingQueueMethods(Domain):
         replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
         running. It needs write access. The default is false.
         keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
-        policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
-        (queue_keep_ms_max). The default is unset.
+        policy. Without any such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It
+        is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max).
+        The default is unset.
         run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
         milliseconds. The default is unset.
         default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
@@ -260,9 +262,9 @@ class BlockingQueueMethods(Domain):
         longest_backoff: The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or
         first_backoff, whichever is longer. It is a whole number of milliseconds and is never rounded. The maximum is
         31536000000 ms (queue_retry_delay_ms_max). The default is unset.
-        keep_finished: How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole
-        number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
-        is unset.
+        keep_finished: How long the record of a completed or cancelled job stays. With 0, only a job with a result
+        leaves one, for a day. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000
+        ms (queue_keep_ms_max). The default is unset.
         keep_dead: How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never
         rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
         group_rate: The most deliveries of each group in each group_rate_period, or 0 for no limit. The maximum is
@@ -302,8 +304,9 @@ class BlockingQueueMethods(Domain):
         return self._connection.run(lambda _client: _client.queue.purge(route=route, finished_only=finished_only, free_slots=free_slots))
 
     def get(self, route: str, message_id: int | str) -> QueueJobRecord:
-        """Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
-        unless it or its queue has keep_finished. It needs await access, which write access includes.
+        """Returns the state, progress and result of a job, and why it waits. A job with a result is known for a day
+        after its completion. Any other finished job is unknown unless it or its queue has keep_finished. If a result
+        is gone, the call fails with queue.result_dropped. It needs await access, which write access includes.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
         storage.corrupt, attachment.unsupported.
         route: The queue.
@@ -314,9 +317,10 @@ class BlockingQueueMethods(Domain):
     def wait(self, route: str, message_id: int | str, wait: Seconds | timedelta, *, known_for: Seconds | timedelta | None = 0) -> QueueJobRecord:
         """Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
         returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that
-        has finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max)
-        since the broker's start, or has keep_finished. It needs await access, which write access includes. Its time
-        limit grows by wait, and cancelling it ends the wait in the broker.
+        has finished before the call is known for a day if it has a result, for its keep_finished if it has one, and
+        otherwise while it is among the tenant's latest 8,192 endings (queue_endings_max) since the broker's start.
+        If a result is gone, the call fails with queue.result_dropped. It needs await access, which write access
+        includes. Its time limit grows by wait, and cancelling it ends the wait in the broker.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
         request.cancelled, storage.corrupt, attachment.unsupported.
         route: The queue.

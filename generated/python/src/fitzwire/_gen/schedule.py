@@ -125,8 +125,9 @@ class ScheduleInfo:
     needs write access.
     """
     keep_finished: int | None = None
-    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    milliseconds, at most queue_keep_ms_max.
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    queue_keep_ms_max.
     """
     default_keep_finished: int | None = None
     """How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
@@ -202,8 +203,9 @@ class ScheduleInfoJobControl:
     needs write access.
     """
     keep_finished: int | None = None
-    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    milliseconds, at most queue_keep_ms_max.
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    queue_keep_ms_max.
     """
 
 
@@ -641,8 +643,9 @@ class ScheduleDefineRequest:
     needs write access.
     """
     keep_finished: int | None = None
-    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
-    milliseconds, at most queue_keep_ms_max.
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. Without any
+    such time, only a job with a result leaves a record, for a day. With 0 it leaves none; in milliseconds, at most
+    queue_keep_ms_max.
     """
     default_keep_finished: int | None = None
     """How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1

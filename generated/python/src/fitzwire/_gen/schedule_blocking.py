@@ -89,8 +89,9 @@ class BlockingScheduleMethods(Domain):
         replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
         running. It needs write access. The default is false.
         keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
-        policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
-        (queue_keep_ms_max). The default is unset.
+        policy. Without any such time, only a job with a result leaves a record, for a day. With 0 it leaves none. It
+        is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max).
+        The default is unset.
         default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
         keep_finished. It is a whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms
         (queue_keep_ms_max). The default is unset, and zero selects it.
