@@ -794,6 +794,7 @@ paths:
     answers:
       - {status: 200, type: queue_demand, doc: "The sum over the queues, which is 0 if none matches.", example: {demand: 48}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 404, type: failure, doc: "The broker has no tenant with that number.", example: {error: {code: family.unknown, message: "there is no tenant 9: family must be from 1 to 1 (the setting families)"}}}
       - {status: 503, type: failure, doc: "The store is not open.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_letters:
     path: /v1/queues/dead
@@ -1301,6 +1302,7 @@ types:
       - {name: stall_message, type: string, optional: true, doc: "A human-readable description of every such cause. It names no group or unique key."}
       - {name: held_slots, type: u64, optional: true, doc: "Reservations that last although their job was cancelled or their session has ended."}
       - {name: held_slot, type: held_slot, optional: true, doc: "The one that has lasted longest."}
+      - {name: without_progress, type: without_progress, optional: true, doc: "Its jobs that have run for queue_stall_ms without a new progress report or a step."}
       - {name: paused_until, type: string, optional: true, doc: "When its pause ends, RFC 3339. Absent if it lasts until the queue is resumed."}
       - {name: paused_groups, type: u64, optional: true, doc: "Groups that are paused."}
       - {name: dead_held_groups, type: u64, optional: true, doc: "Groups that a dead letter holds."}
@@ -1359,6 +1361,12 @@ types:
       - {name: cancelled, type: bool, doc: "Whether the job was cancelled."}
       - {name: seconds, type: seconds, doc: "How long that has lasted, at most since the broker's start."}
       - {name: expires_in_seconds, type: seconds, doc: "How long the reservation still lasts."}
+  without_progress:
+    doc: The running jobs of a queue that make no progress.
+    fields:
+      - {name: jobs, type: u64, doc: "Their number."}
+      - {name: id, type: string, doc: "The lowest of their IDs, in decimal digits."}
+      - {name: seconds, type: seconds, doc: "That job has made no progress for at least so long."}
   queue_policy:
     doc: The settings of a queue. An absent one has its default.
     fields:

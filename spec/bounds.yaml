@@ -964,8 +964,8 @@ bounds:
      beyond: "the request's error for a bad value",
      because: "only that request needs to fail"}
   queue_stall_ms:
-    {default: 300000, unit: "ms", scope: "wait of a ready or blocked job", chosen_by: local, operator_may_change: true, reaction: none,
-     beyond: "INFO, the overview and the metrics name the cause (Q-85)",
+    {default: 300000, unit: "ms", scope: "wait of a ready or blocked job, or run of a job without progress", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "INFO, the overview and the metrics name the cause of a wait (Q-85), and the running job is reported (Q-225)",
      because: "Only an operator knows how long a backlog is normal."}
   queue_overtaken_ms:
     {default: 0, least: 0, unit: "ms, 0 for queue_stall_ms", scope: "how far a unique key falls behind its group", chosen_by: local, operator_may_change: true, reaction: none,

@@ -588,6 +588,7 @@ clauses:
   Q-100: {proof: [{scenario: queue/STEER-NAMES}, {test: broker/queue TestJobIsFoundAndCancelledByItsUniqueKey}]}
   Q-63: {proof: [{test: broker/queue TestPurgeRemovesJobsAndRecords}, {test: broker/queue TestFailingHeadHoldsItsGroup}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-PURGE}]}
   Q-85: {proof: [{test: broker/queue TestEveryLongWaitHasItsCause}, {test: broker/queue TestBlockedJobsKeepTheirAgeThroughRetriesAndARestart}, {test: broker/queue TestDebouncedJobThatNeverRunsIsReported}, {test: broker/queue TestBusyWildcardWorkerCountsAsAWorker}, {scenario: queue/CONTROL-STALLS}, {scenario: queue/CONTROL-SDK-FREE}]}
+  Q-225: {proof: [{test: broker/queue TestJobWithoutProgressIsReported}, {test: broker/internal/overview TestJobWithoutProgressIsAWarning}]}
   Q-109: {proof: [{scenario: queue/STEER-PAUSE}, {test: broker/queue TestGroupsThatWaitForTheirRateHideNoStuckGroup}, {test: broker/queue TestListOfStoppedGroupsSaysThatItIsCut}]}
   Q-52: {proof: [{test: broker/queue TestRemove}, {scenario: queue/QUEUE-PEEK}]}
   Q-67: {proof: [{test: broker/queue TestStubKeepsThePlacesOfARemovedJob}, {test: broker/queue TestStubOfAKeptReservationIsStored}, {scenario: queue/CONTROL-FORCE}]}

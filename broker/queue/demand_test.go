@@ -1,9 +1,11 @@
 package queue_test
 
 import (
+	"errors"
 	"testing"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
@@ -87,4 +89,15 @@ func TestDemandCountsMoreQueuesThanOneBatch(t *testing.T) {
 	s := w.session()
 	w.many(queues, func(i int) *request { return s.offer(numbered(i), "a", 0) })
 	w.demands(every, queues)
+}
+
+func TestDemandOfAnUnknownTenantIsAnError(t *testing.T) {
+	w := world{storetest.New(t, storetest.Options{Memory: true, Families: 2}), t}
+	ask := func(family uint32) error {
+		_, err := w.Queue().Admin().QueueDemand(t.Context(), &admindispatch.QueueDemand{Family: family, Selector: selectorOf(every)})
+		return err
+	}
+	equal(t, ask(2), nil)
+	rejection, rejected := errors.AsType[*admindispatch.Rejection](ask(3))
+	equal(t, rejected && rejection.Status == 404, true)
 }

@@ -61,7 +61,7 @@ func TestLateWaitLearnsHowTheJobEnded(t *testing.T) {
 	other := w.session()
 	other.FamilyNumber = 2
 	w.awaited(other.beginWait(id, 0), "unknown")
-	w.statesFrom(id, "unknown")
+	w.statesFrom(id, "completed unknown")
 
 	s.purgeJobs()
 	for i, want := range []string{"unknown", "unknown", "unknown", "unknown", "cancelled"} {

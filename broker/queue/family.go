@@ -38,6 +38,7 @@ type family struct {
 	finishing finishing
 	pilots    pilots
 	roomTimer roomTimer
+	patrol    patrol
 
 	secret      [sha256.Size]byte           // from which tokens are drawn
 	keeping     map[*backlog.Job]int        // KEEP requests whose write is not durable yet
@@ -61,7 +62,7 @@ func (f *family) Init() {
 	f.attempts.family, f.Stored.Family, f.keeping = f, &f.Base, map[*backlog.Job]int{}
 	f.steering, f.Bodies = map[uint64]int{}, &f.domain.bodies
 	f.copying = map[*flow.Node][]*flow.Step{}
-	f.Budget, f.roomTimer.family = f.domain.Budget, f
+	f.Budget, f.roomTimer.family, f.patrol.family = f.domain.Budget, f, f
 	f.waiters = waiters{family: f, byJob: map[*backlog.Job]*list.List{}, bySession: map[uint64][]*waiter{}}
 	f.Matcher = matching.New(matching.Env{
 		Limits: f.Limits, Clock: f.Clock,
@@ -77,6 +78,7 @@ func (f *family) install(x index.Index) {
 	f.Index, f.sweeper = x, history.NewSweeper(&f.Base, x.Records, x.Wheel, f.domain.metrics, f.domain.storesResults)
 	f.failures = failures.NewWriter(&f.Base, x.Wheel, f.domain.metrics)
 	f.Matcher.Use(x.Jobs, x.Wheel)
+	x.Jobs.OnSilence = f.reportSilence
 	f.Outbox = f.newOutbox()
 	f.ReportIndex()
 }

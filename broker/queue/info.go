@@ -54,7 +54,11 @@ type (
 	Stranded = view.Stranded
 	Stalled  = view.Stalled
 	Gapped   = view.Gapped
+	Silent   = view.Silent
 )
+
+// SilenceRemedy says what to do about a job that runs without progress.
+const SilenceRemedy = view.SilenceRemedy
 
 // StrandedRemedy says what an operator must do about stranded jobs with a payload.
 func StrandedRemedy(p domain.Payload) string { return view.StrandedRemedy(p) }

@@ -119,7 +119,9 @@ func (f *family) renew(s peer.Session, j *backlog.Job, until clock.Instant) {
 	}
 	if peer.IsShort(s) {
 		j.MarkSessionless()
+		f.Jobs.Watch(j) // the patrol finds only the jobs of sessions
 	}
+	f.patrol.start()
 	if j.Kept() {
 		until = max(until, j.At)
 	}

@@ -4,20 +4,23 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// BenchmarkKeepHistory runs jobs of 200 bytes from their send to the expiry of their records: without a record, with one,
-// and with a history. A flow has three checkpoints of that size.
+// BenchmarkKeepHistory runs jobs of 200 bytes from their send to the expiry of their records: without a record, with
+// only a result of that size, with a record, and with a history. A flow has three checkpoints of that size.
 func BenchmarkKeepHistory(b *testing.B) {
 	const batch, keepMs = 64, 10_000
 	policies := []struct {
 		name string
 		settings
+		hasResult bool
 	}{
-		{"plain", settings{HasKeepFinished: true}},
-		{"record", settings{KeepFinished: keepMs, HasKeepFinished: true}},
-		{"history", settings{KeepFinished: keepMs, HasKeepFinished: true, KeepHistory: true, HasKeepHistory: true}},
+		{"plain", settings{HasKeepFinished: true}, false},
+		{"result", settings{HasKeepFinished: true}, true},
+		{"record", settings{KeepFinished: keepMs, HasKeepFinished: true}, false},
+		{"history", settings{KeepFinished: keepMs, HasKeepFinished: true, KeepHistory: true, HasKeepHistory: true}, false},
 	}
 	payload := make([]byte, 200)
 	entries := make([]entry, batch)
@@ -30,7 +33,7 @@ func BenchmarkKeepHistory(b *testing.B) {
 	}{{"job", nil}, {"flow", []string{"reserve", "charge", "ship"}}} {
 		for _, p := range policies {
 			b.Run(load.name+"/"+p.name, func(b *testing.B) {
-				w := inMemory(b, nil)
+				w := inMemory(b, func(l *bounds.Limits) { l.QueueRecordsMax = 16 * batch }) // at which results go
 				s, outcomes := w.stepper(), make([]settlement, batch)
 				s.configure(p.settings)
 				var taken wire.QueueTakeReply
@@ -43,6 +46,9 @@ func BenchmarkKeepHistory(b *testing.B) {
 							s.set(d.MessageID, name, string(payload))
 						}
 						outcomes[i] = outcome(d, complete, "")
+						if p.hasResult {
+							outcomes[i].Result, outcomes[i].HasResult = payload, true
+						}
 					}
 					s.settle(outcomes...)
 					w.Advance(time.Second)

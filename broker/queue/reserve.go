@@ -153,6 +153,9 @@ func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reserva
 			q.Rotate(r.Takes)
 		}
 	}
+	if len(taken) > 0 {
+		f.patrol.start()
+	}
 	return taken, passed == bounds.StorageSliceMax
 }
 

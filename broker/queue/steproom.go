@@ -245,6 +245,9 @@ func (f *family) claimRoom(j *backlog.Job, step string, s stage, n backlog.Need)
 	if j.State() == backlog.Reserved {
 		f.Jobs.LeaveRoomLine(j)
 	}
+	if s != earlySignal {
+		j.NoteProgress()
+	}
 	return v.rejection
 }
 

@@ -305,6 +305,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="FitzQueueSlotHeld"}', value: 1}
 
+  - name: a job without progress is reported while that lasts
+    interval: 1m
+    input_series:
+      - {series: 'fitz_queue_jobs_without_progress{job="brokers", instance="a"}', values: 1x10 0x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="FitzJobWithoutProgress"}', value: 1}
+      - expr: *firing
+        eval_time: 15m
+        exp_samples: []
+
   - name: results that are deleted early are reported
     interval: 1m
     input_series:

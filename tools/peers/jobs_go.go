@@ -39,7 +39,12 @@ func goSDKWorker(b *bench, s *server) (worker, error) {
 		if t.Do == sendJobs {
 			return sendAll(b.ctx, client, t)
 		}
-		return consumeAll(b.ctx, client, t, func(context.Context, *fitz.QueueMessage) error { return nil })
+		return consumeAll(b.ctx, client, t, func(_ context.Context, m *fitz.QueueMessage) error {
+			if t.Result {
+				return m.SetResult(m.Body)
+			}
+			return nil
+		})
 	}}, err
 }
 

@@ -31,6 +31,7 @@ type task struct {
 	Priorities  int    `json:"priorities"` // over which the jobs are spread; only the Node.js client has them
 	Groups      int    `json:"groups"`     // the same
 	MaxAttempts uint32 `json:"-"`          // of each job; only the Go client has it
+	Result      bool   `json:"-"`          // each job's body is its result; the same
 }
 
 func sending(jobs int) task {
@@ -93,6 +94,7 @@ func jobsRows() []row {
 		jet("jobs-go-send", "Go"+sendWork, "nats.go", send, goSDKWorker, natsGoWorker),
 		jet("jobs-go-64", "Go"+consumeWork, "nats.go", consume, goSDKWorker, natsGoWorker),
 		lastAttemptRows(consume),
+		[]row{resultRow(consume)},
 		jet("jobs-rs-send", "Rust"+sendWork, "async-nats", send, rust, asyncNATS),
 		jet("jobs-rs-64", "Rust"+consumeWork, "async-nats", consume, rust, asyncNATS),
 		[]row{echo("jobs-net-send", sendWork, send), echo("jobs-net-64", consumeWork, consume)},
@@ -154,6 +156,16 @@ func lastAttemptRows(consume task) []row {
 			claim:  claim{Name: name + "-cpu", Work: "the broker's CPU time for such a job", Peer: plainQueue, Timed: true, CPU: true},
 			sameAs: name, peer: plain,
 		},
+	}
+}
+
+// resultRow consumes jobs with a result, each of which leaves a record.
+func resultRow(consume task) row {
+	answered, side := consume, withBacklog(fitzBacklog, goSDKWorker)
+	answered.Result = true
+	return row{
+		claim: claim{Name: "jobs-go-result", Work: "Go SDK, consume 64 at once, each with a result", Peer: plainQueue},
+		ours:  answered.on(fitzServer, side), peer: consume.on(fitzServer, side), sdk: true,
 	}
 }
 

@@ -459,6 +459,9 @@ func (d *described) checkData() {
 			query.Set("route", "queue://acme/jobs/failing")
 			query.Set("id", fmt.Sprint(storeFailure(t, filled, query.Get("route"))))
 		}
+		if path == settings.AdminPathQueueDemand {
+			d.check(path, ask(filled, method, path, url.Values{"family": {"9"}, "selector": {"queue://**"}}, http.StatusNotFound), true)
+		}
 		if path == settings.AdminPathQueueRerun {
 			query.Del("key") // any text is one
 			query.Set("route", "queue://acme/jobs/finished")

@@ -40,6 +40,7 @@ type Facts struct {
 	Failing                []queue.Failing
 	Stranded               []queue.Stranded
 	Stalled                []queue.Stalled
+	Silent                 []queue.Silent
 	Gapped                 []queue.Gapped
 	Stopped, NearRetention []consumer.Trouble
 }
@@ -62,7 +63,7 @@ func Of(f *Facts) adminapi.Overview {
 		expired, findingsOf(&f.Status, o.Limits, f.WithDeadLetters, f.Cluster.Nodes), notRenewed,
 		rejectionFindings(f.Rejected),
 		differenceFindings(f.Cluster), failingFindings(f.Failing), strandedFindings(f.Stranded),
-		stalledFindings(f.Stalled), gapFindings(f.Gapped), consumerFindings(f.Stopped, f.NearRetention),
+		silentFindings(f.Silent), stalledFindings(f.Stalled), gapFindings(f.Gapped), consumerFindings(f.Stopped, f.NearRetention),
 	)...)
 	if len(o.Findings) > 0 {
 		o.Health = o.Findings[0].Severity

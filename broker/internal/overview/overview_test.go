@@ -87,3 +87,13 @@ func TestFindingsOfFailingQueuesAreLimited(t *testing.T) {
 		t.Errorf("got %q", found)
 	}
 }
+
+// Q-225
+func TestJobWithoutProgressIsAWarning(t *testing.T) {
+	silent := queue.Silent{Family: 1, Queues: 1, Route: "queue://r/a/q", Jobs: 3, ID: 7, For: 6 * time.Minute}
+	o := Of(&Facts{Status: adminapi.Status{State: adminapi.StatusStateReady}, Silent: []queue.Silent{silent}})
+	const want = `job 7 in "queue://r/a/q" of tenant 1 has run for 6m0s without progress, like 2 more jobs; ` + queue.SilenceRemedy
+	if o.Health != adminapi.OverviewHealthWarning || o.Findings[0].Message != want {
+		t.Errorf("%+v", o)
+	}
+}

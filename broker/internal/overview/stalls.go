@@ -41,3 +41,20 @@ func describeStalled(s queue.Stalled) (family uint32, message string) {
 	}
 	return s.Family, message
 }
+
+// silentFindings returns the warnings about jobs that have run for queue_stall_ms without progress.
+func silentFindings(silent []queue.Silent) []adminapi.Finding {
+	return familyFindings(adminapi.FindingKindStalledJobs, "jobs also run without progress in ", silent, describeSilent)
+}
+
+func describeSilent(s queue.Silent) (family uint32, message string) {
+	message = fmt.Sprintf("job %d in %q of tenant %d has run for %v without progress", s.ID, s.Route, s.Family, s.For.Round(time.Second))
+	if s.Jobs > 1 {
+		message += ", like " + counted(uint64(s.Jobs-1), "more job", "more jobs")
+	}
+	message += "; " + queue.SilenceRemedy
+	if s.Queues > 1 {
+		message += fmt.Sprintf("; %s this problem", counted(uint64(s.Queues-1), "more queue has", "more queues have"))
+	}
+	return s.Family, message
+}

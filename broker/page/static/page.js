@@ -1611,7 +1611,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x3847a354667eb2e5n;
+var specFingerprint = 0x5f526e3d66bfada1n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -10352,6 +10352,12 @@ function holds(queue2) {
     found2.push({ tone: "busy", label: `${count(blocked)} blocked`, text });
   }
   if (queue2.stall_message) found2.push({ tone: "bad", label: "stalled", text: queue2.stall_message });
+  if (queue2.without_progress) {
+    const { jobs: jobs2, id, seconds } = queue2.without_progress;
+    const advice = "If its handler hangs, restart the worker and give it a timeout. A long job can report progress.";
+    const text = `Job ${id} has run for ${duration(seconds)} without progress. ${advice}`;
+    found2.push({ tone: "bad", label: `${count(jobs2)} without progress`, text });
+  }
   if (queue2.suspended) found2.push(suspension(queue2.suspended));
   return found2;
 }

@@ -402,6 +402,16 @@ groups:
             It stays held until the reservation expires. fitz overview names the job. If its worker is dead,
             fitz queue cancel --free-slot removes the job and frees the slot.
 
+      - alert: FitzJobWithoutProgress
+        expr: fitz_queue_jobs_without_progress > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A job runs without progress at {{ $labels.instance }}"
+          description: >-
+            fitz overview names the job, and the broker's log its worker. If the handler hangs, restart the worker and give it
+            a timeout. If the job only takes long, let it report progress, or raise queue_stall_ms.
+
       - alert: FitzQueuePaused
         expr: fitz_queue_paused > 0
         for: 6h

@@ -395,6 +395,8 @@ type Queue struct {
 	HeldSlots uint64 `json:"held_slots,omitempty"`
 	// The one that has lasted longest.
 	HeldSlot HeldSlot `json:"held_slot,omitempty,omitzero"`
+	// Its jobs that have run for queue_stall_ms without a new progress report or a step.
+	WithoutProgress WithoutProgress `json:"without_progress,omitempty,omitzero"`
 	// When its pause ends, RFC 3339. Absent if it lasts until the queue is resumed.
 	PausedUntil string `json:"paused_until,omitempty"`
 	// Groups that are paused.
@@ -523,6 +525,16 @@ type HeldSlot struct {
 	Seconds float64 `json:"seconds"`
 	// How long the reservation still lasts.
 	ExpiresInSeconds float64 `json:"expires_in_seconds"`
+}
+
+// WithoutProgress is an object: the running jobs of a queue that make no progress.
+type WithoutProgress struct {
+	// Their number.
+	Jobs uint64 `json:"jobs"`
+	// The lowest of their IDs, in decimal digits.
+	ID string `json:"id"`
+	// That job has made no progress for at least so long.
+	Seconds float64 `json:"seconds"`
 }
 
 // QueuePolicy is an object: the settings of a queue. An absent one has its default.

@@ -591,8 +591,9 @@ const (
 	// QueueKeepMsMax: ms, per keep_finished, keep_dead and the expires_after of a schedule. Beyond it: the request's error
 	// for a bad value.
 	QueueKeepMsMax = 31536000000
-	// QueueStallMs: ms, per wait of a ready or blocked job. An operator may change it. Beyond it: INFO, the overview and
-	// the metrics name the cause.
+	// QueueStallMs: ms, per wait of a ready or blocked job, or run of a job without progress. An operator may change it.
+	// Beyond it: INFO, the overview and the metrics name the cause of a wait, and the running job is reported
+	//
 	QueueStallMs = 300000
 	// QueueOvertakenMs: ms, 0 for queue_stall_ms, per how far a unique key falls behind its group. An operator may change
 	// it. Beyond it: a replacement lets the key's waiting job run first.
@@ -1362,7 +1363,7 @@ var All = []Bound{
 	{Name: "queue_history_keep_ms", Default: QueueHistoryKeepMs, Unit: "ms", Scope: "record in a queue with keep_history, if neither its job nor the policy has keep_finished", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "the record is deleted with its history (Q-205)", Because: "keep_history alone must keep something, and typed queues keep their results as long."},
 	{Name: "queue_result_keep_ms", Default: QueueResultKeepMs, Unit: "ms", Scope: "record of a job with a result, if neither the job nor its queue has a time for it", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "the record is deleted (Q-222)", Because: "A program that collects results later must find them, and keep_finished sets any other time."},
 	{Name: "queue_keep_ms_max", Default: QueueKeepMsMax, Unit: "ms", Scope: "keep_finished, keep_dead and the expires_after of a schedule", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
-	{Name: "queue_stall_ms", Default: QueueStallMs, Least: 1, Unit: "ms", Scope: "wait of a ready or blocked job", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "INFO, the overview and the metrics name the cause (Q-85)", Because: "Only an operator knows how long a backlog is normal."},
+	{Name: "queue_stall_ms", Default: QueueStallMs, Least: 1, Unit: "ms", Scope: "wait of a ready or blocked job, or run of a job without progress", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "INFO, the overview and the metrics name the cause of a wait (Q-85), and the running job is reported (Q-225)", Because: "Only an operator knows how long a backlog is normal."},
 	{Name: "queue_overtaken_ms", Default: QueueOvertakenMs, Unit: "ms, 0 for queue_stall_ms", Scope: "how far a unique key falls behind its group", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "a replacement lets the key's waiting job run first (Q-68)", Because: "A key that changes faster than its group drains would never run."},
 	{Name: "queue_wait_causes_max", Default: QueueWaitCausesMax, Unit: "causes", Scope: "record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because each cause is named once", Because: "It leaves room for the causes of later releases."},
 	{Name: "queue_waits_bytes_max", Default: QueueWaitsBytesMax, Unit: "bytes", Scope: "causes in the record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because each cause is named once", Because: "It leaves room for the causes of later releases."},

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0x3847a354667eb2e5
+	SpecFingerprint uint64 = 0x5f526e3d66bfada1
 	HelloVersion           = 1
 )
 

@@ -265,6 +265,9 @@ func heldBy(q adminapi.Queue) string {
 	if q.HeldSlots > 0 {
 		reasons = append(reasons, counted(q.HeldSlots, "held slot"))
 	}
+	if n := q.WithoutProgress.Jobs; n > 0 {
+		reasons = append(reasons, fmt.Sprint(n, " without progress"))
+	}
 	if q.Stall != "" && q.Stall != q.Gate {
 		reasons = append(reasons, "stalled: "+q.Stall)
 	}

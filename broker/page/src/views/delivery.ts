@@ -103,6 +103,12 @@ export function holds(queue: Answers['queue']): Hold[] {
     found.push({ tone: 'busy', label: `${count(blocked)} blocked`, text });
   }
   if (queue.stall_message) found.push({ tone: 'bad', label: 'stalled', text: queue.stall_message });
+  if (queue.without_progress) {
+    const { jobs, id, seconds } = queue.without_progress;
+    const advice = 'If its handler hangs, restart the worker and give it a timeout. A long job can report progress.';
+    const text = `Job ${id} has run for ${duration(seconds)} without progress. ${advice}`;
+    found.push({ tone: 'bad', label: `${count(jobs)} without progress`, text });
+  }
   if (queue.suspended) found.push(suspension(queue.suspended));
   return found;
 }

@@ -48,6 +48,7 @@ type Totals struct {
 	Kept      uint64 // reservations
 	Paused    uint64 // queues
 	Failing   uint64 // queues
+	Silent    uint64 // running jobs
 	Moves     uint64 // so far, by which the work of a step is limited
 
 	WaitingForRoom            uint64         // of the delayed jobs
@@ -60,6 +61,8 @@ type Backlog struct {
 	Env Env
 	// OnSuspend is called when a job has become suspended, unless it is nil. It must not move a job.
 	OnSuspend func(*Job)
+	// OnSilence is called when a watched job has become silent, but only once a minute while its queue has such jobs.
+	OnSilence func(*Job)
 	// Sent and Removed are the sums of all Stats so far, including those of queues that are gone.
 	Sent, Removed uint64
 
@@ -81,6 +84,8 @@ type Backlog struct {
 	progress    map[*Job]string      // of reservations
 	lostWorkers map[*Job]peer.Origin // of reservations that have outlasted their holders
 	runs        map[*Job]Run
+	watches     map[*Job]*watch
+	silences    map[*Queue]*silence
 	unconfirmed map[*Job]unconfirmedRetries
 	room        *roomLines             // nil while no job waits for room
 	replaced    Jobs                   // that have had a successor since they took their unique key
@@ -100,7 +105,7 @@ func New(family uint32, env Env, wheel *timer.Wheel) *Backlog {
 		wildcards: map[pattern.Mask]*wildcard{}, holders: map[uint64]*Holder{},
 		lostWorkers: map[*Job]peer.Origin{},
 		progress:    map[*Job]string{}, runs: map[*Job]Run{}, unconfirmed: map[*Job]unconfirmedRetries{},
-		unsynced: map[*Queue]*unsynced{},
+		unsynced: map[*Queue]*unsynced{}, watches: map[*Job]*watch{}, silences: map[*Queue]*silence{},
 	}
 }
 

@@ -126,6 +126,7 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 		delete(b.progress, j)
 		delete(b.lostWorkers, j)
 		delete(b.runs, j)
+		b.unwatch(j)
 	}
 	if !j.state.Removed() && to.Removed() { // a send that takes the room is synced behind the removal (W-40)
 		q.stats.Removed++

@@ -101,8 +101,15 @@ func (j *Job) HeldBy(holder, token uint64, now clock.Instant) bool {
 }
 
 // Progress returns what the holder has reported with SetProgress, until the reservation ends.
-func (j *Job) Progress() string        { return j.Queue.backlog.progress[j] }
-func (j *Job) SetProgress(text string) { j.Queue.backlog.progress[j] = text }
+func (j *Job) Progress() string { return j.Queue.backlog.progress[j] }
+
+// SetProgress notes a report. Only one that differs from the last shows that the job advances.
+func (j *Job) SetProgress(text string) {
+	if text != j.Progress() {
+		j.Queue.backlog.progress[j] = text
+		j.NoteProgress()
+	}
+}
 
 // Reserve gives a ready job to a holder for a time.
 func (b *Backlog) Reserve(j *Job, holder, token uint64, terms outcome.Terms, now clock.Instant, length time.Duration) {

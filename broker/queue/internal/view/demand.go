@@ -3,6 +3,7 @@ package view
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/state"
@@ -11,8 +12,14 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// QueueDemand counts the running and the deliverable jobs of the selected queues.
+// QueueDemand counts the running and the deliverable jobs of the selected queues. A configured family without data has
+// none. Any other is an error, because an autoscaler with a wrong number would stop all workers.
 func (v Admin[F]) QueueDemand(ctx context.Context, p *admindispatch.QueueDemand) (sum adminapi.QueueDemand, err error) {
+	if last := v.families.Store.Families(); p.Family > last {
+		const statusNotFound = 404 // a domain does not import net/http
+		err := fmt.Errorf("there is no tenant %d: family must be from 1 to %d (the setting families)", p.Family, last)
+		return sum, &admindispatch.Rejection{Status: statusNotFound, Code: "family.unknown", Err: err}
+	}
 	add := func(demand uint64) bool {
 		sum.Demand += demand
 		return true

@@ -42,7 +42,7 @@ func (v *View[F]) Sample() {
 	} {
 		m.Messages.WithLabelValues(state).Set(float64(n))
 	}
-	var kept, failing, largeBodies, attachments, pausedGroups, deadHeld, waitingForRoom uint64
+	var kept, failing, largeBodies, attachments, pausedGroups, deadHeld, waitingForRoom, silent uint64
 	var idempotencyKeys, records int64
 	for _, b := range v.families.All {
 		totals := b.Family.State().Jobs.Totals()
@@ -51,13 +51,14 @@ func (v *View[F]) Sample() {
 		idempotencyKeys, records = idempotencyKeys+ordinary+long, records+finished.Len()+finished.Results()
 		kept, failing = kept+totals.Kept, failing+totals.Failing
 		pausedGroups, deadHeld = pausedGroups+totals.PausedGroups, deadHeld+totals.HeldGroups[backlog.BehindDeadLetter]
-		waitingForRoom += totals.WaitingForRoom
+		waitingForRoom, silent = waitingForRoom+totals.WaitingForRoom, silent+totals.Silent
 		largeBodies += totals.ReadyWith[domain.LargeBody]
 		attachments += totals.ReadyWith[domain.Attachment]
 	}
 	m.IndexBytes.Set(float64(v.budget.Used()))
 	m.IndexLimitBytes.Set(float64(v.budget.Limit()))
 	m.WaitingForRoom.Set(float64(waitingForRoom))
+	m.JobsWithoutProgress.Set(float64(silent))
 	m.Records.Set(float64(records))
 	m.Keys.Set(float64(idempotencyKeys))
 	m.Failing.Set(float64(failing))

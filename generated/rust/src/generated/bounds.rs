@@ -719,7 +719,7 @@ pub const QUEUE_RESULT_KEEP_MS: u64 = 86400000;
 /// Ms, per keep_finished, keep_dead and the expires_after of a schedule.
 pub const QUEUE_KEEP_MS_MAX: u64 = 31536000000;
 
-/// Ms, per wait of a ready or blocked job.
+/// Ms, per wait of a ready or blocked job, or run of a job without progress.
 pub const QUEUE_STALL_MS: u64 = 300000;
 
 /// Ms, 0 for queue_stall_ms, per how far a unique key falls behind its group.

@@ -720,7 +720,7 @@ export const queueResultKeepMs = 86400000;
 /** Ms, per keep_finished, keep_dead and the expires_after of a schedule. */
 export const queueKeepMsMax = 31536000000;
 
-/** Ms, per wait of a ready or blocked job. */
+/** Ms, per wait of a ready or blocked job, or run of a job without progress. */
 export const queueStallMs = 300000;
 
 /** Ms, 0 for queue_stall_ms, per how far a unique key falls behind its group. */

@@ -737,7 +737,7 @@ internal static class Bounds
     /// <summary>Ms, per keep_finished, keep_dead and the expires_after of a schedule.</summary>
     public const long QueueKeepMsMax = 31536000000;
 
-    /// <summary>Ms, per wait of a ready or blocked job.</summary>
+    /// <summary>Ms, per wait of a ready or blocked job, or run of a job without progress.</summary>
     public const int QueueStallMs = 300000;
 
     /// <summary>Ms, 0 for queue_stall_ms, per how far a unique key falls behind its group.</summary>

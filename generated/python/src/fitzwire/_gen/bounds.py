@@ -725,7 +725,7 @@ QUEUE_KEEP_MS_MAX: Final = 31536000000
 """Ms, per keep_finished, keep_dead and the expires_after of a schedule."""
 
 QUEUE_STALL_MS: Final = 300000
-"""Ms, per wait of a ready or blocked job."""
+"""Ms, per wait of a ready or blocked job, or run of a job without progress."""
 
 QUEUE_OVERTAKEN_MS: Final = 0
 """Ms, 0 for queue_stall_ms, per how far a unique key falls behind its group."""
