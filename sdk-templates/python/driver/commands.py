@@ -72,7 +72,7 @@ ARGUMENTS = set(
     read_only buffered key start end prefix reverse delay_ms count reservation_ms message stuck prefetch reason
     no_echo
     offset entries follow from types except_types type_prefix cron single undecodable whole_queue
-    if_version version from_end since_ms data_id fail_on_removed parts lease fence
+    if_version version from_end since_ms data_id fail_on_removed skip_removed cursor parts lease fence
     body_max transfers source hold zeros discard download attachment attachments level full max_messages max_bytes
     number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events options text
     keys order window opentelemetry name allow_failure

@@ -380,9 +380,9 @@ def stream_record(record: StreamRecord) -> Result:
 async def stream_read(call: Call) -> None:
     read = call.client.stream.follow if call.args.get("follow") else call.client.stream.read
     options = call.given("selector", "types", "except_types", "type_prefix", "page_size", "from_end", "fail_on_removed")
-    options |= integers(call.args, "data_id") | since_of(call.args)
+    options |= call.given("cursor", "skip_removed") | integers(call.args, "data_id") | since_of(call.args)
     reader = read(from_=int(call.args.get("from") or 0), **options)
-    read_at_once(call, aiter(reader), stream_record).reader = reader
+    read_at_once(call, aiter(reader), lambda record: stream_record(record) | {"cursor": record.cursor}).reader = reader
 
 
 @command("stream.consume")
@@ -395,7 +395,7 @@ async def stream_consume(call: Call) -> None:
 @command("stream.position")
 async def stream_position(call: Call) -> Result:
     reader = call.handle("reader")
-    return {"position": str(reader.position), "data_id": reader.data_id and str(reader.data_id)}
+    return {"position": str(reader.position), "data_id": reader.data_id and str(reader.data_id), "cursor": reader.cursor}
 
 
 @command("stream.last")

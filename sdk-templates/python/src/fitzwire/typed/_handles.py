@@ -153,8 +153,13 @@ class StreamReader(Generic[T]):
 
     @property
     def position(self) -> int:
-        """Where the reader continues. Store it with `data_id`, and pass it as `from_`."""
+        """Where the reader continues. To continue there later, store `cursor`."""
         return self._inner.position
+
+    @property
+    def cursor(self) -> str:
+        """The string to store. As the option `cursor`, it continues where this reader is."""
+        return self._inner.cursor
 
     @property
     def data_id(self) -> int | None:

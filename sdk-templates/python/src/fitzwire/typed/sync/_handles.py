@@ -149,6 +149,11 @@ class StreamReader(Generic[T]):
         return self._inner.position
 
     @property
+    def cursor(self) -> str:
+        """The string to store. As the option `cursor`, it continues where this reader is."""
+        return self._inner.cursor
+
+    @property
     def data_id(self) -> int | None:
         """The identity of the data that the position belongs to."""
         return self._inner.data_id
