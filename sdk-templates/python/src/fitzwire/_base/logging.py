@@ -23,6 +23,7 @@ WARNINGS: Final[dict[EventName, str]] = {
     "fitz.stream.records_removed": "{count} records were removed before they were read",
     "fitz.queue.handler_failed": "{error}",
     "fitz.queue.handler_interrupted": "queue handler was interrupted; its job is not completed",
+    "fitz.queue.result_ignored": "{error}",
     "fitz.queue.request_failed": "queue request failed: {error}",
     "fitz.queue.stalled": "queue consumer stalled; raising its reservation",
     "fitz.queue.stuck": "queue consumer is stuck: every handler is overdue (count {count})",

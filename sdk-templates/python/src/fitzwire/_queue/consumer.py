@@ -43,7 +43,10 @@ logged and the message is retried with backoff. It can choose another outcome wi
 The task is cancelled at the consumer's timeout, when the consumer is closed, before the reservation can have expired,
 when the connection is lost in its first second, and when its job is cancelled with `force` or purged. It must then end:
 it occupies a slot until it does. If it catches the cancellation and returns, the message is redelivered, unless it has
-called `complete` or `commit`. Its return value is not stored: use `set_result`.
+called `complete` or `commit`.
+
+A string or bytes that it returns is the job's result, unless it has called `set_result`. Any other value except None is
+not stored, and the consumer logs the first.
 
 The task is also cancelled when a wait of its flow suspends the job. Its outcome is then ignored.
 """

@@ -70,6 +70,8 @@ class Reserved:
     """What its completion carries for the job's record."""
     large_result: LargeResult | None = None
     """It takes the place of `result`."""
+    result_set: bool = False
+    """Whether the program has set a result, even an empty one."""
     result_error: FitzError | None = None
     """Why a result or a large value last could not be stored."""
     given_up: bool = False
@@ -326,14 +328,17 @@ class QueueMessage:
     def set_result(self, body: Data) -> None:
         """Sets the result for the job's record, which `QueueClient.get` and `QueueClient.wait` return.
 
+        A handler can also return its result. A job with a result keeps its record for a day, unless it or the queue's
+        policy has `keep_finished`.
+
         It sends nothing: the last result is stored when the message is completed or committed, and is discarded with
         any other outcome. It fails with `handle.stale` once the delivery has an outcome, and with `config.invalid`
         above 16 MiB (queue_value_bytes_max). If the latter escapes a handler, its job becomes a dead letter, because a
         retry would repeat the work and fail again.
 
         A result above 16 KiB (queue_result_bytes_max) is uploaded before the completion. If storage has no room for it,
-        the record says `result_dropped`. A commit cannot drop it: in a handler it waits for room, and elsewhere it
-        fails with `attachment.full`.
+        the job completes without it, and `get` and `wait` raise `queue.result_dropped`. A commit cannot drop it: in a
+        handler it waits for room, and elsewhere it fails with `attachment.full`.
         """
         reserved = self._reserved
         try:
@@ -346,6 +351,7 @@ class QueueMessage:
             raise
         with naming(wire.QUEUE_SETTLE, self.route):
             (self._job or reserved).check_open()
+            reserved.result_set = True
             reserved.large_result = LargeResult(result) if is_large(result) else None
             reserved.result = None if is_large(result) else result or None
 

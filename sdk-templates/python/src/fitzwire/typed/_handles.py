@@ -97,13 +97,16 @@ class Queue(QueueBase[Client, T, R]):
         A job that does not decode fails without a call of the handler, with a reason that names the field. It is
         retried, so that a newer worker can take it, and without a limit of attempts becomes a dead letter after an hour
         of that. A job whose result does not encode or exceeds 16 MiB (queue_value_bytes_max) becomes one at once. If
-        the handler has settled or committed the message itself, what it returns is ignored.
+        the handle has no result type, or the handler has settled or committed the message, what it returns is ignored.
         """
         deliver = async_handler(handler, self._payload, self._result, self._reject_undecodable)
         return self._client.queue.consume(self.route, deliver, **options)
 
     async def get(self, message_id: int | str) -> Job[R]:
-        """Returns the state, progress and result of a job, and why it waits."""
+        """Returns the state, progress and result of a job, and why it waits.
+
+        Like `get_unique` and `wait`, it raises `queue.result_dropped` if the job's result is not kept.
+        """
         return self._job(await self._client.queue.get(self.route, message_id))
 
     async def get_unique(self, unique: str) -> Job[R]:
