@@ -20,6 +20,7 @@ from .._base.telemetry import FitzEvent
 from .._commit.client import Draft
 from .._core.session import Session
 from .._core.window import Data
+from .._durable.own_key import OWN_JOB
 from .._gen.commit import CommitFence
 from .._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, QUEUE_TIMEOUT_GRACE
 from .._gen.names import EventName
@@ -84,6 +85,8 @@ class Job:
                 await self._message.fetch_body()
             self._fetching = False
         message, engine, done = QueueMessage(self._message, self), consumer.engine, None
+        if message.unique:
+            OWN_JOB.set(self._message)
         if engine.hooks_handlers:
             done = engine.begin_handler("queue.process", message.route, message.headers, message.id, message.attempt)
         try:

@@ -13,6 +13,7 @@ from .._base.codec import fit_text
 from .._base.error import FitzError, changed
 from .._base.failures import code_of, failure, invalid, is_transient, is_unsent, naming
 from .._commit.client import COMMIT, Commit, Draft, apply, contents
+from .._core.engine import Engine
 from .._core.method import SECOND_MS, decode_instant, encode_rounded_ms
 from .._core.options import check_seconds, check_type
 from .._core.session import Session
@@ -154,6 +155,15 @@ class Reserved:
             if isinstance(one, BaseExceptionGroup):
                 pending.extend(cast("BaseExceptionGroup[BaseException]", one).exceptions)
         return False
+
+    def holds_key(self, engine: Engine, route: str, unique: str) -> bool:
+        """Whether it has no outcome yet, and a client's send with a unique key would be a duplicate of it."""
+        same_key = (route, unique) == (self.route, self.delivery.unique)
+        return same_key and self.outcome is None and engine.shares_data_with(self.session.engine)
+
+    def is_completed_by(self, parts: Iterable[object]) -> bool:
+        own = self.route, self.delivery.message_id
+        return any(isinstance(part, CommitPartComplete) and (part.route, part.message_id) == own for part in parts)
 
     def check_not_interrupted(self) -> None:
         if self.interruption is not None:

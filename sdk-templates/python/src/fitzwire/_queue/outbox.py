@@ -15,6 +15,7 @@ from .._core.options import check_number, seconds_of
 from .._core.session import check
 from .._core.window import Data
 from .._durable.levels import Level, level_of
+from .._durable.own_key import check_own_key
 from .._durable.propagation import injected, with_headers
 from .._gen.commit import CommitLevel
 from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES
@@ -128,6 +129,8 @@ class Outbox:
     def _prepare(self, entry: QueueEntry) -> Held:
         """Checks a message, and adds the headers of the `inject` hook if they fit."""
         engine, batches, plain = self._engine, self._sender.batches, encode_queue_entry(OUTBOX, entry)
+        if plain.unique:
+            check_own_key(engine, self._route, (plain,))
         if engine.inject is not None and (added := call_hook(injected, engine.inject)):
             with suppress(FitzError):  # an error of the message itself is raised below
                 return batches.measure(engine, with_headers(plain, added))
