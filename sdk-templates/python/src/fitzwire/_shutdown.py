@@ -111,6 +111,13 @@ async def finish_work(engine: Engine, limited: bool) -> None:
     await engine.state(Link).quiet()
 
 
+async def await_close(engine: Engine) -> None:
+    """Closes the client and waits for that. The close continues if this is cancelled."""
+    closing = engine.close()
+    with engine.state(Holders).excusing_caller():
+        await asyncio.shield(closing)
+
+
 async def close(engine: Engine) -> None:
     """Ends everything within the close timeout. `Engine.close` runs it once, in a task of its own."""
     clock, timeout = engine.clock, engine.close_timeout

@@ -89,7 +89,9 @@ class Outbox:
     """Sends messages to one queue in the background, in order, across reconnects and restarts.
 
     It holds each message in memory until that has reached the outbox's level. Only an outage that outlasts queue_key_ms
-    can cause duplicates. Closing the client sends what it can within the close timeout, and logs what remains.
+    can cause duplicates. Closing the client sends what it can within the close timeout. If messages remain, or a
+    permanent error has ended the outbox with some, the close raises `outbox.abandoned`, unless `drain` has returned
+    their count. A program that exits without a close then has the exit status 120.
     """
 
     def __init__(self, engine: Engine, terms: OutboxTerms) -> None:
@@ -179,4 +181,5 @@ class Outbox:
         drained = failure("handle.stale", "the outbox was drained")
         await self._sender.drain(drained, None if timeout is None else seconds_of(timeout))
         self._sender.end(drained)
+        self._engine.state(Outboxes).take_abandoned({self._sender})
         return OutboxCounts(**self._sender.counts)

@@ -1,15 +1,17 @@
-"""Flushes the outboxes that still hold messages when their process exits, and logs what remains (X-29)."""
+"""Flushes the outboxes that still hold messages when their process exits, and fails it if some remain (X-29)."""
 
 from __future__ import annotations
 
 import asyncio
 import atexit
+import io
 import os
+import sys
 import threading
 from contextlib import suppress
 from functools import cache
 from multiprocessing import current_process, get_start_method, parent_process, util
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from .._base.failures import failure
 from .._base.logging import log, log_event
@@ -21,7 +23,14 @@ if TYPE_CHECKING:
 HOLDING: Final[dict[OutboxSender, Engine]] = {}
 """The outboxes of this process that hold messages."""
 
+ABANDONED: Final[dict[OutboxSender, int]] = {}
+"""The counts of abandoned messages of which no close or drain has told the program."""
+
+FAILED_CLEANUP: Final = 120
+"""Python's exit status for a failure after the program's end."""
+
 if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=ABANDONED.clear)
     os.register_at_fork(after_in_child=HOLDING.clear)
 
 
@@ -74,7 +83,37 @@ def flush_all() -> None:
         for sender in list(HOLDING):  # without a working event loop, no hook can be called
             event = sender.abandonment(len(sender.batches), failure("conn.closed", "the process is exiting"))
             log_event(event, "", hooked=False)
+            ABANDONED[sender] = len(sender.batches)
         HOLDING.clear()
+        if count := sum(ABANDONED.values()):
+            ABANDONED.clear()
+            log.error("exiting with status %d: %d of the messages in outboxes may not be stored", FAILED_CLEANUP, count)
+            fail_exit()
+
+
+def fail_exit() -> None:
+    """Sets the exit status without skipping any cleanup. An exit handler cannot do that by raising SystemExit."""
+    if parent_process() is None or get_start_method(allow_none=True) == "spawn":
+        sys.stderr = FailingAtExit(sys.stderr or io.StringIO())
+    else:  # a forked child ends with os._exit, after its finalizers
+        util.Finalize(None, os._exit, (FAILED_CLEANUP,), exitpriority=-sys.maxsize)
+
+
+class FailingAtExit:
+    """A stream whose last flush fails, for which the interpreter exits with FAILED_CLEANUP."""
+
+    def __init__(self, stream: Any) -> None:
+        self._stream = stream
+        self._is_finalizing = sys.is_finalizing  # the module's globals may be gone by then
+        self.closed = False
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._stream, name)
+
+    def flush(self) -> None:
+        self._stream.flush()
+        if self._is_finalizing():
+            raise OSError("outboxes have abandoned messages")
 
 
 def close_from_outside(engine: Engine) -> None:
