@@ -70,7 +70,11 @@ func (m *module) method(e *contract.Entry, typed string, wildcards bool) string 
 	if e.Payload.Kind == contract.Enum || e.Result != nil && e.Result.Kind == contract.Enum {
 		handle = result // a type checker would infer str for a Literal
 	}
-	body = append(body, list(step+step, "return "+handle+"(", arguments, ")"))
+	if e.Kind == contract.Consumer {
+		body = append(body, list(step+step, "queue = "+handle+"(", arguments, ")"), step+step+"return queue.with_consumer_check()")
+	} else {
+		body = append(body, list(step+step, "return "+handle+"(", arguments, ")"))
+	}
 
 	signature := list(step, "def "+name+"(", parameters, ") -> "+result+":")
 	return block(signature, block(docstring(step+step, e.Description, fmt.Sprintf(use, route)+script.Note(e))...), block(body...))

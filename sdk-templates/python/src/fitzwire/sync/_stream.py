@@ -12,11 +12,17 @@ from .._durable.records import StreamEntry
 from .._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION
 from .._gen.stream_blocking import BlockingStreamMethods
 from .._gen.stream_methods import StreamConsumerOrder, StreamConsumerStart
+from .._stream.consumer_check import start_check
 from .._stream.reader import Reading, StreamRecord
 from ._connection import Connection, Handle
 from ._items import Items
 from ._loop import Background
 from ._queue import QueueConsumer, QueueHandler, threaded
+
+
+def check_stream_consumer(worker: QueueConsumer) -> None:
+    """Has a worker report that no stream consumer feeds its queue, until one does."""
+    worker._loop.get(lambda: start_check(worker._inner))  # pyright: ignore[reportPrivateUsage]
 
 
 class StreamWriter(Handle[fitzwire.StreamWriter]):

@@ -13,6 +13,7 @@ from fitzwire import Client, Opening, QueueConsumer, QueueMessage
 from .._base.awaiting import check_async, not_async
 from .._core.window import Data
 from .._queue.scope.values import StepJob, encode_signal
+from .._stream.consumer_check import start_check
 from .._values.codec import Kind, Payload
 from . import _options
 from ._bases import CallBase, KvBase, NoticeBase, QueueBase, StreamBase
@@ -100,7 +101,13 @@ class Queue(QueueBase[Client, T, R]):
         the handle has no result type, or the handler has settled or committed the message, what it returns is ignored.
         """
         deliver = async_handler(handler, self._payload, self._result, self._reject_undecodable)
-        return self._client.queue.consume(self.route, deliver, **options)
+        opening = self._client.queue.consume(self.route, deliver, **options)
+
+        async def checking() -> QueueConsumer:
+            start_check(consumer := await opening)
+            return consumer
+
+        return Opening(checking()) if self._checks_consumer else opening
 
     async def get(self, message_id: int | str) -> Job[R]:
         """Returns the state, progress and result of a job, and why it waits.

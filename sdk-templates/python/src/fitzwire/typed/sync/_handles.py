@@ -14,6 +14,7 @@ from ..._core.window import Data
 from ..._queue.scope.values import StepJob, encode_signal
 from ..._values.codec import Kind, Payload
 from ...sync._handlers import check_handler
+from ...sync._stream import check_stream_consumer
 from .. import _options
 from .._bases import CallBase, KvBase, NoticeBase, QueueBase, StreamBase
 from .._items import Change, Entry, Job, Pair, Published, Record
@@ -96,7 +97,10 @@ class Queue(QueueBase[Client, T, R]):
     ) -> QueueConsumer:
         """Starts a consumer whose handler gets each job with its message in a thread, and returns the job's result."""
         deliver = blocking_handler(handler, self._payload, self._result, self._reject_undecodable)
-        return self._client.queue.consume(self.route, deliver, **options)
+        consumer = self._client.queue.consume(self.route, deliver, **options)
+        if self._checks_consumer:
+            check_stream_consumer(consumer)
+        return consumer
 
     def get(self, message_id: int | str) -> Job[R]:
         """Returns the state, progress and result of a job, and why it waits."""
