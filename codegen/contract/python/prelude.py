@@ -5,8 +5,9 @@ from __future__ import annotations
 import abc
 import builtins
 import contextlib
+import dataclasses
+import functools
 import json
-import logging
 import math
 import typing
 from collections.abc import Callable
@@ -16,6 +17,12 @@ import fitzwire
 import fitzwire.typed
 
 _T = typing.TypeVar("_T")
+
+
+class _Extensible:
+    """Has room for the members that only another version of the contract declares."""
+
+    __slots__ = ("_unknown",)
 
 
 class _Mismatch(Exception):
@@ -37,22 +44,37 @@ def _at(step: str | int, convert: Callable[[object], _T], value: object) -> _T:
         raise
 
 
+class _Digits(float):
+    """A number with the text that it was read from, which a float may not hold."""
+
+    text: str
+
+
 def _expect(value: object, what: str, *kinds: type) -> typing.Any:
     """Returns a value that has one of some types. A bool does not count as an int."""
     if not isinstance(value, kinds) or (isinstance(value, bool) and bool not in kinds):
-        found = "null" if value is None else type(value).__name__
+        kind = float if value.__class__ is _Digits else value.__class__
+        found = "null" if value is None else kind.__name__
         raise _Mismatch(f"expected {what}, got {found}")
     return value
 
 
-def _shallow(data: typing.Any, depth: int = 1) -> object:
-    """Returns JSON data, unless it is nested deeper than every language reads."""
-    if data.__class__ in (list, dict):
-        if depth > 100:
-            raise _Mismatch("the value is nested more than 100 levels deep")
-        for item in data.values() if hasattr(data, "values") else data:
-            _shallow(item, depth + 1)
-    return data
+_ENCODER = json.JSONEncoder(ensure_ascii=False)
+
+
+def _dump(data: typing.Any, depth: int = 1) -> str:
+    """Returns JSON text, unless it is nested deeper than every language reads."""
+    kind = data.__class__
+    if kind is _Digits:
+        return str(data.text)
+    if kind not in (list, dict):
+        return repr(data) if kind in (int, float) else _ENCODER.encode(data)
+    if depth > 100:
+        raise _Mismatch("the value is nested more than 100 levels deep")
+    if kind is list:
+        return f"[{','.join([_dump(item, depth + 1) for item in data])}]"
+    members = [f"{_ENCODER.encode(k)}:{_dump(v, depth + 1)}" for k, v in data.items()]
+    return f"{{{','.join(members)}}}"
 
 
 class _Codec(abc.ABC, typing.Generic[_T]):
@@ -63,14 +85,19 @@ class _Codec(abc.ABC, typing.Generic[_T]):
 
     def encode(self, value: _T, /) -> bytes:
         """Returns a value as JSON in UTF-8. Raises ValueError if it is invalid."""
-        data = self._convert(lambda root: _shallow(self.write(root)), value)
-        return json.dumps(data, ensure_ascii=False, separators=(",", ":")).encode()
+        text: str = self._convert(lambda root: _dump(self.write(root)), value)
+        # An unknown member may have a lone surrogate, which becomes an escape again.
+        return text.encode(errors="backslashreplace")
 
     def decode(self, body: bytes, /) -> _T:
         """Returns the value of a JSON body. Raises ValueError if it is invalid."""
         try:
-            text = str(body, "utf-8")
-            data = json.loads(text, parse_int=self._number, parse_constant=self._reject)
+            data = json.loads(
+                str(body, "utf-8"),
+                parse_int=self._integer,
+                parse_float=self._real,
+                parse_constant=self._reject,
+            )
         except (ValueError, RecursionError) as error:
             raise ValueError(f"the body is not JSON: {error}") from None
         value: _T = self._convert(self.read, data)
@@ -81,17 +108,26 @@ class _Codec(abc.ABC, typing.Generic[_T]):
         """Converts what `json.loads` returns."""
 
     def write(self, value: object, /) -> object:
-        """Returns what `json.dumps` takes."""
+        """Returns lists, dicts and JSON's scalars."""
         return self.read(value)
 
     def leaf(self) -> _Codec[typing.Any]:
         """Returns the codec of what lists and maps hold, or else this one."""
         return self
 
+    @classmethod
+    def _integer(cls, text: str) -> float:
+        """Keeps the sign of -0, which is how Go and .NET write the float -0.0.
+
+        A number of that length fits no field, and `int` may reject it.
+        """
+        return cls._real(text) if text == "-0" or len(text) > 400 else int(text)
+
     @staticmethod
-    def _number(digits: str) -> float:
-        """Keeps the sign of -0, which is how Go and .NET write the float -0.0."""
-        return -0.0 if digits == "-0" else int(digits)
+    def _real(text: str) -> float:
+        number = _Digits(text)
+        number.text = text
+        return number
 
     @staticmethod
     def _reject(constant: str) -> typing.NoReturn:
@@ -245,175 +281,236 @@ class _Free(_Codec[_Json]):
         if data is None or isinstance(data, bool):
             return data
         if isinstance(data, int | float):
-            _NUMBER.read(data)
-            return data
+            number = _NUMBER.read(data)
+            return number if isinstance(data, float) else data
         if isinstance(data, str):
             return _STRING.read(data)
         items = _expect(data, "a JSON value", dict, list, tuple)
         return (_Map(self) if isinstance(data, dict) else _List(self)).write(items)
 
 
-def _extend_pydantic(kind: typing.Any, edit: Callable[[typing.Any], object]) -> None:
-    """Has `edit` change the part of pydantic's core schema that holds a class's fields.
+class _Members(dict[str, object]):
+    """The unknown members of a value. Only a codec makes them, so no input can."""
 
-    The schema is plain data, so this file does not depend on pydantic.
+    @staticmethod
+    def of(value: object) -> dict[str, object]:
+        members = getattr(value, "_unknown", None)
+        return members if isinstance(members, _Members) else {}
+
+    def give_to(self, value: _T) -> _T:
+        if self:
+            object.__setattr__(value, "_unknown", self)
+        return value
+
+
+class _Fields(dict[str, object]):
+    """The fields of a dataclass, with which `replace` copies unknown members.
+
+    A value that has some lists them as an InitVar. Its class does not, so that they
+    stay out of `asdict`, comparisons, subclasses and pydantic.
     """
 
-    def get_schema(source: object, handler: typing.Any) -> object:
-        schema = handler(source)
-        try:
-            parent = handler.resolve_ref_schema(schema)
-        except builtins.LookupError:  # a recursive type is not yet complete
+    hidden: typing.ClassVar[dict[str, object]] = vars(
+        dataclasses.make_dataclass("Hidden", [("_unknown", dataclasses.InitVar, None)])
+    )["__dataclass_fields__"]
+
+    def __get__(self, value: object, _: object = None) -> dict[str, object]:
+        return self | self.hidden if _Members.of(value) else self
+
+    @classmethod
+    def install(cls, kind: typing.Any) -> None:
+        declared = kind.__init__
+
+        @functools.wraps(declared)
+        def initialize(value: object, /, *args: object, **fields: typing.Any) -> None:
+            if isinstance(fields.get("_unknown"), _Members):
+                fields.pop("_unknown").give_to(value)
+            declared(value, *args, **fields)
+
+        kind.__init__ = initialize
+        kind.__dataclass_fields__ = cls(kind.__dataclass_fields__)
+
+
+def _before(schema: object, change: Callable[..., object]) -> dict[str, object]:
+    """Returns a core schema of pydantic that passes its input through `change`."""
+    function = {"type": "with-info", "function": change}
+    return {"type": "function-before", "function": function, "schema": schema}
+
+
+class _Body(abc.ABC):
+    """Lets pydantic, and so FastAPI, read and write a dataclass of the contract.
+
+    It edits the core schema, which is plain data, so this file needs no pydantic.
+    """
+
+    def __init__(self, kind: typing.Any) -> None:
+        def get_schema(source: object, handler: typing.Any) -> object:
+            schema = handler(source)
+            try:
+                root = parent = handler.resolve_ref_schema(schema)
+            except builtins.LookupError:  # a recursive type is not yet complete
+                return schema
+            while parent["schema"]["type"] != "dataclass-args":
+                parent = parent["schema"]
+            metadata = parent["schema"].setdefault("metadata", {})
+            if "fitz" not in metadata:
+                metadata["fitz"] = True
+                self.edit(root, parent)
             return schema
-        while parent["schema"]["type"] != "dataclass-args":
-            parent = parent["schema"]
-        metadata = parent["schema"].setdefault("metadata", {})
-        if "fitz" not in metadata:
-            metadata["fitz"] = True
-            edit(parent)
-        return schema
 
-    kind.__get_pydantic_core_schema__ = get_schema
+        kind.__get_pydantic_core_schema__ = get_schema
+
+    @abc.abstractmethod
+    def edit(self, root: typing.Any, parent: typing.Any) -> None:
+        """Changes the class's schema, and the part of it that holds the fields."""
+
+    @staticmethod
+    def add_tag(
+        root: typing.Any,
+        write: Callable[[typing.Any], object],
+        describe: Callable[[typing.Any], None],
+    ) -> None:
+        """Has `write` change what is written, and `describe` the JSON schema."""
+
+        def serialize(value: object, handler: typing.Any) -> object:
+            return write(handler(value))
+
+        def get_schema(schema: object, handler: typing.Any) -> object:
+            described = handler(schema)
+            describe(handler.resolve_ref_schema(described))
+            return described
+
+        writer = {"type": "function-wrap", "function": serialize}
+        root.setdefault("serialization", writer)
+        metadata = root.setdefault("metadata", {})
+        metadata.setdefault("pydantic_js_functions", []).append(get_schema)
 
 
-def _run_before(parent: typing.Any, kind: type, change: Callable[..., object]) -> None:
-    """Passes input of one class through `change` before a schema reads it."""
+class _ObjectBody(_Body):
+    """Reads the attributes' names and the contract's, and writes the attributes'.
 
-    def function(data: object, info: object) -> object:
-        return change(data, info) if data.__class__ is kind else data
-
-    parent["schema"] = {
-        "type": "function-before",
-        "function": {"type": "with-info", "function": function},
-        "schema": parent["schema"],
-    }
-
-
-class _Decoded(str):
-    """Takes bytes to their field as text, since FastAPI cannot quote them in errors."""
-
-    value: object
-
-
-class _Body:
-    """Lets pydantic, and so FastAPI, also read a dataclass in the contract's form.
-
-    The attributes' names come first, and what pydantic writes does not change.
+    Members that the class lacks are dropped. They come from outside, and only a newer
+    service could tell whether that client may set them.
     """
 
-    def __init__(self, codec: _Object[typing.Any], parent: typing.Any) -> None:
+    def __init__(self, codec: _Object[typing.Any]) -> None:
+        super().__init__(codec.kind)
         self.codec = codec
-        self.keys: set[str] = set()
-        """The names under which pydantic reads the fields."""
-        self.formatted: dict[str, _Codec[typing.Any]] = {}
-        """The codecs of the fields that hold times or bytes, by those names."""
-        self.encoded: dict[str, list[str]] = {}
-        """Names of bytes that only the contract has, and the names that come first."""
-        self.warned: set[str] = set()
-        rows = {attribute: (name, item) for name, attribute, item, _ in codec.fields}
-        for field in parent["schema"]["fields"]:
-            self.add_field(field, *rows.get(field["name"], (field["name"], None)))
-        if codec.tag or bytes in [c.leaf().format for c in self.formatted.values()]:
-            _run_before(parent, dict, self.prepare)
 
-    def add_field(
-        self,
-        field: typing.Any,
-        name: str,
-        codec: _Codec[typing.Any] | None,
-    ) -> None:
+    def edit(self, root: typing.Any, parent: typing.Any) -> None:
+        names = {attribute: name for name, attribute, _, _ in self.codec.fields}
+        codecs = {name: codec for name, _, codec, _ in self.codec.fields}
+        taken = {*names.values(), *self.codec.tag}
+        fields = parent["schema"]["fields"]
+        for field in fields:
+            if (name := names.get(field["name"])) is not None:
+                self.add_name(field, name, taken - {name})
+                self.add_formats(field, "schema", codecs[name].leaf())
+        # A subclass that declares the tag as a field reads and writes it itself.
+        if self.codec.tag.keys() - ({f["name"] for f in fields} - names.keys()):
+            parent["schema"] = _before(parent["schema"], self.without_tag)
+            self.add_tag(root, self.with_tag, self.describe_tag)
+
+    @staticmethod
+    def add_name(field: typing.Any, name: str, others: set[str]) -> None:
         # An application's alias is a name, a path or a list of paths.
         alias: typing.Any = field.get("validation_alias") or field["name"]
         path: typing.Any = [alias] if alias.__class__ is str else alias
         paths = path if path[0].__class__ is list else [path]
-        own = [field["name"], *(path[0] for path in paths)]
-        self.keys |= {*own, name}
-        if name not in own:
+        if paths[0][0] in others:  # in the contract, that name means another member
+            field["validation_alias"] = field["serialization_alias"] = name
+        elif [name] not in paths:
             field["validation_alias"] = [*paths, [name]]
-        if codec and self.is_formatted(field):
-            self.formatted |= dict.fromkeys([*own, name], codec)
-            if name not in own and codec.leaf().format is bytes:
-                self.encoded[name] = own
-                inner = field["schema"]
-                holder = inner if inner["type"] == "default" else field
-                _run_before(holder, _Decoded, self.unwrap)
+
+    def add_formats(self, holder: typing.Any, key: str, codec: _Codec[object]) -> None:
+        """Edits the times and bytes in a field, unless the application encodes them."""
+        schema = holder[key]
+        if codec.format is None:
+            return
+        if schema["type"] == "bytes":
+            holder[key] = self.as_base64(schema, codec)
+        elif schema["type"] == "datetime":
+            holder[key] = _before(schema, functools.partial(self.read_time, codec))
+        elif not self.has_encoder(schema):
+            for inner in schema.keys() & {"schema", "items_schema", "values_schema"}:
+                self.add_formats(schema, inner, codec)
 
     @staticmethod
-    def is_formatted(schema: typing.Any) -> bool:
-        """Is true of times and bytes, unless an application's validator reads them."""
-        inner = {"list": "items_schema", "dict": "values_schema"}
-        while schema["type"] in ("dataclass-field", "default", "nullable", *inner):
-            schema = schema[inner.get(schema["type"], "schema")]
-        return schema["type"] in ("bytes", "datetime")
+    def has_encoder(schema: typing.Any) -> bool:
+        """Is true of a type such as pydantic's Base64Bytes."""
+        function = schema["type"] == "function-after" and schema["function"]["function"]
+        return hasattr(getattr(function, "__self__", None), "encoder")
 
     @staticmethod
-    def unwrap(decoded: _Decoded, _: object) -> object:
-        return decoded.value
+    def as_base64(schema: object, codec: _Codec[object]) -> object:
+        def read(value: object, _: object) -> object:
+            try:
+                return codec.read(value) if isinstance(value, str) else value
+            except _Mismatch as mismatch:
+                raise ValueError(str(mismatch)) from None
 
-    def prepare(self, data: dict[str, object], info: typing.Any) -> object:
-        data = self.without_tag(data)
-        for key in data.keys() & self.formatted:
-            if key not in self.encoded:
-                data[key] = self.convert(key, data[key], info)
-            elif data[key] is not None and not data.keys() & self.encoded[key]:
-                data[key] = self.decode(key, data[key])
-        return data
+        def describe(*_: object) -> object:
+            return {"type": "string", "contentEncoding": "base64"}
 
-    def without_tag(self, data: dict[str, object]) -> dict[str, object]:
-        """Returns a copy, or rejects another variant, which pydantic would misread."""
-        data = {**data}
+        write = {"type": "function-plain", "function": codec.write, "when_used": "json"}
+        metadata = {"pydantic_js_functions": [describe]}
+        return _before(schema, read) | {"serialization": write, "metadata": metadata}
+
+    @staticmethod
+    def read_time(codec: _Codec[object], value: object, info: typing.Any) -> object:
+        """Reads JSON's time. After a function, pydantic's strict mode would not."""
+        if info.mode == "json" and isinstance(value, str) and "T" in value:
+            with contextlib.suppress(ValueError):  # pydantic reports it
+                return codec.format.fromisoformat(value)
+        return value
+
+    def without_tag(self, data: typing.Any, _: object) -> object:
+        """Rejects a body without this variant's tag, which pydantic would misread."""
+        if not hasattr(data, "keys"):
+            return data
+        members = {**data}
         for tag, constant in self.codec.tag.items():
-            found = None if tag in self.keys else data.pop(tag, None)
-            if found not in (None, constant):
+            if members.pop(tag, None) != constant:
                 raise ValueError(f"expected {tag} to be {constant!r}")
-            if found is None and not data.keys() & self.keys:
-                rows = [row for other in self.codec.variants for row in other.fields]
-                if any(data.get(key) is not None for row in rows for key in row[:2]):
-                    raise ValueError(f"the members are not those of {constant!r}")
-        return data
+        return members
 
-    def decode(self, key: str, value: object) -> _Decoded:
-        decoded = _Decoded(value)
-        try:
-            decoded.value = self.formatted[key].read(value)
-        except _Mismatch as mismatch:
-            raise ValueError(f"field {key}{mismatch.path}: {mismatch}") from None
-        return decoded
+    def with_tag(self, members: dict[str, object]) -> object:
+        return self.codec.tag | members
 
-    def convert(self, key: str, value: typing.Any, info: typing.Any) -> object:
-        """Reads JSON's strings as pydantic would. After a function it no longer knows
-        that they are JSON, and rejects them in strict mode.
-        """
-        if value.__class__ is list:
-            return [self.convert(key, item, info) for item in value]
-        if value.__class__ is dict:
-            return {k: self.convert(key, item, info) for k, item in value.items()}
-        if value.__class__ is not str:
-            return value
-        leaf, config = self.formatted[key].leaf(), info.config
-        encoding = config.get("val_json_bytes", "utf8") if config else "utf8"
-        read: object = value
-        with contextlib.suppress(ValueError, _Mismatch):  # pydantic reports it
-            if leaf.format is not bytes:
-                read = leaf.format.fromisoformat(value) if "T" in value else value
-            elif encoding == "base64":
-                read = leaf.read(value)
-            elif encoding == "utf8":
-                read = value.encode()
-                if leaf.read(value):
-                    self.warn_of_base64(key)
-        return read if info.mode == "json" else value
+    def describe_tag(self, schema: typing.Any) -> None:
+        for tag, constant in self.codec.tag.items():
+            described = {tag: {"type": "string", "const": constant}}
+            schema["properties"] = described | schema.get("properties", {})
+            schema["required"] = list(dict.fromkeys([tag, *schema.get("required", ())]))
 
-    def warn_of_base64(self, key: str) -> None:
-        """Warns once if the name is the contract's too, where it means Base64."""
-        if key not in self.warned and any(row[0] == key for row in self.codec.fields):
-            self.warned.add(key)
-            logging.getLogger("fitzwire").warning(
-                "pydantic reads %s.%s as text, although it looks like Base64; "
-                "to decode it, read the body with the type's codec",
-                self.codec.kind.__name__,
-                key,
-            )
+
+class _UnknownBody(_Body):
+    """Reads and writes only the tag of a variant that the contract does not declare."""
+
+    def __init__(self, kind: type, tag: str, known: list[str]) -> None:
+        super().__init__(kind)
+        self.tag = tag
+        self.known = known
+
+    def edit(self, root: typing.Any, parent: typing.Any) -> None:
+        field = parent["schema"]["fields"][0]
+        field["validation_alias"] = field["serialization_alias"] = "tag"
+        parent["schema"] = _before(parent["schema"], self.read)
+        self.add_tag(root, self.write, self.describe)
+
+    def read(self, data: typing.Any, _: object) -> object:
+        if not hasattr(data, "keys"):
+            return data
+        if data.get(self.tag) is None or data[self.tag] in self.known:
+            raise ValueError(f"expected {self.tag} to name an unknown variant")
+        return {"tag": data[self.tag]}
+
+    def write(self, members: dict[str, object]) -> object:
+        return {self.tag: tag for tag in members.values()}
+
+    def describe(self, schema: typing.Any) -> None:
+        schema["properties"] = {self.tag: {"type": "string"}}
+        schema["required"] = [self.tag]
 
 
 class _Object(_Codec[_T]):
@@ -421,13 +518,18 @@ class _Object(_Codec[_T]):
         self.kind = kind
         self.tag = tag or {}
         """The constant field of a union's variant."""
-        self.variants: tuple[_Object[typing.Any], ...] = ()
-        """All variants of that union."""
         self.fields: list[tuple[str, str, _Codec[typing.Any], bool]] = []
         """Each field's name in JSON, attribute, codec, and whether it is required."""
+        self.retired: list[str] = []
+        """The names of former fields, which are not kept."""
         owner: typing.Any = kind
         owner.__fitz_codec__ = self  # for typed calls that get the class, whose attributes are not the names in JSON
-        _extend_pydantic(kind, lambda parent: _Body(self, parent))
+        _Fields.install(kind)
+        _ObjectBody(self)
+
+    @functools.cached_property
+    def known(self) -> set[str]:
+        return {*self.tag, *self.retired, *(row[0] for row in self.fields)}
 
     def read(self, data: object, /) -> _T:
         members = _expect(data, "an object", dict)
@@ -438,7 +540,10 @@ class _Object(_Codec[_T]):
         for name, attribute, codec, required in self.fields:
             if required or members.get(name) is not None:
                 values[attribute] = self._field(name, codec.read, members.get(name))
-        return self.kind(**values)
+        if self.known.issuperset(members):
+            return self.kind(**values)
+        unknown = _Members((k, v) for k, v in members.items() if k not in self.known)
+        return unknown.give_to(self.kind(**values))
 
     def write(self, value: object, /) -> object:
         _expect(value, self.kind.__name__, self.kind)
@@ -447,6 +552,9 @@ class _Object(_Codec[_T]):
             field = getattr(value, attribute)
             if required or field is not None:
                 members[name] = self._field(name, codec.write, field)
+        for name, member in _Members.of(value).items():
+            if name not in self.known:  # an older version may have pickled the value
+                members[name] = member
         return members
 
     @staticmethod
@@ -461,39 +569,38 @@ class _Union(_Codec[_T]):
         self,
         tag: str,
         *variants: _Object[typing.Any],
-        unknown: Callable[[str], _T] | None = None,
+        unknown: typing.Any = None,
     ) -> None:
         self.tag = tag
         self.variants = {variant.tag[tag]: variant for variant in variants}
         self.unknown = unknown
-        for variant in variants:
-            variant.variants = variants
+        """The class of the variants that an open union does not declare."""
         if unknown:
-            _extend_pydantic(unknown, lambda s: _run_before(s, dict, self.as_unknown))
-
-    def as_unknown(self, data: dict[str, object], _: object) -> object:
-        """Returns the fields of the unknown variant, unless the tag is a known one."""
-        if data.get(self.tag) is None:
-            return data
-        if data[self.tag] in list(self.variants):
-            raise ValueError(f"{self.tag} names a known variant")
-        return {"tag": data[self.tag]}
+            _Fields.install(unknown)
+            _UnknownBody(unknown, tag, list(self.variants))
 
     def read(self, data: object, /) -> _T:
         members = _expect(data, "an object", dict)
         tag = _at(self.tag, _STRING.read, members.get(self.tag))
+        value: _T
         if tag in self.variants:
-            value: _T = self.variants[tag].read(data)
-            return value
-        if self.unknown is None:
+            value = self.variants[tag].read(data)
+        elif self.unknown is None:
             raise _Mismatch(f"expected one of {list(self.variants)}", f".{self.tag}")
-        return self.unknown(tag)
+        else:
+            value = _Members(members).give_to(self.unknown(tag))
+        return value
 
     def write(self, value: object, /) -> object:
         for variant in self.variants.values():
             if isinstance(value, variant.kind):
                 return variant.write(value)
-        raise _Mismatch(f"expected a known variant, got {type(value).__name__}")
+        if value.__class__ is not self.unknown:
+            raise _Mismatch(f"expected a known variant, got {type(value).__name__}")
+        members = _Members.of(value)
+        if not members or members[self.tag] != getattr(value, "tag", None):
+            raise _Mismatch("an unknown variant can only be written as it was read")
+        return {**members}
 
 
 def _route(template: str, *arguments: tuple[str, _Codec[typing.Any]]) -> str:

@@ -27,6 +27,10 @@ func Generate(c *contract.Contract) (contract.File, error) {
 	m := &module{c, script.NewPrelude(prelude)}
 	types, handles, codecs := m.types(), m.handles(), m.codecs()
 	support := m.prelude.Used()
+	if i := slices.IndexFunc(support, func(s string) bool { return strings.HasPrefix(s, "class "+base+":") }); i >= 0 {
+		types = slices.Insert(types, 0, support[i]) // a class needs its base at once
+		support = slices.Delete(support, i, i+1)
+	}
 	if len(support) > 0 {
 		support[0] = "# The rest of this file converts the types to JSON and back.\n" + support[0]
 	}
@@ -98,8 +102,8 @@ func (m *module) imports(support string) []string {
 		{"import builtins", uses("builtins.")},
 		{"import contextlib", uses("contextlib.")},
 		{"import dataclasses", uses("class _Object")},
+		{"import functools", uses("functools.")},
 		{"import json", true},
-		{"import logging", uses("logging.")},
 		{"import math", uses("math.")},
 		{"import typing", true},
 		{"from collections.abc import Callable", true},

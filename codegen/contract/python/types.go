@@ -8,6 +8,9 @@ import (
 	"github.com/fitzwire/fitz/codegen/contract/internal/script"
 )
 
+// base is the prelude's class from which every dataclass derives.
+const base = "_Extensible"
+
 // scalar returns the annotation and the prelude's codec of a kind without a name or items.
 func scalar(kind contract.Kind) (annotation, codec string) {
 	switch kind {
@@ -50,16 +53,18 @@ func (m *module) types() []string {
 		case contract.Enum:
 			declarations = append(declarations, enum(t))
 		case contract.Object:
-			declarations = append(declarations, dataclass(t))
+			declarations = append(declarations, m.dataclass(t))
 		case contract.Union:
-			unions = append(unions, union(t)...)
+			unions = append(unions, m.union(t)...)
 		}
 	}
 	return append(declarations, unions...)
 }
 
-func values(t *contract.Type) []string {
-	return script.Each(t.Values, func(v contract.Value) string { return quote(v.Text) })
+func values(t *contract.Type) []string { return quoted(t.Values) }
+
+func quoted(texts []contract.Value) []string {
+	return script.Each(texts, func(v contract.Value) string { return quote(v.Text) })
 }
 
 func enum(t *contract.Type) string {
@@ -71,7 +76,7 @@ func enum(t *contract.Type) string {
 	return block(append([]string{alias}, docstring("", t.Description)...)...)
 }
 
-func dataclass(t *contract.Type) string {
+func (m *module) dataclass(t *contract.Type) string {
 	tag := ""
 	if t.Union != nil {
 		tag = fmt.Sprintf("The variant of `%s` whose `%s` in JSON is `%s`.", typeName(t.Union), t.Tag, t.TagValue)
@@ -90,17 +95,21 @@ func dataclass(t *contract.Type) string {
 	if len(body) == 0 {
 		body = []string{step + "pass"}
 	}
-	return block("@dataclasses.dataclass(kw_only=True, slots=True)", "class "+typeName(t)+":", block(body...))
+	return block("@dataclasses.dataclass(kw_only=True, slots=True)", m.classHeader(typeName(t)), block(body...))
+}
+
+func (m *module) classHeader(name string) string {
+	return line("class " + name + "(" + m.prelude.Use(base) + "):")
 }
 
 // union declares the alias of a union, after the class of its unknown variant.
-func union(t *contract.Type) []string {
+func (m *module) union(t *contract.Type) []string {
 	var declarations []string
 	members := script.Each(t.Variants, typeName)
 	if t.Open {
 		members = append(members, unknownName(t))
-		doc := fmt.Sprintf("An unknown variant of `%s`. It cannot be written.", typeName(t))
-		declarations = append(declarations, block("@dataclasses.dataclass(slots=True)", "class "+unknownName(t)+":",
+		doc := fmt.Sprintf("An unknown variant of `%s`. It can be written as it was read.", typeName(t))
+		declarations = append(declarations, block("@dataclasses.dataclass(slots=True)", m.classHeader(unknownName(t)),
 			block(docstring(step, doc)...), "", step+"tag: str"))
 	}
 	alias := alternatives(typeName(t)+": typing.TypeAlias", members)
@@ -140,6 +149,9 @@ func (m *module) codecs() []string {
 			codecs = append(codecs, declare(m.prelude.Use("_Object"), arguments))
 			if len(t.Fields) > 0 {
 				fields = append(fields, list("", codecName(t)+".fields = [", script.Each(t.Fields, m.fieldRow), "]"))
+			}
+			if len(t.Retired) > 0 {
+				fields = append(fields, list("", codecName(t)+".retired = [", quoted(t.Retired), "]"))
 			}
 		case contract.Union:
 			arguments := append([]string{quote(t.Tag)}, script.Each(t.Variants, codecName)...)

@@ -2,7 +2,7 @@
 contract: web
 format: 1
 types:
-  Line: {type: object, required: [unitPrice], properties: {unitPrice: {type: number}}}
+  Line: {type: object, required: [unitPrice], properties: {unitPrice: {type: number}}, x-retired: [cents]}
   Paid: {type: object, required: [event-type], properties: {event-type: {const: paid}, byWhom: {type: string}}}
   Refunded: {type: object, required: [event-type], properties: {event-type: {const: refunded}, byWhom: {type: string}}}
   Event: {oneOf: [{$ref: "#/types/Paid"}, {$ref: "#/types/Refunded"}], x-open: true}

@@ -1,5 +1,8 @@
 """Tests the codecs and routes of edges.yaml."""
 
+import copy
+import dataclasses
+import pickle
 import unittest
 from typing import Any, cast
 
@@ -39,6 +42,32 @@ class Edges(unittest.TestCase):
         self.assertEqual(edges.OPENED_CODEC.encode(edges.Opened()), b'{"event_type":"opened"}')
         self.assertRaisesRegex(ValueError, "field event_type", edges.OPENED_CODEC.decode, b'{"event_type":"closed"}')
         self.assertEqual(edges.EVENT_CODEC.decode(b'{"event_type":"closed"}'), edges.UnknownEvent("closed"))
+
+    def test_unknown_members_survive_a_change(self) -> None:
+        unknown = b'"new":{"id":18446744073709551617,"price":[0.10000000000000000001,1e999,-0],"text":"\\ud800"}}'
+        odd = edges.ODD_CODEC.decode(b'{"toJSON":"a","real":1.50,' + unknown)
+        copies = dataclasses.replace(odd), copy.replace(odd), copy.deepcopy(odd), pickle.loads(pickle.dumps(odd))
+        for changed in *copies, odd:
+            changed.to_json = None
+            self.assertEqual(edges.ODD_CODEC.encode(dataclasses.replace(changed, real=2)), b'{"real":2.0,' + unknown)
+        self.assertIs(type(odd.real), float)
+
+    def test_unknown_members_are_invisible(self) -> None:
+        @dataclasses.dataclass
+        class Checked(edges.Odd):
+            def __post_init__(self) -> None:
+                self.to_json = "checked"
+
+        read, made = edges.ODD_CODEC.decode(b'{"toJSON":"a","new":1}'), edges.Odd(to_json="a")
+        self.assertEqual((read, repr(read), dataclasses.asdict(read)), (made, repr(made), dataclasses.asdict(made)))
+        self.assertEqual(dataclasses.replace(Checked()).to_json, "checked")
+        self.assertRaises(TypeError, edges.Odd, _unknown={"new": 1})
+
+    def test_variants_keep_their_members(self) -> None:
+        for body in b'{"event_type":"opened","by":[1.0]}', b'{"event_type":"closed","by":[1.0]}':
+            self.assertEqual(edges.EVENT_CODEC.encode(dataclasses.replace(edges.EVENT_CODEC.decode(body))), body)
+        renamed = dataclasses.replace(edges.EVENT_CODEC.decode(b'{"event_type":"closed"}'), tag="opened")
+        self.assertRaisesRegex(ValueError, "as it was read", edges.EVENT_CODEC.encode, renamed)
 
     def test_keys_have_no_wildcard_handle(self) -> None:
         self.assertEqual([name for name in dir(edges.Edges) if not name.startswith("_")], ["boxes"])

@@ -4,7 +4,7 @@ import asyncio
 import dataclasses
 import unittest
 from datetime import UTC, datetime
-from typing import Annotated, Any
+from typing import Annotated, Any, cast
 
 import httpx
 import pydantic
@@ -32,10 +32,20 @@ async def take_visit(visit: web.Visit) -> None:
     received.append(visit)
 
 
+@app.post("/signed")
+async def echo_signed(signed: web.Signed) -> web.Visit:
+    return signed
+
+
+@app.get("/stored")
+async def stored() -> web.Order:
+    return web.ORDER_CODEC.decode(b'{"from":"a","orderId":1,"internalNote":"secret"}')
+
+
 def post(path: str, body: object) -> httpx.Response:
     async def request() -> httpx.Response:
         async with httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://app") as client:
-            return await client.post(path, json=body)
+            return await (client.get(path) if body is None else client.post(path, json=body))
 
     received.clear()
     return asyncio.run(request())
@@ -58,7 +68,7 @@ WITH_ATTRIBUTES: dict[str, Any] = {
     "raw_data": None,
     "line_items": {"unitPrice": {"unit_price": 1.5}},
     "sub_orders": [{"from_": "b", "order_id": 2, **ABSENT}],
-    "last_event": {"by_whom": "c"},
+    "last_event": {"event-type": "paid", "by_whom": "c"},
     "meta_data": {"orderId": [None], "order_id": 1},
 }
 
@@ -85,33 +95,25 @@ class Bodies(unittest.TestCase):
             ({"event-type": "paid", "byWhom": "a"}, web.Paid(by_whom="a")),
             ({"event-type": "refunded", "byWhom": "a"}, web.Refunded(by_whom="a")),
             ({"event-type": "lost", "byWhom": "a"}, web.UnknownEvent("lost")),
-            ({"by_whom": "a"}, web.Paid(by_whom="a")),
-            ({"tag": "lost"}, web.UnknownEvent("lost")),
         ]:
-            self.assertEqual(post("/events", body).json(), dataclasses.asdict(event))
+            reply = post("/events", body).json()
             self.assertEqual(received, [event])
+            self.assertEqual((post("/events", reply).json(), received), (reply, [event]))
 
     def test_a_malformed_variant_is_rejected(self) -> None:
         for body in {"event-type": "refunded", "byWhom": 1}, {"event-type": ["paid"]}, "paid":
             self.assertEqual(post("/events", body).status_code, 422)
 
-    def test_without_a_tag_the_members_choose_the_variant(self) -> None:
-        visits: list[tuple[object, web.Visit]] = [
-            ({"requestId": 1, "scan": None}, web.Opened()),
-            ({"kind": "opened", "pageCount": "x"}, web.Opened()),
-            ({"byWhom": "a", "other": 1}, web.Viewed(by_whom="a")),
-            ({"by_whom": "a", "page_count": 2}, web.Signed(by_whom="a", page_count=2)),
-        ]
-        for body, visit in visits:
-            post("/visits", body)
-            self.assertEqual(received, [visit])
-
-    def test_an_invalid_variant_without_a_tag_does_not_become_another(self) -> None:
-        for body in {"page_count": "x"}, {"pageCount": "x", "kind": None}, {"scan": ""}:
+    def test_a_variant_needs_its_tag(self) -> None:
+        bodies: list[object] = [{}, {"byWhom": "a"}, {"page_count": 2}, {"pageCount": "x", "kind": None}, {"knid": "opened"}]
+        for body in bodies:
             self.assertEqual(post("/visits", body).status_code, 422, body)
+        for body in {"by_whom": "a"}, {"tag": "lost"}:
+            self.assertEqual(post("/events", body).status_code, 422, body)
+        self.assertEqual(post("/signed", {"page_count": 2}).status_code, 422)
 
     def test_a_variant_alone_ignores_other_members(self) -> None:
-        row = {"by_whom": "a", "page_count": 2, "scan": None}
+        row = {"kind": "viewed", "by_whom": "a", "page_count": 2, "scan": None}
         self.assertEqual(pydantic.TypeAdapter(web.Viewed).validate_python(row), web.Viewed(by_whom="a"))
 
     def test_a_model_that_forbids_extra_members_takes_the_tag(self) -> None:
@@ -138,37 +140,32 @@ class Bodies(unittest.TestCase):
             Express(kind="express", page_count=1, at=datetime(2030, 1, 2, tzinfo=UTC), page_scans=[b"test"]),
         )
 
-    def test_bytes_are_base64_under_a_name_that_only_the_contract_has(self) -> None:
-        signed = web.Signed(page_count=2, page_scans=[b"\x00\xff", b""])
-        post("/visits", httpx.Response(200, content=web.VISIT_CODEC.encode(signed)).json())
-        self.assertEqual(received, [signed])
-        reply = post("/orders", {"from": "a", "orderId": 1, "rawData": "not Base64"})
-        self.assertEqual(reply.status_code, 422)
-        self.assertIn("field rawData", reply.text)
+    def test_bytes_are_base64_under_every_name(self) -> None:
+        for name in "rawData", "raw_data":
+            reply = post("/orders", {"from": "a", "orderId": 1, name: "AP8="})
+            self.assertEqual(received, [web.Order(from_="a", order_id=1, raw_data=b"\x00\xff")])
+            self.assertEqual(reply.json()["raw_data"], "AP8=")
+            reply = post("/orders", {"from": "a", "orderId": 1, name: "not Base64"})
+            self.assertEqual((reply.status_code, reply.json()["detail"][0]["loc"]), (422, ["body", name]))
+        body = {"kind": "signed", "by_whom": None, "page_count": 2, "at": None, "scan": "+/8=", "page_scans": ["AP8="]}
+        self.assertEqual(post("/signed", body).json(), body)
+        post("/visits", body)
+        self.assertEqual(received, [web.Signed(page_count=2, scan=b"\xfb\xff", page_scans=[b"\x00\xff"])])
 
-    def test_bytes_are_text_under_the_attributes_name(self) -> None:
-        with self.assertNoLogs("fitzwire"):
-            post("/orders", {"from": "a", "orderId": 1, "raw_data": "AP8=", "rawData": "ignored"})
-        self.assertEqual(received, [web.Order(from_="a", order_id=1, raw_data=b"AP8=")])
+    def test_bytes_stay_bytes_in_python(self) -> None:
+        adapter, signed = pydantic.TypeAdapter(web.Signed), web.Signed(page_count=1, scan=b"AP8=")
+        self.assertEqual(adapter.dump_python(signed)["scan"], b"AP8=")
+        self.assertEqual(adapter.validate_python(adapter.dump_python(signed)), signed)
 
-    def test_base64_under_a_name_that_both_have_is_logged_once(self) -> None:
-        adapter = pydantic.TypeAdapter(web.Signed)
-        with self.assertLogs("fitzwire") as logs:
-            for text in "some text", "AP8=", "AP8=":
-                self.assertEqual(adapter.validate_python({"page_count": 1, "scan": text}).scan, text.encode())
-        self.assertEqual(len(logs.output), 1)
-        self.assertIn("Signed.scan as text", logs.output[0])
-
-    def test_a_models_own_encoding_of_bytes_still_applies(self) -> None:
+    def test_a_strict_model_that_reads_base64_decodes_it_once(self) -> None:
         class Upload(pydantic.BaseModel, val_json_bytes="base64", strict=True):
             signed: web.Signed
 
-        with self.assertNoLogs("fitzwire"):
-            upload = Upload.model_validate_json('{"signed": {"page_count": 1, "scan": "AP8="}}')
+        upload = Upload.model_validate_json('{"signed": {"kind": "signed", "page_count": 1, "scan": "AP8="}}')
         self.assertEqual(upload.signed.scan, b"\x00\xff")
 
     def test_strict_mode_reads_times_and_bytes_from_json(self) -> None:
-        body = '{"page_count": 1, "at": "2030-01-02T00:00:00Z", "page_scans": ["a b"]}'
+        body = '{"kind": "signed", "page_count": 1, "at": "2030-01-02T00:00:00Z", "page_scans": ["YSBi"]}'
         self.assertEqual(
             pydantic.TypeAdapter(web.Signed).validate_json(body, strict=True),
             web.Signed(page_count=1, at=datetime(2030, 1, 2, tzinfo=UTC), page_scans=[b"a b"]),
@@ -178,7 +175,39 @@ class Bodies(unittest.TestCase):
         schemas = app.openapi()["components"]["schemas"]
         for name in "Order-Input", "Order-Output":
             self.assertEqual(list(schemas[name]["properties"]), list(WITH_ATTRIBUTES))
-        self.assertEqual(list(schemas["Paid"]["properties"]), ["by_whom"])
+        self.assertEqual(list(schemas["Paid"]["properties"]), ["event-type", "by_whom"])
+
+    def test_the_openapi_document_requires_the_tag_and_shows_base64(self) -> None:
+        schemas = app.openapi()["components"]["schemas"]
+        variants = [schema for schema in schemas.values() if schema["title"] in ("Paid", "UnknownEvent", "Signed")]
+        self.assertGreaterEqual(len(variants), 3)
+        for schema in variants:
+            if schema["title"] != "Signed":
+                self.assertEqual(schema["required"], ["event-type"])
+                continue
+            self.assertEqual(schema["required"], ["kind", "page_count"])
+            self.assertEqual(schema["properties"]["kind"], {"type": "string", "const": "signed"})
+            self.assertIn({"type": "string", "contentEncoding": "base64"}, schema["properties"]["scan"]["anyOf"])
+
+    def test_a_clients_unknown_members_are_not_passed_on(self) -> None:
+        class Lenient(pydantic.BaseModel, extra="allow"):
+            line: web.Line
+
+        extra = {"isAdmin": True, "_unknown": {"isAdmin": True}}
+        self.assertEqual(post("/orders", {"from": "a", "orderId": 1, **extra}).status_code, 200)
+        self.assertEqual(web.ORDER_CODEC.encode(cast(web.Order, received[0])), b'{"from":"a","orderId":1}')
+        line = Lenient.model_validate({"line": {"unitPrice": 1.5, "_unknown": {"isAdmin": True}}}).line
+        self.assertEqual(web.LINE_CODEC.encode(line), b'{"unitPrice":1.5}')
+        post("/events", {"event-type": "lost", **extra})
+        self.assertRaisesRegex(ValueError, "as it was read", web.EVENT_CODEC.encode, received[0])
+        self.assertNotIn("_unknown", str(app.openapi()))
+
+    def test_stored_unknown_members_survive_a_model_and_stay_out_of_replies(self) -> None:
+        self.assertEqual(post("/stored", None).json(), {"from_": "a", "order_id": 1, **ABSENT})
+        body = b'{"unitPrice":1.5,"newer":1}'
+        line = pydantic.TypeAdapter(web.Line).validate_python(web.LINE_CODEC.decode(b'{"cents":150,' + body[1:]))
+        self.assertEqual(web.LINE_CODEC.encode(line), body)
+        self.assertEqual(pydantic.TypeAdapter[Any](Any).dump_python(line), {"unit_price": 1.5})
 
     def test_a_models_own_aliases_still_apply(self) -> None:
         class Basket(pydantic.BaseModel, alias_generator=str.upper, extra="forbid"):
@@ -191,7 +220,7 @@ class Bodies(unittest.TestCase):
         class Entry(pydantic.BaseModel, alias_generator=str.upper):
             visit: web.Visit
 
-        self.assertEqual(Entry.model_validate({"VISIT": {"BY_WHOM": "a"}}).visit, web.Viewed(by_whom="a"))
+        self.assertEqual(Entry.model_validate({"VISIT": {"kind": "viewed", "BY_WHOM": "a"}}).visit, web.Viewed(by_whom="a"))
 
 
 unittest.main()
