@@ -19,6 +19,7 @@ types:
       scan: {type: string, contentEncoding: base64}
       pageScans: {type: array, items: {type: string, contentEncoding: base64}}
   Visit: {oneOf: [{$ref: "#/types/Opened"}, {$ref: "#/types/Viewed"}, {$ref: "#/types/Signed"}]}
+  Swapped: {type: object, properties: {left: {type: string, x-name: right}, right: {type: string, x-name: left}}}
   Order:
     type: object
     required: [from, orderId]

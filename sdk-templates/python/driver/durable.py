@@ -395,7 +395,11 @@ async def stream_consume(call: Call) -> None:
 @command("stream.position")
 async def stream_position(call: Call) -> Result:
     reader = call.handle("reader")
-    return {"position": str(reader.position), "data_id": reader.data_id and str(reader.data_id), "cursor": reader.cursor}
+    return {
+        "position": str(reader.position),
+        "data_id": reader.data_id and str(reader.data_id),
+        "cursor": reader.cursor,
+    }
 
 
 @command("stream.last")

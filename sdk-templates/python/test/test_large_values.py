@@ -398,8 +398,8 @@ async def test_a_result_without_room_is_dropped(how: str) -> None:
     limits = f"--limit=attachment_family_bytes_max={1 << 20}", "--limit=queue_value_excess_bytes_max=100000"
     with fitzd("fitzd", *limits) as small:
         async with connect(small["tcp"]) as client:
-            record = await finish(client, handle)
-    assert (record.state, record.result, record.result_dropped) == ("completed", b"", True)
+            with pytest.raises(FitzError, match=r"queue\.result_dropped"):
+                await finish(client, handle)
 
 
 @pytest.mark.asyncio

@@ -44,7 +44,7 @@ async def test_an_outbox_outlasts_its_key(
     assert logged in caplog.text
 
 
-async def test_closing_flushes_an_outbox_or_logs_it(broker: dict[str, str], caplog: pytest.LogCaptureFixture) -> None:
+async def test_closing_flushes_an_outbox_or_fails(broker: dict[str, str], caplog: pytest.LogCaptureFixture) -> None:
     queue = route("queue")
     async with connected(broker) as client:
         outbox = client.queue.outbox(queue, level="accepted")
@@ -55,6 +55,8 @@ async def test_closing_flushes_an_outbox_or_logs_it(broker: dict[str, str], capl
         faults.tap.close()
         await faults.events["fitz.connection_lost"].get()
         await client.queue.outbox(queue).put("")
+        with pytest.raises(FitzError, match=r"outbox\.abandoned"):
+            await client.aclose()
     assert "outbox abandoned messages (count 1)" in caplog.text
 
 

@@ -12,6 +12,7 @@ from fitzwire import ConfigError, FitzError, FitzEvent, Hooks, StreamEntry, conn
 from fitzwire._base.logging import log_event
 from fitzwire._gen.bounds import RECORD_VALUE_MAX
 from fitzwire.testing import ManualClock, settle
+from fitzwire.typed import sync as blocking
 
 
 @pytest.mark.asyncio
@@ -31,7 +32,7 @@ async def test_removed_records_are_reported_once_a_second_and_none_is_lost(broke
         await settle()
 
     async with connect(f"tcp://{broker['tcp']}", clock=clock, hooks=Counting()) as client:
-        reader = client.stream.read(log)
+        reader = client.stream.read(log, skip_removed=True)
         for records in 1, 2, 3:
             await miss(records)
         assert counts == [1]
@@ -82,3 +83,21 @@ def test_a_blocking_reader_keeps_its_start_and_identity_between_loops(broker: di
         assert (reader.position, reader.data_id) == (2, data_id)
         with pytest.raises(FitzError, match=r"stream\.log_replaced"):
             list(client.stream.read(log, from_=2, data_id=data_id + 1))
+
+
+def test_blocking_and_typed_readers_continue_at_a_cursor(broker: dict[str, str]) -> None:
+    log = route("stream")
+    with sync.connect(f"tcp://{broker['tcp']}") as client:
+        numbers = blocking.Stream(client, log, int)
+        numbers.append(1, 2, 3)
+        reader = numbers.read()
+        assert reader.cursor == ""
+        first, _, last = reader
+        assert reader.cursor == last.cursor == f"{reader.data_id}-3@{log}"
+        assert [record.value for record in numbers.read(cursor=first.cursor)] == [2, 3]
+        client.stream.delete(log)
+        with pytest.raises(FitzError, match=r"stream\.records_removed"):
+            list(numbers.read(cursor=first.cursor))
+        assert list(numbers.read(cursor=first.cursor, skip_removed=True)) == []
+        with pytest.raises(ConfigError, match="cursor must be"):
+            list(numbers.read(cursor=first.cursor.encode()))  # pyright: ignore[reportArgumentType]

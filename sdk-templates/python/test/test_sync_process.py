@@ -252,8 +252,9 @@ def test_exit_flushes_the_outbox_of_a_stopped_event_loop_and_reports_a_closed_on
             loop.run_until_complete(fill(f"queue://exit/loop/{name}"))
         loop.close()
     """
-    logged, flushed = run(broker, program, "")
+    logged, exiting, flushed = run(broker, program, "")
     assert "loop/closed': outbox abandoned messages" in logged and flushed == "50"
+    assert exiting.startswith("exiting with status 120")
 
 
 def test_signals_end_the_children_of_a_handler_and_a_blocked_worker(broker: dict[str, str]) -> None:

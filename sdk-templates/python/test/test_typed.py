@@ -4,15 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import threading
 from dataclasses import dataclass
 from typing import Any, get_type_hints
 
 import pytest
+from faults import faulty
 from test_durable import route
 
 import fitzwire
 import fitzwire.sync
 from fitzwire import Commit, ConfigError, FitzError, PayloadError, QueueEntry, QueueMessage, StreamEntry, typed
+from fitzwire._gen.defaults import STREAM_CONSUMER_CHECK_INTERVAL
+from fitzwire._gen.stream import STREAM_CONSUMER_INFO
+from fitzwire.testing import settle
 from fitzwire.typed import _options
 from fitzwire.typed import sync as blocking
 
@@ -243,3 +248,43 @@ def test_the_blocking_handles_of_the_other_domains(broker: dict[str, str]) -> No
 def test_a_handle_declares_every_option_of_the_untyped_method(options: type, method: Any) -> None:
     parameters = inspect.signature(method).parameters.values()
     assert set(get_type_hints(options)) == {one.name for one in parameters if one.kind == one.KEYWORD_ONLY}
+
+
+@pytest.mark.asyncio
+async def test_a_missing_stream_consumer_is_reported_until_it_exists(
+    broker: dict[str, str], caplog: pytest.LogCaptureFixture
+) -> None:
+    async def handle(order: Order, message: QueueMessage) -> None:
+        pass
+
+    async def pass_interval() -> None:
+        for _ in range(STREAM_CONSUMER_CHECK_INTERVAL // 5):  # in steps, between which the session stays alive
+            await settle()
+            faults.clock.advance(5)
+            await settle()
+            await client.queue.info(orders.route)
+
+    async with faulty(broker) as (client, faults):
+        orders, missing = typed.Queue(client, route("queue"), Order), faults.events["fitz.stream.consumer_missing"]
+        async with orders.with_consumer_check().consume(handle), orders.consume(handle):
+            assert (await missing.get()).route == orders.route
+            await pass_interval()
+            await missing.get()
+            await client.stream.create_consumer(orders.route, route("stream"))
+            await pass_interval()
+            await pass_interval()
+            assert missing.empty() and len(faults.tap.requests(STREAM_CONSUMER_INFO)) == 3
+    assert caplog.text.count("fitz contract apply") == 2
+
+
+def test_a_blocking_worker_reports_a_missing_stream_consumer(broker: dict[str, str]) -> None:
+    reported = threading.Event()
+
+    class Watching(fitzwire.Hooks):
+        def event(self, event: fitzwire.FitzEvent) -> None:
+            if event.name == "fitz.stream.consumer_missing":
+                reported.set()
+
+    with fitzwire.sync.connect(broker["tcp"], hooks=Watching()) as client:
+        blocking.Queue(client, route("queue"), Order).with_consumer_check().consume(lambda *_: None)
+        assert reported.wait(60)

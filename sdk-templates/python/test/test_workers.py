@@ -253,7 +253,7 @@ async def test_a_signal_reaches_every_client_and_a_slow_drain_is_logged(
 ) -> None:
     before = signal.getsignal(signal.SIGTERM)
     async with connected(broker) as other, faulty(broker) as (client, faults):
-        running = asyncio.gather(client.run_until_signal(), other.run_until_signal())
+        running = asyncio.gather(client.run_until_signal(), other.run_until_signal(), return_exceptions=True)
         faults.tap.deaf = True
         await client.queue.outbox(route("queue")).put("")
         await settle()
@@ -261,8 +261,8 @@ async def test_a_signal_reaches_every_client_and_a_slow_drain_is_logged(
         await settle()
         faults.clock.advance(SLOW_DRAIN)
         faults.tap.close()
-        await client.aclose()
-        await running
+        signal.raise_signal(signal.SIGTERM)
+        assert [getattr(error, "code", None) for error in await running] == ["outbox.abandoned", None]
     assert "still draining (busy consumers: 0, outbox messages: 1," in caplog.text
     assert signal.getsignal(signal.SIGTERM) == before
 

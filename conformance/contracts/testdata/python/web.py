@@ -85,6 +85,12 @@ class Bodies(unittest.TestCase):
         post("/orders", {"from": "member", "from_": "attribute", "orderId": 1})
         self.assertEqual(received, [web.Order(from_="attribute", order_id=1)])
 
+    def test_the_contracts_name_wins_over_another_fields_attribute(self) -> None:
+        adapter = pydantic.TypeAdapter(web.Swapped)
+        swapped = adapter.validate_python({"left": "a"})
+        self.assertEqual(web.SWAPPED_CODEC.encode(swapped), b'{"left":"a"}')
+        self.assertEqual(adapter.dump_python(swapped, by_alias=True), {"left": "a", "right": None})
+
     def test_an_error_names_the_field(self) -> None:
         reply = post("/orders", {"orderId": "x"})
         self.assertEqual(reply.status_code, 422)
@@ -105,7 +111,13 @@ class Bodies(unittest.TestCase):
             self.assertEqual(post("/events", body).status_code, 422)
 
     def test_a_variant_needs_its_tag(self) -> None:
-        bodies: list[object] = [{}, {"byWhom": "a"}, {"page_count": 2}, {"pageCount": "x", "kind": None}, {"knid": "opened"}]
+        bodies: list[object] = [
+            {},
+            {"byWhom": "a"},
+            {"page_count": 2},
+            {"pageCount": "x", "kind": None},
+            {"knid": "opened"},
+        ]
         for body in bodies:
             self.assertEqual(post("/visits", body).status_code, 422, body)
         for body in {"by_whom": "a"}, {"tag": "lost"}:
@@ -220,7 +232,9 @@ class Bodies(unittest.TestCase):
         class Entry(pydantic.BaseModel, alias_generator=str.upper):
             visit: web.Visit
 
-        self.assertEqual(Entry.model_validate({"VISIT": {"kind": "viewed", "BY_WHOM": "a"}}).visit, web.Viewed(by_whom="a"))
+        self.assertEqual(
+            Entry.model_validate({"VISIT": {"kind": "viewed", "BY_WHOM": "a"}}).visit, web.Viewed(by_whom="a")
+        )
 
 
 unittest.main()

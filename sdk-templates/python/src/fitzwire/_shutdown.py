@@ -16,6 +16,7 @@ from ._gen.defaults import DRAIN_HOLDER_FACTOR
 from ._kv.held import Holds
 from ._lease.handle import Leases
 from ._lease.observer import Observers
+from ._notice.publisher import Publisher
 from ._queue.closing import Closing
 from ._queue.consumer import Consumers
 from ._queue.outbox_sender import Outboxes
@@ -149,6 +150,7 @@ async def close(engine: Engine) -> None:
     link.close(closed)  # first, or transfers would see the end of their ticket as a lost connection
     if session is not None:
         await session.leave(closed)
+    engine.state(Publisher).report_unconfirmed()
     await link.wait_closed()
     await engine.cancel_tasks()
     end = clock.now() + cleanup_time(engine)
