@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from typing import Any
 
 import pytest
 from test_durable import connected, route
@@ -56,21 +57,24 @@ async def test_a_returned_result_above_the_limit_makes_a_dead_letter(broker: dic
 
 @pytest.mark.asyncio
 async def test_a_typed_handler_without_a_result_type_stores_none(broker: dict[str, str]) -> None:
-    async def handle(text: str, _: QueueMessage) -> str:
+    async def handle(text: str, _: QueueMessage) -> Any:
         return text
 
     async with connected(broker) as client:
         texts = typed.Queue(client, route("queue"), str)
-        async with texts.consume(handle):  # pyright: ignore[reportArgumentType]
+        async with texts.consume(handle):
             job = await client.queue.wait(texts.route, await texts.send("secret", keep_finished=60), 60)
     assert (job.state, job.result) == ("completed", b"")
 
 
 def test_only_a_plain_blocking_handler_returns_its_result(broker: dict[str, str]) -> None:
+    def tell(number: int, _: sync.QueueMessage) -> Any:
+        return "secret"
+
     plain, other = route("queue"), route("queue")
     with sync.connect(broker["tcp"]) as client:
         client.queue.consume(plain, lambda _: "receipt")
-        blocking.Queue(client, other, int).consume(lambda *_: "secret")  # pyright: ignore[reportArgumentType]
+        blocking.Queue(client, other, int).consume(tell)
         jobs = [client.queue.wait(one, client.queue.send(one, "1", keep_finished=60), 60) for one in (plain, other)]
     assert [(job.state, job.result) for job in jobs] == [("completed", b"receipt"), ("completed", b"")]
 

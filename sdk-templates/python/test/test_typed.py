@@ -258,7 +258,7 @@ async def test_a_missing_stream_consumer_is_reported_until_it_exists(
         pass
 
     async def pass_interval() -> None:
-        for _ in range(STREAM_CONSUMER_CHECK_INTERVAL // 5):  # in steps, between which the session stays alive
+        for _ in range(int(STREAM_CONSUMER_CHECK_INTERVAL / 5)):  # in steps, between which the session stays alive
             await settle()
             faults.clock.advance(5)
             await settle()
@@ -286,5 +286,5 @@ def test_a_blocking_worker_reports_a_missing_stream_consumer(broker: dict[str, s
                 reported.set()
 
     with fitzwire.sync.connect(broker["tcp"], hooks=Watching()) as client:
-        blocking.Queue(client, route("queue"), Order).with_consumer_check().consume(lambda *_: None)
+        blocking.Queue(client, route("queue"), Order).with_consumer_check().consume(lambda _order, _message: None)
         assert reported.wait(60)

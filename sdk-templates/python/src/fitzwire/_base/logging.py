@@ -21,7 +21,7 @@ WARNINGS: Final[dict[EventName, str]] = {
     "fitz.connection_restored": "connected to the broker again",
     "fitz.notice.rejected": "the broker rejected a notice: {error}",
     "fitz.stream.records_removed": "{count} records were removed before they were read",
-    "fitz.stream.consumer_missing": 'no stream consumer feeds this queue, so it gets no jobs: run "fitz contract apply"',
+    "fitz.stream.consumer_missing": 'no stream consumer feeds this queue: run "fitz contract apply"',
     "fitz.queue.handler_failed": "{error}",
     "fitz.queue.handler_interrupted": "queue handler was interrupted; its job is not completed",
     "fitz.queue.result_ignored": "{error}",
