@@ -52,12 +52,11 @@ async def restock_twice(client: fitzwire.Client) -> None:
 async def invoice(client: fitzwire.Client) -> None:
     state = "kv://acme/shop/invoicing"
     stored = await client.kv.get_entry(state, "position")
-    position, data_id = map(int, stored.value.split()) if stored else (0, None)
-    version = stored.version if stored else 0
-    reader = client.stream.read("stream://acme/shop/*", from_=position, data_id=data_id)  # a service would follow
+    cursor, version = (stored.value.decode(), stored.version) if stored else ("", 0)
+    reader = client.stream.read("stream://acme/shop/*", cursor=cursor)  # a service would follow
     async for record in reader:
         commit = fitzwire.Commit()
-        commit.put(state, "position", f"{record.position} {reader.data_id}", if_version=version)
+        commit.put(state, "position", record.cursor, if_version=version)
         commit.send("queue://acme/shop/invoices", fitzwire.QueueEntry(record.body))
         version, _ = await client.commit(commit)  # after an error, start again from the stored position
 

@@ -25,9 +25,9 @@ async def order(client: fitzwire.Client, item: str) -> None:
 
 async def project(client: fitzwire.Client) -> None:
     """Applies one further record to a view."""
-    position = int(await client.kv.get(VIEW, "position") or 0)
-    async for record in client.stream.follow("stream://acme/shop/*", from_=position):
-        commit = fitzwire.Commit().put(VIEW, "latest", record.body).put(VIEW, "position", str(record.position))
+    stored = await client.kv.get(VIEW, "position") or b""
+    async for record in client.stream.follow("stream://acme/shop/*", cursor=stored.decode()):
+        commit = fitzwire.Commit().put(VIEW, "latest", record.body).put(VIEW, "position", record.cursor)
         await client.commit(commit)
         print(f"projected {record.body.decode()}, position {record.position}")
         break  # a service would follow for ever

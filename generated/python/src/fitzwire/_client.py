@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import warnings
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import aclosing
@@ -219,9 +218,10 @@ class Client(GeneratedDomains):
         except that they can still use the client, and have four times the close timeout. Then its outboxes are
         drained, and nothing new begins, which fails with `conn.closed`; what is running is waited for, transactions and
         transfers too, but no acquire in line and no receive or follower that waits. When the call is cancelled, what is
-        still running is given up.
+        still running is given up. It raises `outbox.abandoned` as `aclose` does.
         """
-        await _shutdown.drain(self._engine)
+        with self._engine.state(Outboxes).reporting():
+            await _shutdown.drain(self._engine)
 
     async def aclose(self) -> None:
         """Releases every lease and held key, flushes the outboxes, ends subscriptions and session, and waits for that.
@@ -233,10 +233,13 @@ class Client(GeneratedDomains):
         the block has ended, so that no other holder begins meanwhile. Blocks and queue handlers share a quarter of the
         close timeout, after which the release is sent anyway, with a warning. A call from inside a block does not wait
         for that block.
+
+        If its outboxes have abandoned messages that no `Outbox.drain` has counted, the first close then raises
+        `outbox.abandoned`. So do the end of `async with` and `run_until_signal`, unless they have another error, which
+        gets the count as a note.
         """
-        closing = self._engine.close()
-        with self._engine.state(Holders).excusing_caller():
-            await asyncio.shield(closing)
+        with self._engine.state(Outboxes).reporting():
+            await _shutdown.await_close(self._engine)
 
     async def __aenter__(self) -> Client:
         await self._engine.state(Supervisor).block.__aenter__()
@@ -244,12 +247,13 @@ class Client(GeneratedDomains):
 
     async def __aexit__(self, *_: object) -> None:
         supervisor = self._engine.state(Supervisor)
-        try:
-            await supervisor.block.__aexit__(*_)
-        finally:
-            await self.aclose()
-        if not any(_):
-            supervisor.raise_unobserved()
+        with self._engine.state(Outboxes).reporting(_[1] if _ else None):
+            try:
+                await supervisor.block.__aexit__(*_)
+            finally:
+                await _shutdown.await_close(self._engine)
+            if not any(_):
+                supervisor.raise_unobserved()
 
     def __del__(self) -> None:
         if "_engine" in self.__dict__ and self._engine.closed is None:

@@ -18,6 +18,7 @@ from ._gen.defaults import DRAIN_HOLDER_FACTOR
 from ._kv.held import Holds
 from ._lease.handle import Leases
 from ._lease.observer import Observers
+from ._notice.publisher import Publisher
 from ._queue.closing import Closing
 from ._queue.consumer import Consumers
 from ._queue.outbox_sender import Outboxes
@@ -113,6 +114,13 @@ async def finish_work(engine: Engine, limited: bool) -> None:
     await engine.state(Link).quiet()
 
 
+async def await_close(engine: Engine) -> None:
+    """Closes the client and waits for that. The close continues if this is cancelled."""
+    closing = engine.close()
+    with engine.state(Holders).excusing_caller():
+        await asyncio.shield(closing)
+
+
 async def close(engine: Engine) -> None:
     """Ends everything within the close timeout. `Engine.close` runs it once, in a task of its own."""
     clock, timeout = engine.clock, engine.close_timeout
@@ -144,6 +152,7 @@ async def close(engine: Engine) -> None:
     link.close(closed)  # first, or transfers would see the end of their ticket as a lost connection
     if session is not None:
         await session.leave(closed)
+    engine.state(Publisher).report_unconfirmed()
     await link.wait_closed()
     await engine.cancel_tasks()
     end = clock.now() + cleanup_time(engine)

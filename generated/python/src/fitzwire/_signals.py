@@ -55,11 +55,12 @@ class SignalDrain:
 
     async def run(self) -> None:
         supervisor = self._engine.state(Supervisor)
-        with supervisor.draining():
-            error = await self._run()
-            supervisor.unobserved.clear()
-        if error is not None:
-            raise changed(error)
+        with self._engine.state(Outboxes).reporting():
+            with supervisor.draining():
+                error = await self._run()
+                supervisor.unobserved.clear()
+            if error is not None:
+                raise changed(error)
 
     async def _run(self) -> FitzError | None:
         """Returns the error that has ended the client, if any."""

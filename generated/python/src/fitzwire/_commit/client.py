@@ -22,6 +22,7 @@ from .._core.session import Session, check, encode
 from .._core.window import Data, bytes_of
 from .._durable.headers import merged
 from .._durable.levels import Writes
+from .._durable.own_key import OWN_JOB, own_key_error
 from .._durable.propagation import traced
 from .._durable.records import APPEND, StreamEntry, new_record, record_item
 from .._durable.sending import message_item
@@ -298,6 +299,15 @@ def result_of(part: wire.CommitPart, result: int) -> int:
     return result - 2 * SIGN_BIT if result >= SIGN_BIT and isinstance(part, wire.CommitPartIncrement) else result
 
 
+def check_own_key(engine: Engine, parts: tuple[wire.CommitPart, ...]) -> None:
+    """Rejects a handler's commit that sends its job's unique key, unless it also completes that job."""
+    if (own := OWN_JOB.get()) is None or own.is_completed_by(parts):
+        return
+    for index, part in enumerate(parts):
+        if isinstance(part, wire.CommitPartSend) and (error := own_key_error(own, engine, part.route, part)):
+            raise about_part(error, index, part.route)
+
+
 async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFence | None) -> list[int]:
     """Sends one COMMIT. Returns the results of its parts, or raises the error of the rejected one."""
     parts = tuple(draft.part for draft in drafts)
@@ -329,4 +339,5 @@ async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFen
     with engine.operating(COMMIT, ""):
         if not 0 < len(parts) <= COMMIT_PARTS_MAX:
             raise invalid(f"a commit needs 1 to {COMMIT_PARTS_MAX} parts (commit_parts_max), not {len(parts)}")
+        check_own_key(engine, parts)
         return await traced(engine, wire.CommitApplyRequest(parts=parts, fence=fence, wait=0), fit_and_send)

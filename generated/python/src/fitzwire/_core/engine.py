@@ -166,6 +166,10 @@ class Engine:
         """Returns the client's service of a class."""
         return self._states[kind]  # pyright: ignore[reportReturnType]  # a cast would be one more call per request
 
+    def shares_data_with(self, other: Engine) -> bool:
+        """Whether two clients are known to use the same tenant of the same broker."""
+        return (self.server, self._token) == (other.server, other._token)
+
     async def open(self) -> None:
         """Opens the first session."""
         outage = Outage(self.clock)

@@ -23,6 +23,7 @@ from .._transfer.attachment import Attachment
 from .._transfer.bodies import Item, RequestDraft, WireFile, may_need_files, upload_large_bodies
 from .._transfer.packing import may_pack, pack
 from .levels import Writes
+from .own_key import OWN_JOB, check_own_key
 from .propagation import traced
 
 if TYPE_CHECKING:
@@ -74,6 +75,8 @@ async def ask_sending(engine: Engine, op: Operation[Q, A], request: Q, attachmen
 
     sent = len(request.entries) if isinstance(request, QueueEnqueueBatchRequest) else 1
     with engine.operating(op, request.route, sent=sent):
+        if OWN_JOB.get() is not None:  # spares every other send two calls
+            check_own_key(engine, request.route, messages_of(request))
         reply = await (send(request) if engine.inject is None else traced(engine, request, send))
         engine.state(Writes).count += 1
         return reply

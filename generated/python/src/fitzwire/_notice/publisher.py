@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 from .._base.codec import encode_record
 from .._base.error import FitzError, changed
 from .._base.failures import failure, invalid, refused, violation
+from .._base.logging import log
 from .._base.telemetry import FitzEvent
 from .._core.reporter import Reporter
 from .._core.service import Service
@@ -101,6 +102,11 @@ class Publisher(Service):
         refusals, self._refusals = self._refusals, {}
         self._denied.clear()
         return list(refusals.values())
+
+    def report_unconfirmed(self) -> None:
+        """Logs, for a closing client, that notices may be lost, unless a flush has told the program."""
+        if self.engine.window.losses > self._reported:
+            log.warning("the client has closed, and the broker has not confirmed all of its notices")
 
     def received(self, session: Session, type: int, value: bytes) -> None:
         """Reports and counts the error frame of a PUBLISH (N-11, N-13, N-19)."""

@@ -23,6 +23,7 @@ from .._core.reporter import Reporter
 from .._core.service import Service
 from .._core.session import Session, decode
 from .._core.supervisor import Supervised
+from .._durable.own_key import OWN_JOB
 from .._gen.bounds import (
     QUEUE_BATCH_MAX,
     QUEUE_RESERVATIONS_PER_SESSION_MAX,
@@ -45,7 +46,13 @@ logged and the message is retried with backoff. It can choose another outcome wi
 The task is cancelled at the consumer's timeout, when the consumer is closed, before the reservation can have expired,
 when the connection is lost in its first second, and when its job is cancelled with `force` or purged. It must then end:
 it occupies a slot until it does. If it catches the cancellation and returns, the message is redelivered, unless it has
-called `complete` or `commit`. Its return value is not stored: use `set_result`.
+called `complete` or `commit`.
+
+A string or bytes that it returns is the job's result, unless it has called `set_result`. Any other value except None is
+not stored, and the consumer logs the first.
+
+Its own send of its job's unique key to the same queue raises `job.own_key`, because it would store nothing. Send the
+successor with `message.commit`.
 
 The task is also cancelled when a wait of its flow suspends the job. Its outcome is then ignored.
 """
@@ -96,6 +103,7 @@ class Consumer:
         self.starting: asyncio.Lock = asyncio.Lock()
         """Starts the handlers that await a KEEP one by one, so that renewals are sent between them."""
         self._context = copy_context()
+        self._context.run(OWN_JOB.set, None)  # another consumer's handler may have started this one
         self._serving = True
         self._stall_seen: Seconds = -inf
         self._reason: FitzError | None = None  # why it serves no more

@@ -10,17 +10,19 @@ from contextvars import Context
 from inspect import isawaitable
 from math import inf
 from types import CoroutineType
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, cast
 
 from .._base.awaiting import not_async
 from .._base.background import in_background
 from .._base.clock import TICK, Seconds
 from .._base.error import FitzError
-from .._base.failures import failure
+from .._base.failures import failure, invalid
 from .._base.logging import describe
 from .._base.telemetry import FitzEvent
 from .._commit.client import Draft
 from .._core.session import Session
+from .._core.window import Data
+from .._durable.own_key import OWN_JOB
 from .._gen.commit import CommitFence
 from .._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, QUEUE_TIMEOUT_GRACE
 from .._gen.names import EventName
@@ -85,6 +87,8 @@ class Job:
                 await self._message.fetch_body()
             self._fetching = False
         message, engine, done = QueueMessage(self._message, self), consumer.engine, None
+        if message.unique:
+            OWN_JOB.set(self._message)
         if engine.hooks_handlers:
             done = engine.begin_handler("queue.process", message.route, message.headers, message.id, message.attempt)
         try:
@@ -93,9 +97,11 @@ class Job:
                 consumer.fail(mistake := not_async(consumer.handler))
                 consumer.close()
                 raise mistake
-            await running
+            returned: Any = await running  # pyright: ignore[reportUnknownVariableType]
             if self._message.scope is not None:
                 await self._message.scope.requests.join_waits()
+            if returned is not None:
+                self._keep_returned(message, returned)
         except BaseException as error:
             if done is not None and self._suspended:
                 done(None)
@@ -107,6 +113,19 @@ class Job:
             done(self._timeout_error(None) if self._timed_out and not (self._chose or self.trusted) else None)
         if self._message.large_result is not None:  # here, so that renewals cover it
             await self._upload_after_return()
+
+    def _keep_returned(self, message: QueueMessage, returned: object) -> None:
+        """Makes the handler's return value the result, which is stored if the return completes the job (Q-220)."""
+        if self._message.result_set:
+            return
+        try:
+            self.check_open()
+        except FitzError:  # the delivery has its outcome
+            return
+        if isinstance(returned, str | bytes | bytearray | memoryview):
+            return message.set_result(cast(Data, returned))
+        problem = f"a handler returned {type(returned).__name__}, which is not stored as its job's result"
+        self.warn_once("fitz.queue.result_ignored", invalid(f"{problem}: return str or bytes, or use a typed handle"))
 
     async def _upload_after_return(self) -> None:
         """Uploads a large result if the handler's return completes the message. No later cancellation changes that."""

@@ -15,6 +15,7 @@ from .._base.codec import fit_text
 from .._base.error import FitzError, changed
 from .._base.failures import code_of, failure, invalid, is_transient, is_unsent, naming
 from .._commit.client import COMMIT, Commit, Draft, apply, contents
+from .._core.engine import Engine
 from .._core.method import SECOND_MS, decode_instant, encode_rounded_ms
 from .._core.options import check_seconds, check_type
 from .._core.session import Session
@@ -72,6 +73,8 @@ class Reserved:
     """What its completion carries for the job's record."""
     large_result: LargeResult | None = None
     """It takes the place of `result`."""
+    result_set: bool = False
+    """Whether the program has set a result, even an empty one."""
     result_error: FitzError | None = None
     """Why a result or a large value last could not be stored."""
     given_up: bool = False
@@ -154,6 +157,15 @@ class Reserved:
             if isinstance(one, BaseExceptionGroup):
                 pending.extend(cast("BaseExceptionGroup[BaseException]", one).exceptions)
         return False
+
+    def holds_key(self, engine: Engine, route: str, unique: str) -> bool:
+        """Whether it has no outcome yet, and a client's send with a unique key would be a duplicate of it."""
+        same_key = (route, unique) == (self.route, self.delivery.unique)
+        return same_key and self.outcome is None and engine.shares_data_with(self.session.engine)
+
+    def is_completed_by(self, parts: Iterable[object]) -> bool:
+        own = self.route, self.delivery.message_id
+        return any(isinstance(part, CommitPartComplete) and (part.route, part.message_id) == own for part in parts)
 
     def check_not_interrupted(self) -> None:
         if self.interruption is not None:
@@ -328,14 +340,17 @@ class QueueMessage:
     def set_result(self, body: Data) -> None:
         """Sets the result for the job's record, which `QueueClient.get` and `QueueClient.wait` return.
 
+        A handler can also return its result. A job with a result keeps its record for a day, unless it or the queue's
+        policy has `keep_finished`.
+
         It sends nothing: the last result is stored when the message is completed or committed, and is discarded with
         any other outcome. It fails with `handle.stale` once the delivery has an outcome, and with `config.invalid`
         above 16 MiB (queue_value_bytes_max). If the latter escapes a handler, its job becomes a dead letter, because a
         retry would repeat the work and fail again.
 
         A result above 16 KiB (queue_result_bytes_max) is uploaded before the completion. If storage has no room for it,
-        the record says `result_dropped`. A commit cannot drop it: in a handler it waits for room, and elsewhere it
-        fails with `attachment.full`.
+        the job completes without it, and `get` and `wait` raise `queue.result_dropped`. A commit cannot drop it: in a
+        handler it waits for room, and elsewhere it fails with `attachment.full`.
         """
         reserved = self._reserved
         try:
@@ -348,6 +363,7 @@ class QueueMessage:
             raise
         with naming(wire.QUEUE_SETTLE, self.route):
             (self._job or reserved).check_open()
+            reserved.result_set = True
             reserved.large_result = LargeResult(result) if is_large(result) else None
             reserved.result = None if is_large(result) else result or None
 

@@ -17,6 +17,7 @@ from .._core.options import check_number, seconds_of
 from .._core.session import check
 from .._core.window import Data
 from .._durable.levels import Level, level_of
+from .._durable.own_key import check_own_key
 from .._durable.propagation import injected, with_headers
 from .._gen.commit import CommitLevel
 from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES
@@ -90,7 +91,9 @@ class Outbox:
     """Sends messages to one queue in the background, in order, across reconnects and restarts.
 
     It holds each message in memory until that has reached the outbox's level. Only an outage that outlasts queue_key_ms
-    can cause duplicates. Closing the client sends what it can within the close timeout, and logs what remains.
+    can cause duplicates. Closing the client sends what it can within the close timeout. If messages remain, or a
+    permanent error has ended the outbox with some, the close raises `outbox.abandoned`, unless `drain` has returned
+    their count. A program that exits without a close then has the exit status 120.
     """
 
     def __init__(self, engine: Engine, terms: OutboxTerms) -> None:
@@ -130,6 +133,8 @@ class Outbox:
     def _prepare(self, entry: QueueEntry) -> Held:
         """Checks a message, and adds the headers of the `inject` hook if they fit."""
         engine, batches, plain = self._engine, self._sender.batches, encode_queue_entry(OUTBOX, entry)
+        if plain.unique:
+            check_own_key(engine, self._route, (plain,))
         if engine.inject is not None and (added := call_hook(injected, engine.inject)):
             with suppress(FitzError):  # an error of the message itself is raised below
                 return batches.measure(engine, with_headers(plain, added))
@@ -178,4 +183,5 @@ class Outbox:
         drained = failure("handle.stale", "the outbox was drained")
         await self._sender.drain(drained, None if timeout is None else seconds_of(timeout))
         self._sender.end(drained)
+        self._engine.state(Outboxes).take_abandoned({self._sender})
         return OutboxCounts(**self._sender.counts)

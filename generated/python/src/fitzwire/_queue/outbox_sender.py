@@ -10,6 +10,8 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
+from collections.abc import Generator
+from contextlib import contextmanager
 from math import inf
 from typing import Final, Literal
 
@@ -28,7 +30,7 @@ from .._gen.commit import COMMIT_SYNC, CommitLevel, CommitSyncRequest
 from .._gen.defaults import RETRY_BACKOFF
 from .._transfer.bodies import upload_large_bodies
 from .outbox_batches import OUTBOX, Batch, Held, OutboxBatches
-from .outbox_exit import HOLDING, flush_at_exit
+from .outbox_exit import ABANDONED, HOLDING, flush_at_exit
 
 RESEND_FOR: Final = QUEUE_KEY_MS / 1000 - 10
 """A first batch is not resent after so many seconds. If the broker has forgotten its key, it would be stored twice."""
@@ -44,6 +46,11 @@ def is_passing(error: FitzError) -> bool:
     return error.code != "conn.unsupported" and (error.code in STORING or is_transient(error) or is_unsent(error))
 
 
+def is_failure(error: object) -> bool:
+    """Whether an exception gives a program a failing exit status if nothing handles it."""
+    return bool(error.code) if isinstance(error, SystemExit) else isinstance(error, Exception | KeyboardInterrupt)
+
+
 class Outboxes(Service):
     """The outboxes of one client."""
 
@@ -54,6 +61,37 @@ class Outboxes(Service):
         self.losses: Counter[str] = Counter()
         self.sealed: FitzError | None = None
         """Why no outbox takes messages any more."""
+        self.abandoning: set[OutboxSender] = set()
+        """The senders that have ended with messages, until a close or their drain has told the program."""
+
+    def take_abandoned(self, senders: set[OutboxSender]) -> int:
+        """Returns how many messages the senders have abandoned, and notes that the program knows."""
+        self.abandoning = self.abandoning - senders
+        return sum(ABANDONED.pop(sender, 0) for sender in senders)
+
+    @contextmanager
+    def reporting(self, propagating: object = None) -> Generator[None]:
+        """Runs a shutdown of the client, and then raises `outbox.abandoned`, at most once (X-29).
+
+        An error that is propagating, or that the shutdown raises, gets it as a note instead. After a cancellation or a
+        successful exit, which nobody would see, the count is left to the next close or to the exit status.
+        """
+        try:
+            yield
+        except BaseException as error:
+            self._report(error)
+            raise
+        self._report(propagating)
+
+    def _report(self, propagating: object) -> None:
+        if propagating is not None and not is_failure(propagating):
+            return
+        if count := self.take_abandoned(self.abandoning):
+            error = failure("outbox.abandoned", f"{count} of the messages in its outboxes may not be stored")
+            error = named("close", self.engine.server, error)
+            if not isinstance(propagating, BaseException):
+                raise error
+            propagating.add_note(str(error))
 
 
 class OutboxSender:
@@ -123,6 +161,9 @@ class OutboxSender:
         self.sealed, self.error = self.sealed or reason, reason
         self.doubted = self.batches.ever_doubtful
         self._report_abandoned(len(self.batches), reason)
+        if self.batches:
+            self._engine.state(Outboxes).abandoning.add(self)
+            ABANDONED[self] = len(self.batches)
         self.lose("unknown", self.batches.forget(self.doubted))
         self.lose("unsent", self.batches.forget(self.batches.newest))
         self._unregister()

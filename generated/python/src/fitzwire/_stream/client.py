@@ -109,6 +109,7 @@ class StreamClient(StreamMethods):
         self,
         selector: str,
         *,
+        cursor: str | None = "",
         from_: int | None = 0,
         types: Sequence[str] | None = None,
         except_types: Sequence[str] | None = None,
@@ -118,26 +119,33 @@ class StreamClient(StreamMethods):
         since: datetime | None = None,
         data_id: int | None = None,
         fail_on_removed: bool | None = False,
+        skip_removed: bool | None = False,
     ) -> StreamReader:
         """Returns a reader that ends behind the last record of the logs that match a selector: `stream://acme/orders/*`.
 
-        from_ is a position of the same selector; for one log, the offset of the first record. The type of a record is
-        one of types, none of except_types, and begins with type_prefix; an empty one of these is no condition. It asks
-        for at most page_size items at a time. Nothing is checked or sent before a loop.
+        The type of a record is one of types, none of except_types, and begins with type_prefix; an empty one of these
+        is no condition. It asks for at most page_size items at a time. Nothing is checked or sent before a loop.
 
+        A reader without a position starts at the first record that exists. From then on, and from a given position, it
+        gets every record or an error: `stream.records_removed` at records that were removed before it read them, and
+        `stream.log_replaced` if the broker's data was restored or replaced, or the position is beyond the end.
+
+        cursor: Continues at the stored `cursor` of a record or a reader of the same selector. The empty string is no
+        position, and a decimal number is from_. Give only one of cursor, from_, from_end and since.
+        from_: A position of the same selector; for one log, the offset of the first record. A number alone cannot tell
+        that restored data has grown past it again, so store a cursor.
         from_end: Starts after the last record that is stored when the first loop begins.
-        since: Starts at the first record that was stored at or after this time, which needs a time zone. Give only one
-        of from_, from_end and since.
-        data_id: The reader's `data_id` that you stored with from_. If the broker's data was restored or replaced since,
-        the loop raises `stream.log_replaced`.
-        fail_on_removed: Raises `stream.records_removed` at records that were removed before they were read. By default
-        the reader skips them and logs a warning.
+        since: Starts at the first record that was stored at or after this time, which needs a time zone.
+        data_id: The identity of the data that from_ belongs to. A cursor includes it.
+        fail_on_removed: Also fails a reader without a position, if the oldest records were removed.
+        skip_removed: Skips removed records and logs a warning, instead of failing.
         """
         from_ = 0 if from_ is None else from_
         from_end = False if from_end is None else from_end
         fail_on_removed = False if fail_on_removed is None else fail_on_removed
         reading = Reading(
             selector=selector,
+            cursor="" if cursor is None else cursor,
             from_=from_,
             types=types,
             except_types=except_types,
@@ -147,14 +155,16 @@ class StreamClient(StreamMethods):
             since=since,
             data_id=data_id,
             fail_on_removed=fail_on_removed,
+            skip_removed=bool(skip_removed),
             follow=False,
         )
-        return StreamReader(self._engine, reading, from_)
+        return StreamReader(self._engine, reading, reading.first)
 
     def follow(
         self,
         selector: str,
         *,
+        cursor: str | None = "",
         from_: int | None = 0,
         types: Sequence[str] | None = None,
         except_types: Sequence[str] | None = None,
@@ -164,6 +174,7 @@ class StreamClient(StreamMethods):
         since: datetime | None = None,
         data_id: int | None = None,
         fail_on_removed: bool | None = False,
+        skip_removed: bool | None = False,
     ) -> StreamReader:
         """Is `read` with a reader that waits for further records.
 
@@ -174,6 +185,7 @@ class StreamClient(StreamMethods):
         fail_on_removed = False if fail_on_removed is None else fail_on_removed
         reading = Reading(
             selector=selector,
+            cursor="" if cursor is None else cursor,
             from_=from_,
             types=types,
             except_types=except_types,
@@ -183,9 +195,10 @@ class StreamClient(StreamMethods):
             since=since,
             data_id=data_id,
             fail_on_removed=fail_on_removed,
+            skip_removed=bool(skip_removed),
             follow=True,
         )
-        return StreamReader(self._engine, reading, from_)
+        return StreamReader(self._engine, reading, reading.first)
 
     def consume(
         self,

@@ -24,6 +24,7 @@ from .._gen import stream as wire
 from .._gen.bounds import STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import Payloads, body_of, payloads_of
+from .cursor import Scope, parse_cursor
 from .removals import Removals
 
 T = TypeVar("T")
@@ -32,6 +33,8 @@ FETCH: Final = replace(wire.STREAM_FETCH, name=wire.STREAM_READ.name)
 """FETCH under the name by which errors and hooks know it."""
 
 CONDITIONS: Final = Codec(write=wire.write_stream_conditions, read=wire.read_stream_conditions)
+
+NO_SCOPE: Final = Scope()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,7 +51,7 @@ class StreamRecord:
     global_offset: int | None
     """Among all logs. None unless the realm of the selector is a wildcard."""
     position: int
-    """From which a read of the same selector goes on behind this record."""
+    """The position after this record in the order of its selector. To continue there later, store `cursor`."""
     body: bytes
     metadata: bytes
     created_at: datetime
@@ -59,6 +62,15 @@ class StreamRecord:
     """The type that it was appended with."""
     headers: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
     """The headers that it was appended with."""
+    _scope: Scope = field(default=NO_SCOPE, repr=False, compare=False)
+
+    @property
+    def cursor(self) -> str:
+        """The string to store. As the option `cursor` of the same selector, it continues after this record.
+
+        For a record from `StreamClient.last` it is the position alone, with which a restore can go unnoticed.
+        """
+        return self._scope.cursor(self.position)
 
 
 class Axis(IntEnum):
@@ -82,7 +94,7 @@ def creation_time(unix_ms: int) -> datetime:
         raise violation("created_at is not a time") from None
 
 
-def stream_record(fetched: wire.StreamFetchedRecord, axis: Axis) -> StreamRecord:
+def stream_record(fetched: wire.StreamFetchedRecord, axis: Axis, scope: Scope = NO_SCOPE) -> StreamRecord:
     offsets = (fetched.global_offset, fetched.realm_offset, fetched.area_offset, fetched.resource_offset)
     if (offset := offsets[axis]) is None:
         raise violation("a record of a global read without its global offset")
@@ -98,6 +110,7 @@ def stream_record(fetched: wire.StreamFetchedRecord, axis: Axis) -> StreamRecord
         created_at=creation_time(fetched.created_at),
         type=fetched.discriminator or "",
         headers=decode_headers(fetched.headers),
+        _scope=scope,
     )
 
 
@@ -128,6 +141,7 @@ class Reading:
     """What a reader was asked for, and what its loops have learned of the broker's data."""
 
     selector: str
+    cursor: str
     from_: int
     types: Sequence[str] | None
     except_types: Sequence[str] | None
@@ -137,32 +151,82 @@ class Reading:
     since: datetime | None
     data_id: int | None
     fail_on_removed: bool
+    skip_removed: bool
     follow: bool
 
+    first: int = 0
+    """The position of from_ or the cursor."""
+    horizon: int | None = None
+    """Removed records below it are skipped (S-65). A reader without a position learns it from its first reply."""
+    mistake: FitzError | None = None
+    """Why the options name no single place to start at. A loop raises it."""
     start: int | None = None
     """The position that from_end or since has turned out to be."""
     known_end: int = 0
     """The largest end that the broker has reported."""
     removals: Removals = field(default_factory=Removals)
 
+    def __post_init__(self) -> None:
+        self.first = self.from_
+        try:
+            self._find_start()
+        except FitzError as error:
+            self.mistake = error
+
+    def _find_start(self) -> None:
+        check_number("from_", self.from_, 0, None)
+        if (self.from_ > 0) + (self.cursor != "") + bool(self.from_end) + (self.since is not None) > 1:
+            raise invalid("give only one of cursor, from_, from_end and since")
+        if self.fail_on_removed and self.skip_removed:
+            raise invalid("give only one of fail_on_removed and skip_removed")
+        scope = NO_SCOPE
+        if self.cursor != "":
+            if self.data_id:
+                raise invalid("give only one of cursor and data_id: a cursor includes the identity of the data")
+            scope, self.first = parse_cursor(self.cursor, self.selector)
+            self.data_id = scope.data_id
+        if self.first or self.data_id or self.from_end or self.fail_on_removed:
+            self.horizon = 0 if self.fail_on_removed else scope.horizon
+
+    def cursor_at(self, position: int) -> str:
+        if self.cursor and not self.data_id:
+            return self.cursor
+        return Scope(self.selector, self.data_id or 0, self.horizon or 0).cursor(position)
+
+    def fails_at(self, position: int) -> bool:
+        """Whether a FETCH from a position must fail at a removed record."""
+        return not self.skip_removed and self.horizon is not None and position >= self.horizon
+
+    def until(self, position: int, goal: int | None) -> int | None:
+        """Returns where a FETCH must stop. One that skips removed records does so only up to the horizon."""
+        if self.skip_removed or self.horizon is None or position >= self.horizon:
+            return goal
+        return self.horizon if goal is None else min(self.horizon, goal)
+
+    def scope_of(self, page: wire.StreamFetchReply, axis: Axis) -> Scope:
+        """Returns the identity and the horizon that hold from a page on."""
+        horizon = page.end if self.horizon is None else self.horizon
+        if axis == Axis.RESOURCE and page.records:  # one stream loses only its oldest records
+            horizon = min(horizon, page.records[0].resource_offset)
+        return Scope(self.selector, page.data_id, horizon)
+
     def not_before_start(self, position: int) -> int:
         return position if self.start is None else max(position, self.start)
 
     def request(self) -> wire.StreamFetchRequest:
         """Returns a FETCH without its position, or raises what is wrong with the selector or the options."""
-        check_number("from_", self.from_, 0, None)
-        if (self.from_ > 0) + bool(self.from_end) + (self.since is not None) > 1:
-            raise invalid("give only one of from_, from_end and since")
+        if self.mistake is not None:
+            raise changed(self.mistake)
         limit = STREAM_READ_ITEMS_MAX if self.page_size is None else self.page_size
         request = wire.StreamFetchRequest(
             selector=self.selector,
-            position=self.from_,
+            position=self.first,
             limit=check_number("page_size", limit, 1, STREAM_READ_ITEMS_MAX),
             filter=self._filter(),
             wait=STREAM_FETCH_WAIT_MS_MAX if self.follow else 0,
             data_id=check_number("data_id", self.data_id or 0, 0, None) or None,
-            known_end=self.from_ if self.data_id else 0,
-            fail_on_removed=bool(self.fail_on_removed),
+            known_end=self.first,
+            fail_on_removed=self.fails_at(self.first),
         )
         encode(FETCH, request)
         return request
@@ -204,9 +268,14 @@ class StreamReader:
     def position(self) -> int:
         """Where the reader goes on: behind the last record that it has yielded, and what it has passed over since.
 
-        Store it with `data_id`. As `from_` of the same selector it stays valid until the broker's data is restored.
+        To continue there later, store `cursor`.
         """
         return self._reading.not_before_start(self._position)
+
+    @property
+    def cursor(self) -> str:
+        """The string to store. As the option `cursor` of the same selector, it continues where this reader is."""
+        return self._reading.cursor_at(self.position)
 
     @property
     def data_id(self) -> int | None:
@@ -224,12 +293,15 @@ class StreamReader:
             reading.data_id = reading.data_id or location.data_id
             reading.start = location.position
         axis = axis_of(reading.selector)
+        goal: int | None = None  # where a read of all realms ends
         while True:
             request.position = self.position
             request.data_id = self.data_id
             request.known_end = max(request.known_end, reading.known_end)
-            page, records = await self._retrying(partial(self._fetch, request, axis))
-            reading.data_id = page.data_id
+            request.fail_on_removed = reading.fails_at(request.position)
+            request.until = reading.until(request.position, goal)
+            page, scope, records = await self._retrying(partial(self._fetch, request, axis))
+            reading.data_id, reading.horizon = scope.data_id, scope.horizon
             reading.known_end = max(request.known_end, page.end)
             reading.removals.add(self._engine, reading.selector, page.removed)
             for index, record in enumerate(records):
@@ -239,12 +311,12 @@ class StreamReader:
                 yield record
             else:
                 self._position = page.next
-                if not reading.follow and not has_more(request, page):
+                if not reading.follow and not has_more(page, goal):
                     return
             if reading.follow:
                 continue
-            if axis == Axis.GLOBAL and request.until is None:  # or a busy broker could keep it reading forever
-                request.until = page.end
+            if axis == Axis.GLOBAL and goal is None:  # or a busy broker could keep it reading forever
+                goal = page.end
 
     async def _complete(self, page: wire.StreamFetchReply, index: int, record: StreamRecord) -> StreamRecord | None:
         """Returns a record with its files. None: it was removed while the loop was busy, so the page is out of date."""
@@ -271,19 +343,20 @@ class StreamReader:
 
     async def _fetch(
         self, request: wire.StreamFetchRequest, axis: Axis
-    ) -> tuple[wire.StreamFetchReply, list[StreamRecord]]:
+    ) -> tuple[wire.StreamFetchReply, Scope, list[StreamRecord]]:
         """Asks for one page, and checks that it leads on (S-61)."""
         with self._engine.operating(FETCH, request.selector) as operation:
             page = await self._engine.exchange(FETCH, request, request.wait / SECOND_MS)
-            records = [stream_record(one, axis) for one in page.records]
+            scope = self._reading.scope_of(page, axis)
+            records = [stream_record(one, axis, scope) for one in page.records]
             positions = [request.position, *(record.position for record in records)]
             ordered = all(before < after for before, after in pairwise(positions)) and page.next >= positions[-1]
-            if not ordered or (has_more(request, page) and page.next == request.position):
+            if not ordered or (has_more(page, request.until) and page.next == request.position):
                 raise violation("the page cursor does not advance")
             if operation is not None:
                 note_received(operation, len(records))
-        return page, records
+        return page, scope, records
 
 
-def has_more(request: wire.StreamFetchRequest, page: wire.StreamFetchReply) -> bool:
-    return page.next < (page.end if request.until is None else min(page.end, request.until))
+def has_more(page: wire.StreamFetchReply, until: int | None) -> bool:
+    return page.next < (page.end if until is None else min(page.end, until))

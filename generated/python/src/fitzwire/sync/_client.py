@@ -19,8 +19,10 @@ from .._commit.client import Commit
 from .._core.engine import ConnStatus, Engine
 from .._core.holders import ENCLOSING
 from .._core.options import GivenOptions, Options
+from .._core.supervisor import Supervisor
 from .._durable.levels import Level
 from .._gen.blocking import GeneratedDomains
+from .._queue.outbox_sender import Outboxes
 from .._signals import SignalDrain
 from .._transfer.attachment import Attachment, Content
 from ._connection import Connection
@@ -118,7 +120,8 @@ class Client(GeneratedDomains):
         """
 
         async def drain(client: fitzwire.Client) -> None:
-            await _shutdown.drain(engine_of(client), limited=timeout is not None)
+            with engine_of(client).state(Outboxes).reporting():
+                await _shutdown.drain(engine_of(client), limited=timeout is not None)
 
         shut_down = sparing_interrupted(drain, _shutdown.drain_time)
         Background.current().wait(lambda: self._connection.finish(shut_down), timeout)
@@ -131,17 +134,29 @@ class Client(GeneratedDomains):
 
         The same holds for a block that a signal handler has interrupted to call this. The call then returns first,
         so that the block can end.
+
+        If outboxes have abandoned messages that no `Outbox.drain` has counted, the first close, drain or
+        `run_until_signal` raises `outbox.abandoned`. So does the end of `with`, unless it has another error, which gets
+        the count as a note.
         """
-        shut_down = sparing_interrupted(fitzwire.Client.aclose, _shutdown.cleanup_time)
+        self._close(fitzwire.Client.aclose)
+
+    def _close(self, close: ShutDown) -> None:
+        shut_down = sparing_interrupted(close, _shutdown.cleanup_time)
         Background.current().end(lambda: self._connection.finish(shut_down))
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.close()
-        if not any(_):
-            Background.current().end(self._connection.raise_unobserved)
+        async def leave(client: fitzwire.Client) -> None:
+            engine = engine_of(client)
+            with engine.state(Outboxes).reporting(_[1] if _ else None):
+                await _shutdown.await_close(engine)
+                if not any(_):
+                    engine.state(Supervisor).raise_unobserved()
+
+        self._close(leave)
 
 
 @dataclass(kw_only=True, eq=False)

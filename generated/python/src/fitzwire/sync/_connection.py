@@ -11,9 +11,8 @@ from typing import Any, Generic, TypeVar
 from .._base.clock import Scope
 from .._base.failures import failure
 from .._base.threads import in_thread
-from .._client import Client, connect, engine_of
+from .._client import Client, connect
 from .._core.options import Options, TokenSource
-from .._core.supervisor import Supervisor
 from ._items import Items
 from ._loop import Background, Undo
 
@@ -79,15 +78,11 @@ class Connection:
         async with self._connecting:
             client = self._client
         if client is not None:
-            await close(client)
-            if client.status.state == "closed":  # a signal handler may leave the close's end to the exit
-                Background.current().clients.discard(client)
-
-    async def raise_unobserved(self) -> None:
-        """Raises the error of a worker that has stopped without the program's knowledge."""
-        self._adopt()
-        if self._client is not None:
-            engine_of(self._client).state(Supervisor).raise_unobserved()
+            try:
+                await close(client)
+            finally:
+                if client.status.state == "closed":  # a signal handler may leave the close's end to the exit
+                    Background.current().clients.discard(client)
 
     def __del__(self) -> None:
         if self._client is not None and not self._closed and self._loop is not None and self._loop.alive:

@@ -25,8 +25,9 @@ from .._base.clock import Scope, Seconds
 from .._base.error import FitzError
 from .._base.failures import failure, invalid
 from .._base.threads import in_thread
-from .._client import Client
+from .._client import Client, engine_of
 from .._core.options import seconds_of
+from .._shutdown import await_close
 from ._gevent import confine_running_loop, is_patched, process_selector
 
 T = TypeVar("T")
@@ -248,7 +249,7 @@ def disown() -> None:
 def close_clients() -> None:
     """Releases leases and sends pending notices and outbox messages, within the close timeout."""
     if (running := RUNNING.get(os.getpid())) is not None:
-        running.run(lambda: asyncio.gather(*(client.aclose() for client in running.clients)))
+        running.run(lambda: asyncio.gather(*(await_close(engine_of(client)) for client in running.clients)))
 
 
 if hasattr(os, "register_at_fork"):

@@ -130,7 +130,7 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
 QueueHandler: TypeAlias = Callable[[QueueMessage], object]
 """Handles one message in a thread. If it returns, the message is completed. If it raises, the error is logged and
 the message is retried with backoff. It occupies one `concurrency` slot until it ends, so a long one should check
-`message.cancelled`.
+`message.cancelled`. A string or bytes that it returns is the job's result, unless it has called `set_result`.
 """
 
 
@@ -253,12 +253,13 @@ def threaded(handler: QueueHandler) -> fitzwire.QueueHandler:
     """Checks a blocking handler, and returns an async one that runs it in a thread."""
     check_handler(handler)
 
-    async def deliver(inner: fitzwire.QueueMessage) -> None:
+    async def deliver(inner: fitzwire.QueueMessage) -> object:
         message = QueueMessage(inner)
         cancelled = cast(Cancellation, message.cancelled)
-        await handle(lambda: handler(message), cancelled)
+        returned = await handle(lambda: handler(message), cancelled)
         if not cancelled.seen:
             trust_return(inner)
+        return returned
 
     return deliver
 

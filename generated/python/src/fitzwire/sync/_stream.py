@@ -14,11 +14,17 @@ from .._durable.records import StreamEntry
 from .._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION
 from .._gen.stream_blocking import BlockingStreamMethods
 from .._gen.stream_methods import StreamConsumerOrder, StreamConsumerStart
+from .._stream.consumer_check import start_check
 from .._stream.reader import Reading, StreamRecord
 from ._connection import Connection, Handle
 from ._items import Items
 from ._loop import Background
 from ._queue import QueueConsumer, QueueHandler, threaded
+
+
+def check_stream_consumer(worker: QueueConsumer) -> None:
+    """Has a worker report that no stream consumer feeds its queue, until one does."""
+    worker._loop.get(lambda: start_check(worker._inner))  # pyright: ignore[reportPrivateUsage]
 
 
 class StreamWriter(Handle[fitzwire.StreamWriter]):
@@ -40,12 +46,17 @@ class StreamReader:
     def __init__(self, connection: Connection, reading: Reading) -> None:
         self._connection = connection
         self._reading = reading
-        self._position = reading.from_
+        self._position = reading.first
 
     @property
     def position(self) -> int:
-        """Where the reader continues. Store it with `data_id`, and pass it as `from_` of the same selector."""
+        """Where the reader continues. To continue there later, store `cursor`."""
         return self._reading.not_before_start(self._position)
+
+    @property
+    def cursor(self) -> str:
+        """The string to store. As the option `cursor` of the same selector, it continues where this reader is."""
+        return self._reading.cursor_at(self.position)
 
     @property
     def data_id(self) -> int | None:
@@ -75,6 +86,7 @@ class StreamClient(BlockingStreamMethods):
         self,
         selector: str,
         *,
+        cursor: str | None = "",
         from_: int | None = 0,
         types: Sequence[str] | None = None,
         except_types: Sequence[str] | None = None,
@@ -84,10 +96,12 @@ class StreamClient(BlockingStreamMethods):
         since: datetime | None = None,
         data_id: int | None = None,
         fail_on_removed: bool | None = False,
+        skip_removed: bool | None = False,
     ) -> StreamReader:
-        """Returns a reader that starts at the position from_ and ends after the last record of the matching logs."""
+        """Returns a reader that ends after the last record. `fitzwire.StreamClient.read` describes the options."""
         reading = Reading(
             selector=selector,
+            cursor="" if cursor is None else cursor,
             from_=0 if from_ is None else from_,
             types=types,
             except_types=except_types,
@@ -97,6 +111,7 @@ class StreamClient(BlockingStreamMethods):
             since=since,
             data_id=data_id,
             fail_on_removed=bool(fail_on_removed),
+            skip_removed=bool(skip_removed),
             follow=False,
         )
         return StreamReader(self._connection, reading)
@@ -105,6 +120,7 @@ class StreamClient(BlockingStreamMethods):
         self,
         selector: str,
         *,
+        cursor: str | None = "",
         from_: int | None = 0,
         types: Sequence[str] | None = None,
         except_types: Sequence[str] | None = None,
@@ -114,10 +130,12 @@ class StreamClient(BlockingStreamMethods):
         since: datetime | None = None,
         data_id: int | None = None,
         fail_on_removed: bool | None = False,
+        skip_removed: bool | None = False,
     ) -> StreamReader:
         """Returns a reader that also waits for further records. It misses and repeats none, even across reconnects."""
         reading = Reading(
             selector=selector,
+            cursor="" if cursor is None else cursor,
             from_=0 if from_ is None else from_,
             types=types,
             except_types=except_types,
@@ -127,6 +145,7 @@ class StreamClient(BlockingStreamMethods):
             since=since,
             data_id=data_id,
             fail_on_removed=bool(fail_on_removed),
+            skip_removed=bool(skip_removed),
             follow=True,
         )
         return StreamReader(self._connection, reading)

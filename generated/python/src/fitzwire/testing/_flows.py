@@ -24,7 +24,7 @@ from .._gen.queue_methods import QueueJobRecord, QueueStep
 from .._queue.scope.values import encode_signal
 
 ENDED: Final = ("completed", "cancelled", "dead", "unknown")
-MOVED_ON: Final = ("queue.message_not_found", "queue.message_not_waiting")
+MOVED_ON: Final = ("queue.message_not_found", "queue.message_not_waiting", "queue.result_dropped")
 COUNT: Final = re.compile(r"#\d+$")
 
 
@@ -52,7 +52,7 @@ async def run_flow(
     limit = check_span("timeout", FLOW_TEST_TIMEOUT if timeout is None else timeout, QUEUE_JOB_WAIT_MS_MAX / SECOND_MS)
     message_id = encode_id("message_id", message_id)
     driver = Driver(client, route, signals or {})
-    # One wait from the start, because a job without keep_finished leaves no record.
+    # One wait from the start, because a job without a result or keep_finished leaves no record.
     ending = asyncio.create_task(client.queue.wait(route, message_id, ceil(limit * SECOND_MS) / SECOND_MS))
     try:
         while not ending.done():

@@ -5,8 +5,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from copy import copy
 from dataclasses import fields, replace
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, Self, TypeVar
 
 import fitzwire
 
@@ -52,6 +53,16 @@ class QueueBase(Handle[C, T], Generic[C, T, R]):
         super().__init__(client, route, job)
         self._reject_undecodable = bool(reject_undecodable)
         self._result = None if result is None else Payload(result, route)
+        self._checks_consumer = False
+
+    def with_consumer_check(self) -> Self:
+        """Returns a handle whose workers log a warning while no stream consumer feeds the queue.
+
+        The generated handle of a contract's stream consumer is one. The check needs read access to the queue.
+        """
+        handle = copy(self)
+        handle._checks_consumer = True
+        return handle
 
     def encode(self, value: T) -> bytes:
         """Returns a job's body, for a `QueueEntry` in a commit, an outbox or `send_many`."""

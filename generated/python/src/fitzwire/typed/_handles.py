@@ -15,6 +15,7 @@ from fitzwire import Client, Opening, QueueConsumer, QueueMessage
 from .._base.awaiting import check_async, not_async
 from .._core.window import Data
 from .._queue.scope.values import StepJob, encode_signal
+from .._stream.consumer_check import start_check
 from .._values.codec import Kind, Payload
 from . import _options
 from ._bases import CallBase, KvBase, NoticeBase, QueueBase, StreamBase
@@ -99,13 +100,22 @@ class Queue(QueueBase[Client, T, R]):
         A job that does not decode fails without a call of the handler, with a reason that names the field. It is
         retried, so that a newer worker can take it, and without a limit of attempts becomes a dead letter after an hour
         of that. A job whose result does not encode or exceeds 16 MiB (queue_value_bytes_max) becomes one at once. If
-        the handler has settled or committed the message itself, what it returns is ignored.
+        the handle has no result type, or the handler has settled or committed the message, what it returns is ignored.
         """
         deliver = async_handler(handler, self._payload, self._result, self._reject_undecodable)
-        return self._client.queue.consume(self.route, deliver, **options)
+        opening = self._client.queue.consume(self.route, deliver, **options)
+
+        async def checking() -> QueueConsumer:
+            start_check(consumer := await opening)
+            return consumer
+
+        return Opening(checking()) if self._checks_consumer else opening
 
     async def get(self, message_id: int | str) -> Job[R]:
-        """Returns the state, progress and result of a job, and why it waits."""
+        """Returns the state, progress and result of a job, and why it waits.
+
+        Like `get_unique` and `wait`, it raises `queue.result_dropped` if the job's result is not kept.
+        """
         return self._job(await self._client.queue.get(self.route, message_id))
 
     async def get_unique(self, unique: str) -> Job[R]:
@@ -155,8 +165,13 @@ class StreamReader(Generic[T]):
 
     @property
     def position(self) -> int:
-        """Where the reader continues. Store it with `data_id`, and pass it as `from_`."""
+        """Where the reader continues. To continue there later, store `cursor`."""
         return self._inner.position
+
+    @property
+    def cursor(self) -> str:
+        """The string to store. As the option `cursor`, it continues where this reader is."""
+        return self._inner.cursor
 
     @property
     def data_id(self) -> int | None:

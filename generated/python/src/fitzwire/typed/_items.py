@@ -58,6 +58,11 @@ class Record(Item[T]):
         self.raw: fitzwire.StreamRecord = raw
         """The untyped record, with its position, time, type and headers."""
 
+    @property
+    def cursor(self) -> str:
+        """The string to store. As the option `cursor`, it continues after this record."""
+        return self.raw.cursor
+
 
 class Pair(Item[T]):
     """A key with its value."""

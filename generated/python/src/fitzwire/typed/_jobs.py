@@ -99,8 +99,9 @@ def async_handler(
             await message.retry(reason_of(error), undecodable=True)
         raise error
 
-    async def finish(running: Awaitable[Any], message: fitzwire.QueueMessage, result: Payload[Any]) -> None:
-        if (error := store_result(result, await running, message)) is not None:
+    async def finish(running: Awaitable[Any], message: fitzwire.QueueMessage, result: Payload[Any] | None) -> None:
+        returned = await running
+        if result is not None and (error := store_result(result, returned, message)) is not None:
             if (task := asyncio.current_task()) is not None and task.cancelling():
                 raise error  # it may have stopped halfway, so the job is redelivered
             await reject(message, error)
@@ -113,7 +114,7 @@ def async_handler(
             return reject(message, error) if reject_undecodable else retry(message, error)
         running = handler(value, message)
         # The consumer itself reports a handler that returns nothing to await.
-        return finish(running, message, result) if result is not None and inspect.isawaitable(running) else running
+        return finish(running, message, result) if inspect.isawaitable(running) else running
 
     return deliver
 
@@ -148,9 +149,9 @@ def blocking_handler(
                 message.retry(reason_of(error), undecodable=True)
             raise
         returned = handler(value, message)
-        if result is None or inspect.iscoroutine(returned):  # the consumer itself reports a coroutine
+        if inspect.iscoroutine(returned):  # the consumer itself reports a coroutine
             return returned
-        if (error := store_result(result, returned, message)) is not None:
+        if result is not None and (error := store_result(result, returned, message)) is not None:
             if message.cancelled.is_set():
                 raise error
             reject(message, error)

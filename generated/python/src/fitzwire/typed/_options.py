@@ -76,6 +76,7 @@ class ConsumeStream(Handling, total=False):
 
 
 class Read(TypedDict, total=False):
+    cursor: str | None
     from_: int | None
     types: Sequence[str] | None
     except_types: Sequence[str] | None
@@ -85,6 +86,7 @@ class Read(TypedDict, total=False):
     since: datetime | None
     data_id: int | None
     fail_on_removed: bool | None
+    skip_removed: bool | None
 
 
 class Scan(TypedDict, total=False):

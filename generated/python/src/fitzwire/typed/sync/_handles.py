@@ -16,6 +16,7 @@ from ..._core.window import Data
 from ..._queue.scope.values import StepJob, encode_signal
 from ..._values.codec import Kind, Payload
 from ...sync._handlers import check_handler
+from ...sync._stream import check_stream_consumer
 from .. import _options
 from .._bases import CallBase, KvBase, NoticeBase, QueueBase, StreamBase
 from .._items import Change, Entry, Job, Pair, Published, Record
@@ -98,7 +99,10 @@ class Queue(QueueBase[Client, T, R]):
     ) -> QueueConsumer:
         """Starts a consumer whose handler gets each job with its message in a thread, and returns the job's result."""
         deliver = blocking_handler(handler, self._payload, self._result, self._reject_undecodable)
-        return self._client.queue.consume(self.route, deliver, **options)
+        consumer = self._client.queue.consume(self.route, deliver, **options)
+        if self._checks_consumer:
+            check_stream_consumer(consumer)
+        return consumer
 
     def get(self, message_id: int | str) -> Job[R]:
         """Returns the state, progress and result of a job, and why it waits."""
@@ -149,6 +153,11 @@ class StreamReader(Generic[T]):
     def position(self) -> int:
         """Where the reader continues."""
         return self._inner.position
+
+    @property
+    def cursor(self) -> str:
+        """The string to store. As the option `cursor`, it continues where this reader is."""
+        return self._inner.cursor
 
     @property
     def data_id(self) -> int | None:
