@@ -506,7 +506,7 @@ class _UnknownBody(_Body):
         return {"tag": data[self.tag]}
 
     def write(self, members: dict[str, object]) -> object:
-        return {self.tag: tag for tag in members.values()}
+        return {self.tag: members["tag"]} if members else {}
 
     def describe(self, schema: typing.Any) -> None:
         schema["properties"] = {self.tag: {"type": "string"}}
@@ -552,9 +552,8 @@ class _Object(_Codec[_T]):
             field = getattr(value, attribute)
             if required or field is not None:
                 members[name] = self._field(name, codec.write, field)
-        for name, member in _Members.of(value).items():
-            if name not in self.known:  # an older version may have pickled the value
-                members[name] = member
+        if unknown := _Members.of(value):  # another version may have pickled them
+            members |= {k: v for k, v in unknown.items() if k not in self.known}
         return members
 
     @staticmethod
