@@ -163,7 +163,7 @@ async def test_a_handler_with_a_block_is_cancelled_once_and_has_one_deadline(bro
 async def test_a_drain_ends_handlers_then_blocks_which_can_still_write(broker: dict[str, str], kind: str) -> None:
     async with clients(broker) as (client, faults, other):
         leader, late, jobs, last = Leader(client, kind), Leader(client, kind), route("queue"), route("queue")
-        in_handler, outbox = Leader(client, kind), client.queue.outbox(last)
+        in_handler, outbox = Leader(client, kind), client.queue.outbox(last, level="accepted")
 
         async def handle(_: QueueMessage) -> None:
             async with in_handler.take(client):
@@ -364,7 +364,7 @@ def test_a_signal_handlers_shutdown_keeps_the_interrupted_block_leading(
             pytest.raises(FitzError, match="lost"),
             leader.take(client) as held,
         ):
-            client.queue.outbox(jobs).put("")
+            client.queue.outbox(jobs, level="accepted").put("")
             for _signal in range(2):
                 signal.raise_signal(signal.SIGTERM)
                 assert (held.state, is_taken(other, leader.route), other.queue.info(jobs).ready) == ("lost", True, 1)

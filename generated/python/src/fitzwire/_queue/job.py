@@ -10,7 +10,7 @@ from contextvars import Context
 from inspect import isawaitable
 from math import inf
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, cast
 
 from .._base.awaiting import not_async
 from .._base.background import in_background
@@ -97,7 +97,7 @@ class Job:
                 consumer.fail(mistake := not_async(consumer.handler))
                 consumer.close()
                 raise mistake
-            returned: Any = await running  # pyright: ignore[reportUnknownVariableType]
+            returned = cast(object, await running)
             if self._message.scope is not None:
                 await self._message.scope.requests.join_waits()
             if returned is not None:
