@@ -239,4 +239,3 @@ telemetry:                          # what traces, metrics and events are called
     queue_step_unreached: {name: fitz.queue.step_unreached, doc: "A flow has returned or waits without having reached a stored step, so its handler has changed or is not deterministic."}
     outbox_resent: {name: fitz.outbox.resent, doc: An outbox resends messages that may already be stored; the count is how many.}
     outbox_abandoned: {name: fitz.outbox.abandoned, doc: An outbox abandoned messages that may not be stored; the count is how many.}
-    unknown_option: {name: fitz.unknown_option, doc: A JavaScript program passed an option that does not exist.}

@@ -78,10 +78,10 @@ func (f *file) subscribingMembers(s *descriptor.Subscription) {
 	}
 	f.P("")
 	f.doc("  ", doc, s.Refusals())
-	f.P("  %s(selector: string, options: %s = {}): Promise<%s<%s>> {", methodName(s.Operation),
+	f.P("  async %s(selector: string, options: %s = {}): Promise<%s<%s>> {", methodName(s.Operation),
 		f.useType("../core/options.js", "SubscribeOptions"), f.useType("../core/subscription.js", "EventSubscription"),
 		f.structType(s.Item, asOutput))
-	f.P("    %s(options, ['buffer', 'noEcho', 'signal'], this.#engine);", f.use("../core/unknown.js", "checkOptions"))
-	f.P("    return %s(this.#engine, $source, selector, options);", f.use("../core/subscription.js", "subscribeTo"))
+	f.P("    %s(options, ['buffer', 'noEcho', 'signal']);", f.use("../core/unknown.js", "checkOptions"))
+	f.P("    return await %s(this.#engine, $source, selector, options);", f.use("../core/subscription.js", "subscribeTo"))
 	f.P("  }")
 }

@@ -143,7 +143,7 @@ func (f *file) request(m *descriptor.Method) {
 		known = append(known, quoted("attachment"))
 	}
 	known = append(known, quoted("signal"))
-	f.P("    %s(options, [%s], this.#engine);", f.use("../core/unknown.js", "checkOptions"), strings.Join(known, ", "))
+	f.P("    %s(options, [%s]);", f.use("../core/unknown.js", "checkOptions"), strings.Join(known, ", "))
 	typ, operation := f.useType(module(m.Domain), typeName(m.Request)), quoted(m.Text())
 	if m.Spread {
 		f.P("    const $request = (): %s => %s;", typ, f.encode(m.Arguments[0], f.parameterName(m.Arguments[0]), operation))

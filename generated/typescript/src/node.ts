@@ -69,7 +69,9 @@ export function lazyClient(url?: string, options: Omit<NodeConnectOptions, 'sign
 }
 
 function newClient(url: string | undefined, options: NodeConnectOptions): Client {
+  checkOptions(options, [...connectOptions, 'tokenFile', 'tls']);
   const { tokenFile, tls, ...rest } = options;
+  if (tls !== undefined) checkOptions(tls, ['caFile', 'serverName', 'certFile', 'keyFile', 'options']);
   if (tokenFile !== undefined && rest.token !== undefined) throw invalid('give token or tokenFile, not both');
   const file = tokenFile ?? (process.env[tokenFileEnv] || undefined);
   const token = rest.token ?? (file === undefined ? undefined : () => readToken(file));
@@ -85,8 +87,6 @@ function newClient(url: string | undefined, options: NodeConnectOptions): Client
     tls: tls !== undefined || tlsEnvs.split(' ').some((name) => process.env[name]),
   };
   const client = new Client(platform, url, token === undefined ? rest : { ...rest, token }, runUntilSignal);
-  checkOptions(options, [...connectOptions, 'tokenFile', 'tls'], client.engine);
-  if (tls !== undefined) checkOptions(tls, ['caFile', 'serverName', 'certFile', 'keyFile', 'options'], client.engine);
   reportAtExit(client.engine);
   return client;
 }

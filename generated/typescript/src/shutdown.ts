@@ -128,6 +128,11 @@ export function close(engine: Engine): Promise<void> {
   return engine.closing;
 }
 
+/** Fails the program's first close or drain if outboxes have abandoned messages. */
+export function throwIfAbandoned(engine: Engine): void {
+  queuesOf(engine)?.throwIfAbandoned();
+}
+
 async function closeOnce(engine: Engine): Promise<void> {
   const released = refuse(engine);
   const closed = engine.closed as FitzError;

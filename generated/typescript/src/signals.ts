@@ -5,6 +5,7 @@
 import { Deferred, onAbort } from './base/clock.js';
 import { failure } from './base/failures.js';
 import type { Engine } from './core/engine.js';
+import { log } from './core/log.js';
 import { QueueService } from './queue/service.js';
 import type { RpcService } from './rpc/service.js';
 import { close, drain } from './shutdown.js';
@@ -60,17 +61,34 @@ function logSlowDrain(engine: Engine): void {
 /** They share one listener, because Node warns of more than ten. */
 const open = new Set<Engine>();
 
-function onExit(): void {
+function onExit(code: number): void {
   const exiting = failure('conn.closed', 'the process is exiting');
-  for (const engine of open) engine.service(QueueService).closeOutboxes(exiting);
+  let count = 0;
+  for (const engine of open) {
+    const queues = engine.service(QueueService);
+    queues.closeOutboxes(exiting);
+    count += queues.abandoned;
+  }
+  if (count === 0 || code !== 0) return;
+  process.exitCode = 1;
+  log('error', 'the exit code is 1, because outboxes have abandoned messages', { count });
 }
 
-/** Logs what a client's outboxes hold at `process.exit` or an uncaught exception, when nothing can be sent any more. */
+/**
+ * Logs what a client's outboxes hold at `process.exit` or an uncaught exception, when nothing can be sent any more. The
+ * exit fails for those messages, and for abandoned ones that no close has reported.
+ */
 export function reportAtExit(engine: Engine): void {
   if (open.size === 0) process.on('exit', onExit);
   open.add(engine);
-  onAbort(engine.life, () => {
+  const forget = (): void => {
+    const queues = engine.started<typeof QueueService>('queue');
+    if (queues?.abandoned) {
+      queues.onAbandonedKnown = forget;
+      return;
+    }
     open.delete(engine);
     if (open.size === 0) process.off('exit', onExit);
-  });
+  };
+  onAbort(engine.life, forget);
 }

@@ -445,7 +445,6 @@ const (
 	EventQueueStepUnreached      = "fitz.queue.step_unreached"      // A flow has returned or waits without having reached a stored step, so its handler has changed or is not deterministic.
 	EventOutboxResent            = "fitz.outbox.resent"             // An outbox resends messages that may already be stored; the count is how many.
 	EventOutboxAbandoned         = "fitz.outbox.abandoned"          // An outbox abandoned messages that may not be stored; the count is how many.
-	EventUnknownOption           = "fitz.unknown_option"            // A JavaScript program passed an option that does not exist.
 )
 
 // TelemetrySystem is the value of AttributeSystem, SpanPrefix what the name of a span has in front of that of its

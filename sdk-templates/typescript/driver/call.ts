@@ -51,18 +51,23 @@ export interface Line {
 export class Call {
   readonly driver: Driver;
   readonly args: Arguments;
-  readonly signal: AbortSignal;
   /** Name of the handle that it makes. */
   readonly as: string;
   /** Name of the handle that it is done to. */
   readonly handleName: string;
+  readonly #signal: AbortSignal;
 
   constructor(driver: Driver, line: Line, signal: AbortSignal) {
     this.driver = driver;
     this.args = argumentsOf(line.args ?? {});
-    this.signal = signal;
+    this.#signal = signal;
     this.as = line.as ?? '';
     this.handleName = line.of ?? line.client ?? '';
+  }
+
+  /** As a getter it lets the command stand for the options of a call, as a lease can. */
+  get signal(): AbortSignal {
+    return this.#signal;
   }
 
   /** The handle that it is done to, or another one. */

@@ -8,13 +8,13 @@ import { reportLoss, statusOf } from './tenure.js';
 export const kvCommands: Commands = {
   'kv.run': run,
   'kv.get': async (call) => {
-    const { client, tx, route, key, options } = terms(call);
-    const value = await (tx?.get(key, options) ?? client().get(route, key, options));
+    const { client, tx, route, key } = terms(call);
+    const value = await (tx?.get(key, call) ?? client().get(route, key, call));
     return { bytes: value && hex(value) };
   },
   'kv.get_entry': async (call) => {
-    const { client, route, key, options } = terms(call);
-    return entry(await client().getEntry(route, key, options));
+    const { client, route, key } = terms(call);
+    return entry(await client().getEntry(route, key, call));
   },
   'kv.get_many': async (call) => {
     const { client, route } = terms(call);
@@ -44,18 +44,18 @@ export const kvCommands: Commands = {
   },
   'kv.put': (call) => {
     const { client, tx, route, key, value, options } = terms(call);
-    if (tx !== undefined && options.attachment) return tx.putAttachment(key, value, options.attachment, options);
+    if (tx !== undefined && options.attachment) return tx.putAttachment(key, value, options.attachment, call);
     if (tx !== undefined && call.args.ttlMs !== undefined) return tx.putWithTtl(key, value, call.args.ttlMs, call);
-    return tx?.put(key, value, options) ?? client().put(route, key, value, options);
+    return tx?.put(key, value, call) ?? client().put(route, key, value, options);
   },
   'kv.insert': (call) => {
     const { client, tx, route, key, value, options } = terms(call);
     if (tx !== undefined && call.args.ttlMs !== undefined) return tx.insertWithTtl(key, value, call.args.ttlMs, call);
-    return tx?.insert(key, value, options) ?? client().insert(route, key, value, options);
+    return tx?.insert(key, value, call) ?? client().insert(route, key, value, options);
   },
   'kv.delete': (call) => {
     const { client, tx, route, key, options } = terms(call);
-    return tx?.delete(key, options) ?? client().delete(route, key, options);
+    return tx?.delete(key, call) ?? client().delete(route, key, options);
   },
   'kv.delete_range': (call) => call.handle('tx').deleteRange(unhex(call.args.start), unhex(call.args.end), call),
   'kv.scan': (call) => {
@@ -93,7 +93,7 @@ function run(call: Call): Promise<void> {
     call.emit('kv.body', {});
     return call.body(call.signal);
   };
-  return call.args.readOnly ? client().view(route, body, options) : client().update(route, body, options);
+  return call.args.readOnly ? client().view(route, body, call) : client().update(route, body, options);
 }
 
 function entry(found: KvEntry | undefined): Result {

@@ -26,12 +26,12 @@ export const streamCommands: Commands = {
   },
   'stream.read': (call) => {
     const { selector = '', follow, from = 0, types, exceptTypes, typePrefix, pageSize } = call.args;
-    const { fromEnd, sinceMs, dataId, failOnRemoved } = call.args;
+    const { fromEnd, sinceMs, dataId, cursor, failOnRemoved, skipRemoved } = call.args;
     const since = sinceMs === undefined ? undefined : new Date(sinceMs);
-    const start = { from: BigInt(from), fromEnd, since, dataId: big(dataId) };
-    const options = { ...start, types, exceptTypes, typePrefix, pageSize, failOnRemoved };
+    const start = { from: BigInt(from), cursor, fromEnd, since, dataId: big(dataId) };
+    const options = { ...start, types, exceptTypes, typePrefix, pageSize, failOnRemoved, skipRemoved };
     const reader = stream(call.handle('client'))[follow ? 'follow' : 'read'](selector, options);
-    call.keep({ reader, stream: readAtOnce(call, reader, record) });
+    call.keep({ reader, stream: readAtOnce(call, reader, (item) => ({ ...record(item), cursor: item.cursor })) });
   },
   'stream.consume': async (call) => {
     const { selector = '', queueRoute = '', sinceMs, types, exceptTypes, typePrefix, window } = call.args;
@@ -45,7 +45,10 @@ export const streamCommands: Commands = {
     const consumer = await stream(call.handle('client')).consume(selector, queueRoute, handle, options);
     call.keep({ consumer, deliveries });
   },
-  'stream.position': (call) => ({ position: call.handle('reader').position, data_id: call.handle('reader').dataId }),
+  'stream.position': (call) => {
+    const { position, dataId, cursor } = call.handle('reader');
+    return { position, data_id: dataId, cursor };
+  },
   'stream.last': async (call) => {
     const last = await stream(call.handle('client')).last(call.args.route ?? '', call);
     return last && record(last);

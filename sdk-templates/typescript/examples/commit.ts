@@ -52,12 +52,11 @@ async function restockTwice(): Promise<void> {
 async function invoice(): Promise<void> {
   const state = 'kv://acme/shop/invoicing';
   const stored = await kv(client).getEntry(state, 'position');
-  const [from, dataId] = stored ? text.decode(stored.value).split(' ').map(BigInt) : [];
   let version = stored?.version;
-  const reader = stream(client).read('stream://acme/shop/*', { from, dataId }); // a service would follow
-  for await (const { body, position } of reader) {
+  const reader = stream(client).read('stream://acme/shop/*', { cursor: text.decode(stored?.value) }); // a service would follow
+  for await (const { body, cursor } of reader) {
     const commit = new Commit()
-      .put(state, 'position', `${position} ${reader.dataId}`, { ifVersion: version ?? 0n })
+      .put(state, 'position', cursor, { ifVersion: version ?? 0n })
       .send('queue://acme/shop/invoices', { body });
     [version] = await client.commit(commit); // after an error, start again from the stored position
   }

@@ -11,10 +11,6 @@ const invoices = 'queue://acme/shop/invoices';
 const text = new TextDecoder();
 await using client = await connect();
 
-function counter(value: Uint8Array | undefined): bigint {
-  return value === undefined ? 0n : BigInt(text.decode(value));
-}
-
 /** Changes the state and appends the event, both or neither. */
 async function order(item: string): Promise<void> {
   const commit = new Commit().put(state, `order/${item}`, 'open').append(events, { type: 'ordered', body: item });
@@ -25,9 +21,9 @@ async function order(item: string): Promise<void> {
 /** Applies so many further records to a view. A service would not count, and follow for ever. */
 async function project(records: number): Promise<void> {
   const view = 'kv://acme/shop/view';
-  const from = counter(await kv(client).get(view, 'position'));
-  for await (const { body, position } of stream(client).follow('stream://acme/shop/*', { from })) {
-    await client.commit(new Commit().put(view, 'latest', body).put(view, 'position', String(position)));
+  const stored = text.decode(await kv(client).get(view, 'position')); // empty at first
+  for await (const { body, position, cursor } of stream(client).follow('stream://acme/shop/*', { cursor: stored })) {
+    await client.commit(new Commit().put(view, 'latest', body).put(view, 'position', cursor));
     console.log(`projected ${text.decode(body)}, position ${position}`);
     if (--records === 0) break;
   }

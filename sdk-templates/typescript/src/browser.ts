@@ -19,8 +19,8 @@ export * from './exports.js';
  * option, `auth.rejected` when the broker refuses the token, and `conn.refused` when there is no session.
  */
 export async function connect(url: string, options: ConnectOptions = {}): Promise<Client> {
+  checkOptions(options, connectOptions);
   const client = new Client(platform, url, options);
-  checkOptions(options, connectOptions, client.engine);
   await client.engine.start();
   return client;
 }
@@ -34,8 +34,8 @@ export async function connect(url: string, options: ConnectOptions = {}): Promis
  * other client. Before that its state is `connecting`, and while no call waits it keeps no process alive.
  */
 export function lazyClient(url: string, options: Omit<ConnectOptions, 'signal'> = {}): Client {
+  checkOptions<ConnectOptions, keyof ConnectOptions>(options, connectOptions);
   const client = new Client(platform, url, options);
-  checkOptions<ConnectOptions, keyof ConnectOptions>(options, connectOptions, client.engine);
   client.engine.startLazily();
   return client;
 }

@@ -12,7 +12,7 @@ import { LeaseClient } from './lease/client.js';
 import { LeaseService } from './lease/service.js';
 import type { QueueService } from './queue/service.js';
 import type { RpcService } from './rpc/service.js';
-import { close, drain, leave } from './shutdown.js';
+import { close, drain, leave, throwIfAbandoned } from './shutdown.js';
 import type { Attachment, AttachmentSource } from './transfer/attachment.js';
 import { download } from './transfer/download.js';
 import { upload } from './transfer/upload.js';
@@ -90,7 +90,7 @@ export class Client implements AsyncDisposable {
    * the outcome `unknown`, and after the reason of the signal, the commit may have been applied.
    */
   async commit(commit: Commit, options: CallOptions = {}): Promise<bigint[]> {
-    const signal = signalOf(options, this.engine);
+    const signal = signalOf(options);
     return await checkCommit(commit).applyIn(this.engine, signal);
   }
 
@@ -102,7 +102,7 @@ export class Client implements AsyncDisposable {
    * `attachment.not_found` if the broker restarts.
    */
   async upload(route: string, source: AttachmentSource, options: CallOptions = {}): Promise<Attachment> {
-    const signal = signalOf(options, this.engine);
+    const signal = signalOf(options);
     if (this.engine.closed !== undefined) throw named('attachment.upload', route, this.engine.closed);
     return await upload(this.engine, route, source, signal, 'attachment');
   }
@@ -114,7 +114,7 @@ export class Client implements AsyncDisposable {
    * Read it to the end or cancel it. The attachment of a call can be read once, and does not resume.
    */
   download(attachment: Attachment, options: CallOptions = {}): ReadableStream<Uint8Array> {
-    const signal = signalOf(options, this.engine);
+    const signal = signalOf(options);
     return download(this.engine, attachment, signal);
   }
 
@@ -123,9 +123,9 @@ export class Client implements AsyncDisposable {
    * `commit.level_unreachable` if this broker cannot reach the level. If the broker has restarted since writes that no
    * sync has covered, it rejects once with `conn.lost` and the outcome `unknown`.
    */
-  sync(level: Level, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.engine);
-    return this.engine.service(Writes).sync(this.engine, level, signal);
+  async sync(level: Level, options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options);
+    return await this.engine.service(Writes).sync(this.engine, level, signal);
   }
 
   /** The current state. */
@@ -138,7 +138,7 @@ export class Client implements AsyncDisposable {
    * oldest changes and sees how many.
    */
   statusChanges(options: CallOptions = {}): AsyncIterableIterator<ConnStatus> {
-    return this.engine.statusChanges(signalOf(options, this.engine));
+    return this.engine.statusChanges(signalOf(options));
   }
 
   /** What the client is at work on. */
@@ -176,6 +176,7 @@ export class Client implements AsyncDisposable {
   async runUntilSignal(): Promise<void> {
     if (this.#runUntilSignal === undefined) throw invalid('a browser has no signals: call drain');
     await this.#runUntilSignal(this.engine);
+    throwIfAbandoned(this.engine);
   }
 
   /**
@@ -187,20 +188,25 @@ export class Client implements AsyncDisposable {
    * four times the close timeout to return, and a handle gets the close timeout to be released.
    */
   async drain(options: CallOptions = {}): Promise<void> {
-    await drain(this.engine, signalOf(options, this.engine));
+    await drain(this.engine, signalOf(options));
+    throwIfAbandoned(this.engine);
   }
 
   /**
    * Releases the client's leases, held keys and consumers' messages, flushes its outboxes if it is connected, and ends
-   * its subscriptions and its session, all within the close timeout. Messages that remain in an outbox are logged. It can
-   * be called again; calls that are running fail with `conn.closed`.
+   * its subscriptions and its session, all within the close timeout. It can be called again; calls that are running fail
+   * with `conn.closed`.
+   *
+   * If outboxes have abandoned messages that their `drain` has not counted, the first call rejects with
+   * `outbox.abandoned` once the client is closed. So do `drain`, `runUntilSignal` and the end of `await using`.
    *
    * It cancels the functions of `lease.run`, and releases each lease when its function has returned. A lease or held
    * key whose `signal` you have read is kept until you release it. Both waits end after half of the close timeout. In
    * Node it does not wait for a function that has called it, nor for a handle whose signal the calling flow has read.
    */
-  close(): Promise<void> {
-    return close(this.engine);
+  async close(): Promise<void> {
+    await close(this.engine);
+    throwIfAbandoned(this.engine);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

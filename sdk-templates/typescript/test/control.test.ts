@@ -108,14 +108,14 @@ test('a copy of the last result travels with the completion, and with no other o
   const { jobs, outcomes, run } = await shop(t, 5);
   const handle = async (message: QueueMessage): Promise<string> => {
     const result = Buffer.from(`of ${message.id}`);
-    if (message.id === 5n) return 'not a result';
+    if (message.id === 5n) return 'returned';
     message.setResult('first');
     message.setResult(result);
     result.fill(0);
     if (message.id === 2n) await message.complete();
     if (message.id === 3n) await message.snooze(1);
     if (message.id === 4n) throw new Error('no');
-    return 'not a result';
+    return 'returned';
   };
   await jobs.consume(route, handle, { concurrency: 5 });
   await run(10);
@@ -126,7 +126,7 @@ test('a copy of the last result travels with the completion, and with no other o
       [QueueOutcome.complete, 'of 2'],
       [QueueOutcome.snooze, undefined],
       [QueueOutcome.retry, undefined],
-      [QueueOutcome.complete, undefined],
+      [QueueOutcome.complete, 'returned'],
     ].sort(),
   );
 });

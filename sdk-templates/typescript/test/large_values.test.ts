@@ -235,12 +235,11 @@ test('outside a handler, a lost file is uploaded again only a few times', async 
   assert.equal((await queue(client).signal(route, id, 'review', large)).step, 'review');
 });
 
-test('a result without room is dropped, and its job completes', async (t) => {
+test('a result without room is dropped, and reading it fails', async (t) => {
   const { wire, consume, record } = await shop(t);
   wire.on(attachmentCreate, () => 'attachment.full');
   await consume((job) => job.setResult(large));
-  const { state, resultDropped, result } = await record();
-  assert.deepEqual([state, resultDropped, result.length], ['completed', true, 0]);
+  await assert.rejects(record(), { code: 'queue.result_dropped', retry: 'never' });
 });
 
 test("a handler's commit waits for room for its result, and one after receive fails", async (t) => {

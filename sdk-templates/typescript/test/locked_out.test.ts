@@ -138,7 +138,7 @@ test('a fixed JWT that has expired closes the client, and everything that waits 
   ];
   w.clock.advance(1000);
   await Promise.all(failures);
-  await client.close();
+  await assert.rejects(client.close(), { code: 'outbox.abandoned' });
   await assert.rejects(client.lease.query('lease://a/b/c'), closed);
   assert.deepEqual([client.status.state, (client.status.reason as FitzError).code], ['closed', 'auth.rejected']);
   assert.deepEqual([lease.signal.aborted, key.signal.aborted, w.clock.pending], [true, true, 0]);

@@ -87,9 +87,10 @@ test('Ctrl-Break drains the client, whose leader finishes under its lease', asyn
   );
 });
 
-test('an exit logs what an outbox still holds', async (t) => {
+test('an exit logs what an outbox still holds, and fails', async (t) => {
   const producer = program(t, `void queue(client).outbox('queue://shop/mail/exit').put('a'); process.exit();`);
   assert.match(await producer.log, /^fitz: outbox abandoned messages: route=".*exit" count=1 .*exiting"$/m);
+  assert.deepEqual(await producer.exit, [1, null]);
 });
 
 test('waiting for a signal with nothing to run is logged (Q-35)', async (t) => {

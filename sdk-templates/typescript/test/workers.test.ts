@@ -3,10 +3,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { connect } from '@fitzwire/client';
-import { Commit } from '@fitzwire/client/commit';
-import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
 import { sleep } from '../src/base/clock.js';
+import { sdkCloseTimeoutMs } from '../src/gen/bounds.js';
 import { inFlight, queueLogIntervalMs, queue as queueMax, requestTimeoutMs } from '../src/gen/defaults.js';
 import {
   QueueOutcome,
@@ -138,17 +137,20 @@ test('runUntilSignal fails with the error of a stuck consumer, and closes the cl
   assert.match(log.join(), /queue consumer stopped: .*consumer\.stuck/);
 });
 
-test('a slow drain logs what it waits for', async (t) => {
-  const { jobs, client, clock, on, log, run } = await shop(t, 1);
+test('a slow drain logs what it waits for, and fails if a second signal abandons messages', async (t) => {
+  const { jobs, client, clock, on, log } = await shop(t, 1);
   on(queueEnqueueBatch, () => undefined);
   await jobs.outbox(route).put('');
   await jobs.consume(route, (_, signal) => once(signal, 'abort'));
   await clock.pass(1);
-  const ended = client.runUntilSignal();
-  process.listeners('SIGTERM').at(-1)?.('SIGTERM'); // a real signal would also reach the test runner
+  const ended = assert.rejects(client.runUntilSignal(), { code: 'outbox.abandoned' });
+  const signal = () => process.listeners('SIGTERM').at(-1)?.('SIGTERM'); // a real one would also reach the test runner
+  signal();
   await clock.pass(1);
-  await run(6000);
-  await clock.until(ended);
+  await clock.pass(6000);
+  signal();
+  await clock.pass(2 * sdkCloseTimeoutMs);
+  await ended;
   assert.match(log[0] ?? '', /still draining \(busy consumers: 1, outbox messages: 1, connection: \w+\)/);
 });
 
@@ -188,22 +190,6 @@ test('a call beyond the default queue fails with overload only at its timeout', 
   for (let i = 0; i < inFlight + queueMax; i++) jobs.send(route, '').catch(() => {});
   await assert.rejects(clock.until(jobs.send(route, '')), { code: 'request.overload', outcome: 'rejected' });
   assert.equal(clock.now(), requestTimeoutMs);
-});
-
-test('an unknown option is logged once, with the nearest name', async (t) => {
-  const { jobs, client, on, log } = await shop(t, 0);
-  on(queueEnqueue, () => ({ messageId: 1n }));
-  for (let i = 0; i < 2; i++) await jobs.send(route, '', { delay: 3_600_000, unset: undefined } as never);
-  await jobs.receive(route, { Wait: 1 } as never);
-  await kv(client).view('kv://a/b/c', (tx) => tx.get('k', { 'sig\nnal': 1 } as never));
-  new Commit().put('kv://a/b/c', 'k', '', { ttl: 1 } as never).send(route, { body: '', attempts: 1 } as never);
-  const nearest = { delay: 'delayMs', Wait: 'waitMs', 'sig\\nnal': 'signal', ttl: 'ttlMs', attempts: 'maxAttempts' };
-  assert.deepEqual(
-    log,
-    Object.entries(nearest).map(
-      ([name, known]) => `fitz: unknown option "${name}" is ignored; did you mean "${known}"?`,
-    ),
-  );
 });
 
 test('an object as a body, a short route and a bad name fail early, and say what is right', async (t) => {

@@ -126,7 +126,7 @@ test('removed records are reported at most once a second, and none is lost from 
   const { clock, client, on } = await world(t, { hooks: { event: (event) => events.push(event) } });
   const counts = () => events.filter(({ name }) => name === 'fitz.stream.records_removed').map(({ count }) => count);
   on(streamFetch, ({ position }) => page(log, position + 2n, 2n));
-  const records = stream(client).follow(log)[Symbol.asyncIterator]();
+  const records = stream(client).follow(log, { skipRemoved: true })[Symbol.asyncIterator]();
   for (let i = 0; i < 3; i++) await records.next();
   await clock.pass(999);
   assert.deepEqual(counts(), [2]);

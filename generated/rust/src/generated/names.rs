@@ -341,8 +341,6 @@ pub mod event {
     pub const OUTBOX_RESENT: &str = "fitz.outbox.resent";
     /// An outbox abandoned messages that may not be stored; the count is how many.
     pub const OUTBOX_ABANDONED: &str = "fitz.outbox.abandoned";
-    /// A JavaScript program passed an option that does not exist.
-    pub const UNKNOWN_OPTION: &str = "fitz.unknown_option";
 }
 
 /// Names of attributes of spans and metrics. Routes are for spans and logs only, tokens for nothing.

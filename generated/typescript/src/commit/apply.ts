@@ -9,6 +9,7 @@ import { needsOf } from '../base/operation.js';
 import { type Grammar, parseRoute } from '../base/pattern.js';
 import type { Engine } from '../core/engine.js';
 import { encode, waitOf } from '../core/session.js';
+import { checkOwnKey } from '../durable/own_key.js';
 import { type Header, sendTraced, withHeaders } from '../durable/propagation.js';
 import { writeOnce } from '../durable/writing.js';
 import { commitPartsMax, queueBodyMax } from '../gen/bounds.js';
@@ -62,6 +63,7 @@ export function applyCommit(
 ): Promise<bigint[]> {
   return engine.operation(op, '', (info) => {
     const parts = partsOf(drafts);
+    checkOwnKeys(engine, drafts, parts);
     const plain = !parts.some((part) => mayNeedFiles(bodyIn(part), part.attachment));
     if (plain) checkParts(drafts, parts);
     const made = { parts, fence: fence && fenceOf(fence), wait: waitOf(engine) };
@@ -112,6 +114,16 @@ function partsOf(drafts: readonly PartDraft[]): Part[] {
     const part = draft.part();
     parseRoute(grammars[part.kind], part.route);
     return part;
+  });
+}
+
+/** Rejects a handler's send with its own unique key, unless the commit completes its job. */
+function checkOwnKeys(engine: Engine, drafts: readonly PartDraft[], parts: readonly Part[]): void {
+  if (!parts.some((part) => part.kind === 'send' && part.unique !== undefined)) return;
+  const completed = parts.find((part) => part.kind === 'complete')?.messageId;
+  eachPart(drafts, (_, index) => {
+    const part = parts[index] as Part;
+    if (part.kind === 'send') checkOwnKey(engine, part.route, part, completed);
   });
 }
 

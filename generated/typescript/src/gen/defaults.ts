@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x5f526e3d66bfada1n;
+export const specFingerprint = 0xb46d0d9d00764111n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

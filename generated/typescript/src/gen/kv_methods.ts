@@ -45,7 +45,7 @@ export class KvMethods {
    * amount: What to add. It may be negative.
    */
   async increment(route: string, key: Uint8Array | string, amount: bigint, options: KvIncrementOptions = {}): Promise<bigint> {
-    checkOptions(options, ['ttlMs', 'buffered', 'waitMs', 'signal'], this.#engine);
+    checkOptions(options, ['ttlMs', 'buffered', 'waitMs', 'signal']);
     const $request = (): KvIncrementRequest => ({
       route: route,
       key: copyOf(key, 'key'),

@@ -44,7 +44,7 @@ export class LeaseMethods {
    * route: The route asked for.
    */
   async query(route: string, options: CallOptions = {}): Promise<LeaseInfo> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): LeaseQueryRequest => ({
       route: route,
     });

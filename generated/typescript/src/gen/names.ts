@@ -191,5 +191,4 @@ export type EventName =
   | 'fitz.queue.step_overdue'
   | 'fitz.queue.step_unreached'
   | 'fitz.outbox.resent'
-  | 'fitz.outbox.abandoned'
-  | 'fitz.unknown_option';
+  | 'fitz.outbox.abandoned';

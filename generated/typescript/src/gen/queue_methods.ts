@@ -1720,7 +1720,7 @@ export class QueueMethods {
    * body: The message. The limit is the client's body_max (sdk_body_max by default).
    */
   async send(route: string, body: Uint8Array | string, options: SendOptions = {}): Promise<bigint> {
-    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'defaultKeepFinishedMs', 'parent', 'allowFailure', 'attachment', 'signal'], this.#engine);
+    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'defaultKeepFinishedMs', 'parent', 'allowFailure', 'attachment', 'signal']);
     const $request = (): QueueEnqueueRequest => ({
       route: route,
       body: copyOf(body, 'body'),
@@ -1757,7 +1757,7 @@ export class QueueMethods {
    * body: The message. The limit is the client's body_max (sdk_body_max by default).
    */
   async submit(route: string, body: Uint8Array | string, options: QueueSubmitOptions = {}): Promise<QueueSubmission> {
-    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'defaultKeepFinishedMs', 'parent', 'allowFailure', 'attachment', 'signal'], this.#engine);
+    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'defaultKeepFinishedMs', 'parent', 'allowFailure', 'attachment', 'signal']);
     const $request = (): QueueEnqueueRequest => ({
       route: route,
       body: copyOf(body, 'body'),
@@ -1794,7 +1794,7 @@ export class QueueMethods {
    * entries: The messages, at least one unless they have a parent. It holds at most 1024 items (queue_batch_max).
    */
   async sendMany(route: string, entries: readonly QueueEntry[], options: SendManyOptions = {}): Promise<QueueReceipt> {
-    checkOptions(options, ['key', 'sequence', 'buffered', 'keyLifetimeMs', 'parent', 'allowFailure', 'signal'], this.#engine);
+    checkOptions(options, ['key', 'sequence', 'buffered', 'keyLifetimeMs', 'parent', 'allowFailure', 'signal']);
     const $request = (): QueueEnqueueBatchRequest => ({
       route: route,
       entries: entries.map((one) => encodeQueueEntry(one)),
@@ -1816,7 +1816,7 @@ export class QueueMethods {
    * entries: The messages, at least one unless they have a parent. It holds at most 1024 items (queue_batch_max).
    */
   async submitMany(route: string, entries: readonly QueueEntry[], options: QueueSubmitManyOptions = {}): Promise<QueueBatchSubmission> {
-    checkOptions(options, ['key', 'sequence', 'buffered', 'keyLifetimeMs', 'parent', 'allowFailure', 'signal'], this.#engine);
+    checkOptions(options, ['key', 'sequence', 'buffered', 'keyLifetimeMs', 'parent', 'allowFailure', 'signal']);
     const $request = (): QueueEnqueueBatchRequest => ({
       route: route,
       entries: entries.map((one) => encodeQueueEntry(one)),
@@ -1838,7 +1838,7 @@ export class QueueMethods {
    * route: The queue.
    */
   peek(route: string, options: PeekOptions = {}): AsyncIterableIterator<Required<QueueMessageInfo<Uint8Array>>> {
-    checkOptions(options, ['state', 'pageSize', 'group', 'signal'], this.#engine);
+    checkOptions(options, ['state', 'pageSize', 'group', 'signal']);
     const $request = (): QueuePeekRequest => ({
       route: route,
       state: options.state === undefined ? undefined : encodeWord('state', options.state, numbersOfQueueMessageState),
@@ -1862,7 +1862,7 @@ export class QueueMethods {
    * messageId: The ID that sending returned.
    */
   async cancel(route: string, messageId: bigint | string, options: QueueCancelOptions = {}): Promise<void> {
-    checkOptions(options, ['force', 'freeSlot', 'signal'], this.#engine);
+    checkOptions(options, ['force', 'freeSlot', 'signal']);
     const $request = (): QueueRemoveRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -1880,7 +1880,7 @@ export class QueueMethods {
    * messageId: The ID of the message.
    */
   async readBody(route: string, messageId: bigint | string, options: QueueReadBodyOptions = {}): Promise<Uint8Array> {
-    checkOptions(options, ['finished', 'signal'], this.#engine);
+    checkOptions(options, ['finished', 'signal']);
     const $request = (): QueueReadBodyRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -1896,7 +1896,7 @@ export class QueueMethods {
    * route: The queue. It need not exist.
    */
   async keyLimits(route: string, options: QueueKeyLimitsOptions = {}): Promise<QueueKeyLimits> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): QueueKeyLimitsRequest => ({
       route: route,
     });
@@ -1910,7 +1910,7 @@ export class QueueMethods {
    * route: The queue. It need not exist.
    */
   async configure(route: string, options: QueueConfigureOptions = {}): Promise<void> {
-    checkOptions(options, ['paused', 'concurrency', 'rate', 'ratePeriodMs', 'burst', 'groupConcurrency', 'maxAttempts', 'firstBackoffMs', 'longestBackoffMs', 'keepFinishedMs', 'keepDeadMs', 'groupRate', 'groupRatePeriodMs', 'holdOnDead', 'endings', 'groupBurst', 'groupMaxWaiting', 'keepHistory', 'signal'], this.#engine);
+    checkOptions(options, ['paused', 'concurrency', 'rate', 'ratePeriodMs', 'burst', 'groupConcurrency', 'maxAttempts', 'firstBackoffMs', 'longestBackoffMs', 'keepFinishedMs', 'keepDeadMs', 'groupRate', 'groupRatePeriodMs', 'holdOnDead', 'endings', 'groupBurst', 'groupMaxWaiting', 'keepHistory', 'signal']);
     const $request = (): QueueConfigureRequest => ({
       route: route,
       paused: options.paused === undefined ? undefined : options.paused,
@@ -1941,7 +1941,7 @@ export class QueueMethods {
    * route: The queue.
    */
   async info(route: string, options: QueueInfoOptions = {}): Promise<QueueInfo> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): QueueInfoRequest => ({
       route: route,
     });
@@ -1955,7 +1955,7 @@ export class QueueMethods {
    * route: The queue.
    */
   async purge(route: string, options: QueuePurgeOptions = {}): Promise<bigint> {
-    checkOptions(options, ['finishedOnly', 'freeSlots', 'signal'], this.#engine);
+    checkOptions(options, ['finishedOnly', 'freeSlots', 'signal']);
     const $request = (): QueuePurgeRequest => ({
       route: route,
       finishedOnly: options.finishedOnly === undefined ? undefined : unlessZero(options.finishedOnly),
@@ -1975,7 +1975,7 @@ export class QueueMethods {
    * messageId: The ID that sending returned.
    */
   async get(route: string, messageId: bigint | string, options: QueueGetOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): QueueGetRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -1999,7 +1999,7 @@ export class QueueMethods {
    * (queue_job_wait_ms_max).
    */
   async wait(route: string, messageId: bigint | string, waitMs: number, options: QueueWaitOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
-    checkOptions(options, ['knownForMs', 'signal'], this.#engine);
+    checkOptions(options, ['knownForMs', 'signal']);
     const $request = (): QueueWaitRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2019,7 +2019,7 @@ export class QueueMethods {
    * unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
    */
   async getUnique(route: string, unique: string, options: QueueGetUniqueOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
-    checkOptions(options, ['finished', 'signal'], this.#engine);
+    checkOptions(options, ['finished', 'signal']);
     const $request = (): QueueGetUniqueRequest => ({
       route: route,
       unique: unique,
@@ -2037,7 +2037,7 @@ export class QueueMethods {
    * unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
    */
   async cancelUnique(route: string, unique: string, options: QueueCancelUniqueOptions = {}): Promise<bigint> {
-    checkOptions(options, ['force', 'freeSlots', 'signal'], this.#engine);
+    checkOptions(options, ['force', 'freeSlots', 'signal']);
     const $request = (): QueueCancelUniqueRequest => ({
       route: route,
       unique: unique,
@@ -2056,7 +2056,7 @@ export class QueueMethods {
    * group: The group. The limit is 4096 bytes (queue_group_bytes_max).
    */
   async cancelGroup(route: string, group: string, options: QueueCancelGroupOptions = {}): Promise<bigint> {
-    checkOptions(options, ['force', 'freeSlots', 'signal'], this.#engine);
+    checkOptions(options, ['force', 'freeSlots', 'signal']);
     const $request = (): QueueCancelGroupRequest => ({
       route: route,
       group: group,
@@ -2076,7 +2076,7 @@ export class QueueMethods {
    * messageId: The ID that sending returned.
    */
   async reschedule(route: string, messageId: bigint | string, options: QueueRescheduleOptions = {}): Promise<void> {
-    checkOptions(options, ['delayMs', 'runAt', 'endWait', 'signal'], this.#engine);
+    checkOptions(options, ['delayMs', 'runAt', 'endWait', 'signal']);
     const $request = (): QueueRescheduleRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2096,7 +2096,7 @@ export class QueueMethods {
    * priority: Jobs with a higher priority are delivered first. The range is -100 to 100 (queue_priority_max).
    */
   async setPriority(route: string, messageId: bigint | string, priority: number, options: QueueSetPriorityOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): QueueSetPriorityRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2114,7 +2114,7 @@ export class QueueMethods {
    * messageId: The ID that sending returned.
    */
   async deadLetter(route: string, messageId: bigint | string, options: QueueDeadLetterOptions = {}): Promise<void> {
-    checkOptions(options, ['reason', 'signal'], this.#engine);
+    checkOptions(options, ['reason', 'signal']);
     const $request = (): QueueDeadLetterRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2130,7 +2130,7 @@ export class QueueMethods {
    * route: The queue.
    */
   async retryNow(route: string, options: QueueRetryNowOptions = {}): Promise<bigint> {
-    checkOptions(options, ['group', 'signal'], this.#engine);
+    checkOptions(options, ['group', 'signal']);
     const $request = (): QueueRetryNowRequest => ({
       route: route,
       group: options.group === undefined ? undefined : unlessZero(options.group),
@@ -2147,7 +2147,7 @@ export class QueueMethods {
    * route: The queue.
    */
   async pause(route: string, options: QueuePauseOptions = {}): Promise<void> {
-    checkOptions(options, ['group', 'durationMs', 'until', 'signal'], this.#engine);
+    checkOptions(options, ['group', 'durationMs', 'until', 'signal']);
     const $request = (): QueuePauseRequest => ({
       route: route,
       group: options.group === undefined ? undefined : unlessZero(options.group),
@@ -2164,7 +2164,7 @@ export class QueueMethods {
    * route: The queue.
    */
   async resume(route: string, options: QueueResumeOptions = {}): Promise<void> {
-    checkOptions(options, ['group', 'signal'], this.#engine);
+    checkOptions(options, ['group', 'signal']);
     const $request = (): QueueUnpauseRequest => ({
       route: route,
       group: options.group === undefined ? undefined : unlessZero(options.group),
@@ -2178,7 +2178,7 @@ export class QueueMethods {
    * route: The queue.
    */
   async stoppedGroups(route: string, options: QueueStoppedGroupsOptions = {}): Promise<QueueStoppedGroups> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): QueueStoppedGroupsRequest => ({
       route: route,
     });
@@ -2197,7 +2197,7 @@ export class QueueMethods {
    * value: The value. It may be empty. The limit is queue_value_bytes_max.
    */
   async setStep(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSetStepOptions = {}): Promise<QueueStepValue> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): QueueSetStepRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2219,7 +2219,7 @@ export class QueueMethods {
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
    */
   async awaitStep(route: string, messageId: bigint | string, token: bigint, name: string, options: QueueAwaitStepOptions = {}): Promise<QueueAwaitedStep> {
-    checkOptions(options, ['timeoutMs', 'any', 'resetAttempts', 'signal'], this.#engine);
+    checkOptions(options, ['timeoutMs', 'any', 'resetAttempts', 'signal']);
     const $request = (): QueueAwaitStepRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2244,7 +2244,7 @@ export class QueueMethods {
    * messageId: The ID of the job.
    */
   steps(route: string, messageId: bigint | string, options: QueueStepsOptions = {}): AsyncIterableIterator<Required<QueueStep<Uint8Array>>> {
-    checkOptions(options, ['name', 'finished', 'omitValues', 'scopeToken', 'signal'], this.#engine);
+    checkOptions(options, ['name', 'finished', 'omitValues', 'scopeToken', 'signal']);
     const $request = (): QueueStepsRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2272,7 +2272,7 @@ export class QueueMethods {
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
    */
   stepJobs(route: string, messageId: bigint | string, name: string, options: QueueStepJobsOptions = {}): AsyncIterableIterator<QueueStepJob<Uint8Array>> {
-    checkOptions(options, ['finished', 'signal'], this.#engine);
+    checkOptions(options, ['finished', 'signal']);
     const $request = (): QueueStepJobsRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2298,7 +2298,7 @@ export class QueueMethods {
    * value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max.
    */
   async signal(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSignalOptions = {}): Promise<QueueSignalReceipt> {
-    checkOptions(options, ['key', 'signal'], this.#engine);
+    checkOptions(options, ['key', 'signal']);
     const $request = (): QueueSignalRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2319,7 +2319,7 @@ export class QueueMethods {
    * messageId: The ID of the dead letter.
    */
   async retryDead(route: string, messageId: bigint | string, options: QueueRetryDeadOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): QueueRetryDeadLetterRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2335,7 +2335,7 @@ export class QueueMethods {
    * messageId: The ID of the dead letter.
    */
   async dropDead(route: string, messageId: bigint | string, options: QueueDropDeadOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): QueueDropDeadLetterRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2349,7 +2349,7 @@ export class QueueMethods {
    * route: The queue.
    */
   async largestGroups(route: string, options: QueueLargestGroupsOptions = {}): Promise<QueueLargestGroups> {
-    checkOptions(options, ['limit', 'signal'], this.#engine);
+    checkOptions(options, ['limit', 'signal']);
     const $request = (): QueueLargestGroupsRequest => ({
       route: route,
       limit: options.limit === undefined ? undefined : unlessZero(options.limit),
@@ -2366,7 +2366,7 @@ export class QueueMethods {
    * messageId: The ID of the job.
    */
   async failures(route: string, messageId: bigint | string, options: QueueFailuresOptions = {}): Promise<readonly QueueJobFailure[]> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): QueueFailuresRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2386,7 +2386,7 @@ export class QueueMethods {
    * messageId: The ID of the finished job.
    */
   async rerun(route: string, messageId: bigint | string, options: QueueRerunOptions = {}): Promise<QueueRerunReceipt> {
-    checkOptions(options, ['key', 'signal'], this.#engine);
+    checkOptions(options, ['key', 'signal']);
     const $request = (): QueueRerunRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),

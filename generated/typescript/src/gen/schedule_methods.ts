@@ -281,7 +281,7 @@ export class ScheduleMethods {
    * entry: One definition.
    */
   async create(entry: ScheduleEntry, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): ScheduleCreateRequest => encodeScheduleEntry(entry, 'schedule.create');
     await ask(this.#engine, scheduleCreate, entry.route, $request, options.signal);
   }
@@ -293,7 +293,7 @@ export class ScheduleMethods {
    * route: Identity of the definition.
    */
   async cancel(route: string, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): ScheduleCancelRequest => ({
       route: route,
     });
@@ -307,7 +307,7 @@ export class ScheduleMethods {
    * entries: The definitions. It holds at most 256 items (schedule_batch_max).
    */
   async createMany(entries: readonly ScheduleEntry[], options: CallOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): ScheduleCreateBatchRequest => ({
       entries: entries.map((one) => encodeScheduleEntry(one, 'schedule.create_many')),
     });
@@ -320,7 +320,7 @@ export class ScheduleMethods {
    * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
    */
   list(options: CallOptions = {}): AsyncIterableIterator<Required<ScheduleEntry<Uint8Array>>> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): ScheduleListV2Request => ({
       limit: BigInt(scheduleListPageMax),
     });
@@ -347,7 +347,7 @@ export class ScheduleMethods {
    * The limit is 65535 bytes (record_value_max).
    */
   async define(route: string, cron: string, payload: Uint8Array | string, options: DefineOptions = {}): Promise<ScheduleReceipt> {
-    checkOptions(options, ['queue', 'missed', 'timeZone', 'single', 'maxAttempts', 'expiresAfterMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'defaultKeepFinishedMs', 'signal'], this.#engine);
+    checkOptions(options, ['queue', 'missed', 'timeZone', 'single', 'maxAttempts', 'expiresAfterMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'defaultKeepFinishedMs', 'signal']);
     const $request = (): ScheduleDefineRequest => ({
       route: route,
       cron: cron,
@@ -374,7 +374,7 @@ export class ScheduleMethods {
    * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
    */
   describe(options: DescribeOptions = {}): AsyncIterableIterator<Required<ScheduleInfo<Uint8Array>>> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): ScheduleDescribeRequest => ({
     });
     return paged(this.#engine, scheduleDescribe, '', $request, options.signal, {

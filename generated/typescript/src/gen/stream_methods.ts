@@ -312,7 +312,7 @@ export class StreamMethods {
    * route: The stream.
    */
   async delete(route: string, options: StreamDeleteOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): StreamDeleteRequest => ({
       route: route,
     });
@@ -326,7 +326,7 @@ export class StreamMethods {
    * selector: The streams.
    */
   async locate(selector: string, options: LocateOptions = {}): Promise<StreamLocation> {
-    checkOptions(options, ['since', 'signal'], this.#engine);
+    checkOptions(options, ['since', 'signal']);
     const $request = (): StreamLocateRequest => ({
       selector: selector,
       since: options.since === undefined ? undefined : encodeInstant('since', options.since),
@@ -346,7 +346,7 @@ export class StreamMethods {
    * selector: The streams.
    */
   async createConsumer(queue: string, selector: string, options: StreamCreateConsumerOptions = {}): Promise<void> {
-    checkOptions(options, ['order', 'types', 'exceptTypes', 'typePrefix', 'window', 'start', 'since', 'signal'], this.#engine);
+    checkOptions(options, ['order', 'types', 'exceptTypes', 'typePrefix', 'window', 'start', 'since', 'signal']);
     const $request = (): StreamCreateConsumerRequest => ({
       queue: queue,
       selector: selector,
@@ -371,7 +371,7 @@ export class StreamMethods {
    * selector: The streams.
    */
   async updateConsumer(queue: string, selector: string, options: StreamUpdateConsumerOptions = {}): Promise<void> {
-    checkOptions(options, ['order', 'types', 'exceptTypes', 'typePrefix', 'window', 'signal'], this.#engine);
+    checkOptions(options, ['order', 'types', 'exceptTypes', 'typePrefix', 'window', 'signal']);
     const $request = (): StreamUpdateConsumerRequest => ({
       queue: queue,
       selector: selector,
@@ -393,7 +393,7 @@ export class StreamMethods {
    * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
    */
   async seekConsumer(queue: string, options: StreamSeekConsumerOptions = {}): Promise<bigint> {
-    checkOptions(options, ['start', 'since', 'position', 'signal'], this.#engine);
+    checkOptions(options, ['start', 'since', 'position', 'signal']);
     const $request = (): StreamSeekConsumerRequest => ({
       queue: queue,
       start: options.start === undefined ? undefined : encodeWord('start', options.start, numbersOfStreamConsumerStart),
@@ -412,7 +412,7 @@ export class StreamMethods {
    * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
    */
   async deleteConsumer(queue: string, options: StreamDeleteConsumerOptions = {}): Promise<boolean> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): StreamDeleteConsumerRequest => ({
       queue: queue,
     });
@@ -428,7 +428,7 @@ export class StreamMethods {
    * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
    */
   async consumerInfo(queue: string, options: StreamConsumerInfoOptions = {}): Promise<StreamConsumerInfo> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     const $request = (): StreamConsumerInfoRequest => ({
       queue: queue,
     });
@@ -444,7 +444,7 @@ export class StreamMethods {
    * route: The stream. It need not exist.
    */
   async setRetention(route: string, options: StreamSetRetentionOptions = {}): Promise<StreamRetention> {
-    checkOptions(options, ['maxAgeMs', 'maxBytes', 'signal'], this.#engine);
+    checkOptions(options, ['maxAgeMs', 'maxBytes', 'signal']);
     const $request = (): StreamSetRetentionRequest => ({
       route: route,
       maxAge: options.maxAgeMs === undefined ? undefined : BigInt(encodeSeconds('maxAgeMs', options.maxAgeMs, streamRetentionAgeSecsMax)),
@@ -467,7 +467,7 @@ export class StreamMethods {
    * s (stream_consumer_wait_secs_max).
    */
   async watchConsumer(queue: string, selector: string, waitMs: number, options: StreamWatchConsumerOptions = {}): Promise<Uint8Array> {
-    checkOptions(options, ['order', 'types', 'exceptTypes', 'typePrefix', 'window', 'start', 'since', 'receipt', 'signal'], this.#engine);
+    checkOptions(options, ['order', 'types', 'exceptTypes', 'typePrefix', 'window', 'start', 'since', 'receipt', 'signal']);
     const $request = (): StreamWatchConsumerRequest => ({
       queue: queue,
       selector: selector,

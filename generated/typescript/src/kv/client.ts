@@ -73,9 +73,9 @@ export class KvClient extends KvMethods {
   }
 
   /** Runs fn in a read-only transaction, which sees the keyspace as it was at one moment, and settles as fn does. */
-  view<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
-    checkOptions(options, ['signal'], this.#engine);
-    return this.#view(route, fn, options, false);
+  async view<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
+    checkOptions(options, ['signal']);
+    return await this.#view(route, fn, options, false);
   }
 
   #view<T>(
@@ -96,11 +96,11 @@ export class KvClient extends KvMethods {
    * After an error with the outcome `unknown`, and after the reason of the signal, the transaction may have been
    * committed. After any other it was not.
    */
-  update<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: WriteOptions = {}): Promise<T> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
+  async update<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: WriteOptions = {}): Promise<T> {
+    checkOptions(options, ['buffered', 'attachment', 'signal']);
     const wait = waitOf(this.#engine);
     const opening = { name: 'kv.update', begin: kvBeginWait, request: { route, wait } } as const;
-    return this.#transact(opening, route, fn, options);
+    return await this.#transact(opening, route, fn, options);
   }
 
   #transact<Q, T>(
@@ -135,7 +135,7 @@ export class KvClient extends KvMethods {
 
   /** Is `get` with the key's version and expiry. */
   async getEntry(route: string, key: Uint8Array | string, options: CallOptions = {}): Promise<KvEntry | undefined> {
-    const signal = signalOf(options, this.#engine);
+    const signal = signalOf(options);
     const engine = this.#engine;
     return await engine.operation(read, route, async () => {
       const { row, expiresAt, files } = await engine.exchange(read, { route, key: copyOf(key, 'key') }, signal);
@@ -144,12 +144,12 @@ export class KvClient extends KvMethods {
   }
 
   /** Is `getEntry` for any number of keys, all as they were at one moment. The result has one item for each key. */
-  getMany(
+  async getMany(
     route: string,
     keys: readonly (Uint8Array | string)[],
     options: CallOptions = {},
   ): Promise<(KvEntry | undefined)[]> {
-    return getMany(this.#engine, route, keys, signalOf(options, this.#engine));
+    return await getMany(this.#engine, route, keys, signalOf(options));
   }
 
   /**
@@ -162,15 +162,15 @@ export class KvClient extends KvMethods {
    * A page in the background may get its timers only once a minute, so there a ttl below 3 minutes is invalid.
    * Use a Worker, or set `allowThrottledRenewal`.
    */
-  hold(
+  async hold(
     route: string,
     key: Uint8Array | string,
     value: Uint8Array | string,
     ttlMs: number,
     options: HoldOptions = {},
   ): Promise<HeldKey> {
-    checkOptions(options, ['waitMs', 'allowThrottledRenewal', 'signal'], this.#engine);
-    return hold(this.#engine, route, key, value, ttlMs, options);
+    checkOptions(options, ['waitMs', 'allowThrottledRenewal', 'signal']);
+    return await hold(this.#engine, route, key, value, ttlMs, options);
   }
 
   /**
@@ -185,7 +185,7 @@ export class KvClient extends KvMethods {
     value: Uint8Array | string,
     options: WriteOptions = {},
   ): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
+    checkOptions(options, ['buffered', 'attachment', 'signal']);
     await this.#write('kv.put', route, key, options, () => ({ verb: KvVerb.put, value: copyOf(value, 'value') }));
   }
 
@@ -193,9 +193,14 @@ export class KvClient extends KvMethods {
    * Is `put` with a time to live or a condition, and returns the key's new version. It rejects with
    * `kv.version_conflict` if the condition does not hold.
    */
-  set(route: string, key: Uint8Array | string, value: Uint8Array | string, options: SetOptions = {}): Promise<bigint> {
-    checkOptions(options, ['ttlMs', 'ifVersion', 'buffered', 'attachment', 'signal'], this.#engine);
-    return this.#write('kv.put', route, key, options, () => ({
+  async set(
+    route: string,
+    key: Uint8Array | string,
+    value: Uint8Array | string,
+    options: SetOptions = {},
+  ): Promise<bigint> {
+    checkOptions(options, ['ttlMs', 'ifVersion', 'buffered', 'attachment', 'signal']);
+    return await this.#write('kv.put', route, key, options, () => ({
       verb: KvVerb.put,
       value: copyOf(value, 'value'),
       ttl: ttlOf(options.ttlMs),
@@ -210,19 +215,19 @@ export class KvClient extends KvMethods {
     value: Uint8Array | string,
     options: WriteOptions = {},
   ): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
+    checkOptions(options, ['buffered', 'attachment', 'signal']);
     await this.#write('kv.insert', route, key, options, () => ({ verb: KvVerb.insert, value: copyOf(value, 'value') }));
   }
 
   /** Removes a key, if it is present. */
   async delete(route: string, key: Uint8Array | string, options: WriteOptions = {}): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
+    checkOptions(options, ['buffered', 'attachment', 'signal']);
     await this.#write('kv.delete', route, key, options, () => removal);
   }
 
   /** Removes a key if it has a version. Otherwise it rejects with `kv.version_conflict`. */
   async deleteIf(route: string, key: Uint8Array | string, version: bigint, options: WriteOptions = {}): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
+    checkOptions(options, ['buffered', 'attachment', 'signal']);
     await this.#write('kv.delete', route, key, options, () => ({
       ...removal,
       ifVersion: bigintOf('version', version),
@@ -254,7 +259,7 @@ export class KvClient extends KvMethods {
    * first read until the loop ends or is left, at most for kv_tx_age_ms.
    */
   scan(route: string, options: ScanOptions = {}): AsyncIterableIterator<KvPair> {
-    checkOptions(options, ['prefix', 'start', 'end', 'reverse', 'pageSize', 'signal'], this.#engine);
+    checkOptions(options, ['prefix', 'start', 'end', 'reverse', 'pageSize', 'signal']);
     return new Sequence(options.signal, (emit, signal) => {
       const scan = checked('kv.view', route, () => scanOf(options));
       return this.view(route, (tx) => tx.each(scan, emit), { signal });
@@ -265,9 +270,9 @@ export class KvClient extends KvMethods {
    * Yields a hint with the route for every commit to a keyspace that matches a pattern such as `kv://acme/config/*`.
    * The subscription is restored and has gaps, like one to notices.
    */
-  watch(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'noEcho', 'signal'], this.#engine);
-    return subscribe(this.#engine, hints, pattern, options);
+  async watch(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
+    checkOptions(options, ['buffer', 'noEcho', 'signal']);
+    return await subscribe(this.#engine, hints, pattern, options);
   }
 
   /**
@@ -283,7 +288,7 @@ export class KvClient extends KvMethods {
     prefix: Uint8Array | string,
     options: CallOptions = {},
   ): AsyncIterableIterator<KvChange[]> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['signal']);
     return new Sequence(options.signal, (emit, signal) => {
       const scan = checked('kv.subscribe', route, () => {
         checkSubject(kvBegin, route);

@@ -195,10 +195,10 @@ export class HeldKey implements AsyncDisposable {
    * rejects with `kv.hold_lost` if the key was lost, and with `handle.stale` if it was released. It still works while
    * a drain waits for the key.
    */
-  setValue(value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
+  async setValue(value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
     const { engine } = this.#holding;
-    const signal = signalOf(options, engine);
-    return engine.operation(putHeld, this.route, () => this.#holding.setValue(copyOf(value, 'value'), signal));
+    const signal = signalOf(options);
+    return await engine.operation(putHeld, this.route, () => this.#holding.setValue(copyOf(value, 'value'), signal));
   }
 
   /**
@@ -207,10 +207,10 @@ export class HeldKey implements AsyncDisposable {
    * `kv.hold_lost` if the key was lost. A key whose signal a shutdown has aborted is lost only once the
    * shutdown's time is up: until then this call succeeds.
    */
-  release(options: CallOptions = {}): Promise<void> {
+  async release(options: CallOptions = {}): Promise<void> {
     const { engine } = this.#holding;
-    const signal = signalOf(options, engine);
-    return engine.operation(kvRelease, this.route, () => orAbort(this.#holding.release(), signal));
+    const signal = signalOf(options);
+    return await engine.operation(kvRelease, this.route, () => orAbort(this.#holding.release(), signal));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

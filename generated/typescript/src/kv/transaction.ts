@@ -118,21 +118,21 @@ export class KvTransaction {
 
   /** Returns the value of a key, or undefined when the key is absent. */
   async get(key: Uint8Array | string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
-    const signal = signalOf(options, this.#transaction.session.engine);
+    const signal = signalOf(options);
     const { value, files } = await this.#transaction.read(kvGet, () => this.#key(key), signal);
     return value && (await this.#value(value, files, 0, signal));
   }
 
   /** Returns the attachment of a key, or undefined when the key is absent or has none. It fetches no large value. */
   async attachment(key: Uint8Array | string, options: CallOptions = {}): Promise<Attachment | undefined> {
-    const signal = signalOf(options, this.#transaction.session.engine);
+    const signal = signalOf(options);
     const { files } = await this.#transaction.read(kvGet, () => this.#key(key), signal);
     return attachmentOf(this.#transaction.session.engine, files)?.attachment;
   }
 
   /** Sets the value of a key. */
   async put(key: Uint8Array | string, value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.engine);
+    const signal = signalOf(options);
     await this.#transaction.write(kvPut, () => this.#pair(key, value), signal, this.#stowing());
   }
 
@@ -143,7 +143,7 @@ export class KvTransaction {
     ttlMs: number,
     options: CallOptions = {},
   ): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.engine);
+    const signal = signalOf(options);
     await this.#transaction.write(kvPut, () => this.#expiringPair(key, value, ttlMs), signal, this.#stowing());
   }
 
@@ -154,7 +154,7 @@ export class KvTransaction {
     attachment: Attachment,
     options: CallOptions = {},
   ): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.engine);
+    const signal = signalOf(options);
     const pair = () => {
       checkAttachment(attachment);
       return this.#pair(key, value);
@@ -164,7 +164,7 @@ export class KvTransaction {
 
   /** Sets the value of a key that is absent. Otherwise it rejects with `kv.key_exists`, and the transaction goes on. */
   async insert(key: Uint8Array | string, value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.engine);
+    const signal = signalOf(options);
     await this.#transaction.tryWrite(kvInsert, () => this.#pair(key, value), 'kv.key_exists', signal, this.#stowing());
   }
 
@@ -175,31 +175,27 @@ export class KvTransaction {
     ttlMs: number,
     options: CallOptions = {},
   ): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.engine);
+    const signal = signalOf(options);
     const pair = () => this.#expiringPair(key, value, ttlMs);
     await this.#transaction.tryWrite(kvInsert, pair, 'kv.key_exists', signal, this.#stowing());
   }
 
   /** Removes a key, if it is present. */
   async delete(key: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.engine);
+    const signal = signalOf(options);
     await this.#transaction.write(kvDelete, () => this.#key(key), signal);
   }
 
   /** Removes the keys from `start` on and below `end`. The broker refuses a start that is not below the end. */
   async deleteRange(start: Uint8Array | string, end: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.engine);
+    const signal = signalOf(options);
     const range = () => ({ ...this.#id, start: copyOf(start, 'start'), end: copyOf(end, 'end') });
     await this.#transaction.write(kvDeleteRange, range, signal);
   }
 
   /** Yields pairs, and asks for them page by page. The options are read with the first pair. */
   scan(options: ScanOptions = {}): AsyncIterableIterator<KvPair> {
-    checkOptions(
-      options,
-      ['prefix', 'start', 'end', 'reverse', 'pageSize', 'signal'],
-      this.#transaction.session.engine,
-    );
+    checkOptions(options, ['prefix', 'start', 'end', 'reverse', 'pageSize', 'signal']);
     const { name, route } = this.#transaction;
     return new Sequence(options.signal, (emit, signal) => {
       const scan = checked(name, route, () => scanOf(options));

@@ -440,7 +440,7 @@ export class InventoryObserver implements AsyncDisposable {
    * closed, and rejects when the observer has ended by itself.
    */
   changes(options: CallOptions = {}): AsyncIterableIterator<InventoryChange> {
-    const signal = signalOf(options, this.#engine);
+    const signal = signalOf(options);
     return listen(
       this.#loops,
       this.#options.changeBuffer,
@@ -484,7 +484,7 @@ export class InventoryObserver implements AsyncDisposable {
 
   /** Yields the current status and then every change of state and reason, until the observer has ended. */
   statusChanges(options: CallOptions = {}): AsyncIterableIterator<ObserverStatus> {
-    const signal = signalOf(options, this.#engine);
+    const signal = signalOf(options);
     return follow(
       this.#readers,
       this.#engine.limits.statusEvents,
@@ -498,17 +498,17 @@ export class InventoryObserver implements AsyncDisposable {
    * Waits for the first complete inventory. Rejects with the reason for which the observer has ended; when the signal
    * aborts, the observer goes on.
    */
-  ready(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#engine);
-    return this.#await(1, signal);
+  async ready(options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options);
+    return await this.#await(1, signal);
   }
 
   /** Asks for a complete listing, and waits until it has become the inventory. */
-  refresh(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#engine);
+  async refresh(options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options);
     const next = this.#begun + 1;
     this.#wanted.resolve();
-    return this.#await(next, signal);
+    return await this.#await(next, signal);
   }
 
   /** Waits until a listing of that number or a later one is the view. */

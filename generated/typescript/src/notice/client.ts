@@ -66,8 +66,8 @@ export class NoticeClient extends NoticeMethods {
    * `notice.unauthorized`, unless `flush` has returned the rejection. The one after it is sent again.
    */
   publish(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#engine);
     return this.#engine.operation(noticePublish, route, (info) => {
+      checkOptions(options, ['signal']);
       this.#engine.count(info, 1);
       const value = encodeNotice(route, bytesOf(body));
       return this.#publisher.publish(route, encodeRecord(noticePublish.type, value), options.signal);
@@ -78,10 +78,10 @@ export class NoticeClient extends NoticeMethods {
    * Waits until the broker has taken or refused every notice that was published before, and returns the refusals since
    * the last flush. It rejects once with `conn.lost` when a session has ended before that was known.
    */
-  flush(options: CallOptions = {}): Promise<NoticeRefusal[]> {
-    checkOptions(options, ['signal'], this.#engine);
+  async flush(options: CallOptions = {}): Promise<NoticeRefusal[]> {
+    checkOptions(options, ['signal']);
     const name: OperationName = 'notice.flush';
-    return this.#engine.operation({ name, domain }, '', () => this.#publisher.flush(options.signal));
+    return await this.#engine.operation({ name, domain }, '', () => this.#publisher.flush(options.signal));
   }
 
   /**
@@ -90,8 +90,8 @@ export class NoticeClient extends NoticeMethods {
    * When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
    * itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
    */
-  subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'noEcho', 'signal'], this.#engine);
-    return subscribe(this.#engine, options.noEcho ? noEchoSource : source, pattern, options);
+  async subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
+    checkOptions(options, ['buffer', 'noEcho', 'signal']);
+    return await subscribe(this.#engine, options.noEcho ? noEchoSource : source, pattern, options);
   }
 }

@@ -57,9 +57,9 @@ export class QueueClient extends QueueMethods {
    * completes each message, and extends it when the work takes longer; `consume` does both. Closing the client frees
    * the messages that have no outcome.
    */
-  receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {
-    checkOptions(options, ['count', 'waitMs', 'reservationMs', 'attachments', 'signal'], this.#engine);
-    return this.#engine.operation(queueReceive, selector, async (info) => {
+  async receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {
+    checkOptions(options, ['count', 'waitMs', 'reservationMs', 'attachments', 'signal']);
+    return await this.#engine.operation(queueReceive, selector, async (info) => {
       const { count = receiveDefaults.count, waitMs = receiveDefaults.waitMs } = options;
       const { reservationMs = receiveDefaults.reservationMs, attachments = false, signal } = options;
       checkNumber('count', count, 1, queueBatchMax);
@@ -92,30 +92,26 @@ export class QueueClient extends QueueMethods {
    * Starts a consumer of the queues that match a selector such as `queue://acme/jobs/*`, and returns when the broker has
    * answered its first request. A message can come more than once, with the same id.
    */
-  consume(selector: string, handler: QueueHandler, options: ConsumeOptions = {}): Promise<QueueConsumer> {
-    checkOptions(
-      options,
-      [
-        'concurrency',
-        'reservationMs',
-        'prefetch',
-        'timeoutMs',
-        'attachments',
-        'completeOnReturn',
-        'stopWhenStuck',
-        'traces',
-        'signal',
-      ],
-      this.#engine,
-    );
+  async consume(selector: string, handler: QueueHandler, options: ConsumeOptions = {}): Promise<QueueConsumer> {
+    checkOptions(options, [
+      'concurrency',
+      'reservationMs',
+      'prefetch',
+      'timeoutMs',
+      'attachments',
+      'completeOnReturn',
+      'stopWhenStuck',
+      'traces',
+      'signal',
+    ]);
     const engine = this.#engine;
     const start = () => prepareConsumer(engine, selector, handler, options)(options.signal);
-    return engine.background(queueReceive, selector, start);
+    return await engine.background(queueReceive, selector, start);
   }
 
   /** Returns an outbox for a queue, for a producer that must not wait for the broker. Nothing is sent yet. */
   outbox(route: string, options: OutboxOptions = {}): Outbox {
-    checkOptions(options, ['full', 'inDoubt', 'level', 'maxMessages', 'maxBytes'], this.#engine);
+    checkOptions(options, ['full', 'inDoubt', 'level', 'maxMessages', 'maxBytes']);
     return checked('queue.outbox', route, () => new Outbox(this.#engine, route, options));
   }
 
@@ -123,8 +119,8 @@ export class QueueClient extends QueueMethods {
    * Yields a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern. The
    * subscription is restored and has gaps, like one to notices. A consumer does not need it.
    */
-  subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'noEcho', 'signal'], this.#engine);
-    return subscribe(this.#engine, hints, pattern, options);
+  async subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
+    checkOptions(options, ['buffer', 'noEcho', 'signal']);
+    return await subscribe(this.#engine, hints, pattern, options);
   }
 }

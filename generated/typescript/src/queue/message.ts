@@ -210,6 +210,11 @@ export class QueueMessage {
     return completionOf(this.#delivery, this.#result);
   }
 
+  /** @internal */
+  get hasResult(): boolean {
+    return this.#result !== undefined;
+  }
+
   /** The latest error that a retry would meet again, such as a result that is too large. @internal */
   get fatal(): Fatal | undefined {
     return this.#fatal;
@@ -252,7 +257,7 @@ export class QueueMessage {
    * and forgotten is delivered again after that time. In a later session it rejects with `handle.stale`.
    */
   async extend(reservationMs: number, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#session.engine);
+    const signal = signalOf(options);
     if (this.#handling !== undefined) throw named('queue.extend', this.route, invalid(consumed));
     await this.#session.engine.operation(queueExtend, this.route, () => {
       const request = { ...this.#key, reservation: reservationOf(reservationMs) };
@@ -262,11 +267,12 @@ export class QueueMessage {
 
   /**
    * Sets the job's result, which `get` and `wait` return. It sends nothing: a copy of the last result travels with the
-   * message's completion or commit, and with no other outcome. The result outlasts the job only with `keepFinishedMs`.
+   * message's completion or commit, and with no other outcome. The broker keeps it for a day, unless the job or its
+   * queue's policy has `keepFinishedMs`.
    *
-   * A result above 16 KiB (queue_result_bytes_max) is uploaded first. If storage has no room for it, the job completes
-   * and its record has `resultDropped`. A handler's commit instead repeats the upload until it is cancelled, and a
-   * commit after `receive` rejects with `attachment.full`.
+   * A result above 16 KiB (queue_result_bytes_max) is uploaded first. If storage has no room for it, the job completes,
+   * and `get` and `wait` reject with `queue.result_dropped`. A handler's commit instead repeats the upload until it is
+   * cancelled, and a commit after `receive` rejects with `attachment.full`.
    *
    * It throws `config.invalid` above 16 MiB (queue_value_bytes_max), and `handle.stale` once the delivery has an
    * outcome. If the first error escapes a handler, its job becomes a dead letter, because a retry would repeat the work
@@ -296,7 +302,7 @@ export class QueueMessage {
    */
   async progress(text: string, options: CallOptions = {}): Promise<void> {
     const { engine } = this.#session;
-    const signal = signalOf(options, engine);
+    const signal = signalOf(options);
     const handling = this.#handling;
     // A handler's reservation outlasts its session once it is kept.
     const session = (handling && engine.live) ?? this.#session;
@@ -325,7 +331,7 @@ export class QueueMessage {
    * finished. For a message of `receive`, it rejects with `handle.stale` in a later session.
    */
   async complete(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#session.engine);
+    const signal = signalOf(options);
     if (this.#handling !== undefined || this.#result !== undefined) {
       return await this.#settle(signal, () => this.completion); // COMPLETE cannot carry a result
     }
@@ -354,25 +360,25 @@ export class QueueMessage {
    * Fails this attempt. The message is redelivered after the delay with the reason as its `lastError`, or becomes a
    * dead letter if it has no attempts left. A reason is cut to 1,024 bytes (queue_reason_bytes_max).
    */
-  retry(reason: string, options: RetryOptions = {}): Promise<void> {
-    checkOptions(options, ['delayMs', 'undecodable', 'signal'], this.#session.engine);
+  async retry(reason: string, options: RetryOptions = {}): Promise<void> {
+    checkOptions(options, ['delayMs', 'undecodable', 'signal']);
     const { delayMs = 0, undecodable, signal } = options;
-    return this.#settle(signal, () => {
+    return await this.#settle(signal, () => {
       const retry = settlementOf(this.#delivery, QueueOutcome.retry, reason, delayOf(delayMs) || undefined);
       return undecodable ? { ...retry, undecodable: true } : retry;
     });
   }
 
   /** Makes the message a dead letter with this reason, however many attempts it has left. */
-  reject(reason: string, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#session.engine);
-    return this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.reject, reason));
+  async reject(reason: string, options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options);
+    return await this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.reject, reason));
   }
 
   /** Has the message redelivered after a delay, rounded up to milliseconds, without using an attempt. */
-  snooze(delayMs: number, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#session.engine);
-    return this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.snooze, '', delayOf(delayMs)));
+  async snooze(delayMs: number, options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options);
+    return await this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.snooze, '', delayOf(delayMs)));
   }
 
   /**
@@ -382,10 +388,9 @@ export class QueueMessage {
    *
    * It is the delivery's outcome, like `snooze`.
    */
-  pause(durationMs: number, options: PauseOptions = {}): Promise<void> {
-    const { engine } = this.#session;
-    checkOptions(options, ['wholeQueue', 'signal'], engine);
-    return this.#settle(options.signal, () => {
+  async pause(durationMs: number, options: PauseOptions = {}): Promise<void> {
+    checkOptions(options, ['wholeQueue', 'signal']);
+    return await this.#settle(options.signal, () => {
       const pause = pauseOf(durationMs);
       const pauseQueue = options.wholeQueue ? true : undefined;
       return { ...settlementOf(this.#delivery, QueueOutcome.release), pause, pauseQueue };
@@ -401,7 +406,7 @@ export class QueueMessage {
    * delivery has no outcome yet, and the commit can be tried again.
    */
   async commit(commit: Commit, options: CallOptions = {}): Promise<bigint[]> {
-    const signal = signalOf(options, this.#session.engine);
+    const signal = signalOf(options);
     const { size } = checkCommit(commit);
     this.#run?.distrustCaller();
     const apply = async (settled: () => void): Promise<bigint[]> => {
@@ -484,7 +489,7 @@ export class QueueMessage {
    * jobs that a commit's `after` names are the step `after`.
    */
   results(name: string, options: CallOptions = {}): AsyncIterableIterator<QueueStepJob<Uint8Array>> {
-    return stepJobs(this.#valueOwner, this.id, name, signalOf(options, this.#session.engine));
+    return stepJobs(this.#valueOwner, this.id, name, signalOf(options));
   }
 
   get #valueOwner(): ValueOwner {

@@ -11,6 +11,7 @@ import type { Follow, Session } from '../core/session.js';
 import { signalOf } from '../core/unknown.js';
 import { windowOf } from '../core/window.js';
 import { type Level, levelOf } from '../durable/levels.js';
+import { checkOwnKey } from '../durable/own_key.js';
 import { injectedHeaders, withHeaders } from '../durable/propagation.js';
 import { draftOf } from '../durable/sending.js';
 import { queueKeyMs } from '../gen/bounds.js';
@@ -98,7 +99,8 @@ function isTooLarge({ request, doubtfulSince }: Batch, { code, text }: FitzError
 /**
  * Sends messages to one queue in the background, in order, across reconnects and broker restarts. Only a long outage
  * can cause duplicates: see `inDoubt`. It holds each message in memory until that has reached the outbox's level.
- * Closing the client flushes it within the close timeout, and `drain` waits for longer.
+ * Closing the client flushes it within the close timeout, and rejects with `outbox.abandoned` if messages remain or an
+ * error has ended the outbox. `drain` waits for longer, and returns such messages as counts instead.
  */
 export class Outbox {
   readonly #engine: Engine;
@@ -150,16 +152,18 @@ export class Outbox {
 
   /**
    * Is `put` for a message with options. It rejects with `config.invalid` if the broker would reject them, and uses the
-   * client's clock to check `runAt`. A message whose unique key is taken counts as stored.
+   * client's clock to check `runAt`. A message whose unique key is taken counts as stored. If it is the key of the
+   * calling handler's job, the call rejects with `job.own_key`.
    */
   putEntry(entry: QueueEntry, options: CallOptions = {}): Promise<bigint> {
-    const signal = signalOf(options, this.#engine);
     const engine = this.#engine;
     return engine.operation(outboxRequest, this.#route, async (info) => {
+      const signal = signalOf(options);
       engine.count(info, 1);
       signal?.throwIfAborted();
       this.#checkOpen();
       const message = this.#measure(encodeQueueEntry(entry), info);
+      checkOwnKey(engine, this.#route, message.entry);
       const number = this.#hasRoom(message) ? this.#add(message) : await this.#overflow(message, signal);
       await windowOf(engine).pace();
       return BigInt(number);
@@ -218,9 +222,9 @@ export class Outbox {
    * outcome `unknown` if `inDoubt` has dropped the message after a long outage, and with the outbox's error if that
    * ended first.
    */
-  wait(number: bigint, level: Level, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#engine);
-    return this.#engine.operation(outboxRequest, this.#route, async () => {
+  async wait(number: bigint, level: Level, options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options);
+    return await this.#engine.operation(outboxRequest, this.#route, async () => {
       const n = Number(bigintOf('number', number));
       if (levelOf(level) > this.#level) throw invalid(`the level ${level} is above that of the outbox`);
       if (n > this.#batches.newest) throw invalid(`the outbox has no message ${n}`);
@@ -243,11 +247,15 @@ export class Outbox {
    * it gives up the rest, which are counted as unknown or unsent. Without a timeout it outwaits any outage.
    */
   async drain(timeoutMs?: number): Promise<OutboxCounts> {
+    if (timeoutMs !== undefined && (typeof timeoutMs !== 'number' || Number.isNaN(timeoutMs))) {
+      throw named('queue.outbox', this.#route, invalid('timeoutMs must be a number'));
+    }
     const drained = failure('handle.stale', 'the outbox was drained');
     const empty = this.#seal(drained);
     if (timeoutMs === undefined) await empty;
     else if (timeoutMs > 0) await atMost(this.#engine.clock, timeoutMs, empty);
     this.#end(drained);
+    this.#queues.forgetAbandoned(this);
     return { ...this.#counts };
   }
 
@@ -304,6 +312,7 @@ export class Outbox {
     this.#doubted = Math.max(this.#doubted, batches.doubtful);
     this.#reporter.flush();
     this.#report('fitz.outbox.abandoned', batches.size, reason);
+    this.#queues.noteAbandoned(this, this.#route, batches.size, reason);
     this.#life.abort(reason);
     this.#lose('unknown', batches.forget(this.#doubted));
     this.#lose('unsent', batches.forget(batches.newest));

@@ -70,7 +70,7 @@ export class RpcClient extends RpcMethods {
    * draining broker has rejected it.
    */
   async call(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<Uint8Array> {
-    checkOptions(options, ['timeoutMs', 'headers', 'upload', 'download', 'signal'], this.#engine);
+    checkOptions(options, ['timeoutMs', 'headers', 'upload', 'download', 'signal']);
     const engine = this.#engine;
     const { signal, upload, download, headers } = options;
     const unlimited = upload !== undefined || download !== undefined;
@@ -89,7 +89,7 @@ export class RpcClient extends RpcMethods {
    * a call whose connection is too slow for the frames (P-19).
    */
   stream(route: string, body: Uint8Array | string, options: CallOptions = {}): AsyncIterableIterator<Uint8Array> {
-    checkOptions(options, ['timeoutMs', 'headers', 'upload', 'download', 'signal'], this.#engine);
+    checkOptions(options, ['timeoutMs', 'headers', 'upload', 'download', 'signal']);
     const engine = this.#engine;
     const { timeoutMs = Infinity, signal, upload, download, headers } = options;
     const left = new AbortController();
@@ -115,9 +115,9 @@ export class RpcClient extends RpcMethods {
    * Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`, and returns when the broker
    * has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns.
    */
-  serve(pattern: string, handler: RpcHandler, options: ServeOptions = {}): Promise<RpcWorker> {
-    checkOptions(options, ['concurrency', 'attachments', 'signal'], this.#engine);
-    return this.#engine.operation(rpcServe, pattern, () => {
+  async serve(pattern: string, handler: RpcHandler, options: ServeOptions = {}): Promise<RpcWorker> {
+    checkOptions(options, ['concurrency', 'attachments', 'signal']);
+    return await this.#engine.operation(rpcServe, pattern, () => {
       const { concurrency = serveDefaults.concurrency, signal } = options;
       checkSubject(rpcServe, pattern);
       checkNumber('concurrency', concurrency, 1, rpcWorkerCreditMax);

@@ -31,8 +31,8 @@ export class ScheduleClient extends ScheduleMethods {
    * Yields the occurrences whose routes match a selector such as `schedule://acme/**`, with the payload as the body. The
    * subscription is restored and has gaps, like one to notices; an occurrence in a gap does not come again.
    */
-  subscribe(selector: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'noEcho', 'signal'], this.#engine);
-    return subscribe(this.#engine, occurrences, selector, options);
+  async subscribe(selector: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
+    checkOptions(options, ['buffer', 'noEcho', 'signal']);
+    return await subscribe(this.#engine, occurrences, selector, options);
   }
 }

@@ -4,13 +4,12 @@ import { invalid, named } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
 import { stringifiable } from '../base/stringify.js';
 import type { Engine } from '../core/engine.js';
-import { ask, checked } from '../core/method.js';
+import { ask } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import type { WriteOptions } from '../durable/transaction.js';
 import { streamBegin, streamGetMetadata, streamLast } from '../gen/stream.js';
 import { StreamMethods } from '../gen/stream_methods.js';
-import { checkNoAttachment } from '../transfer/attachment.js';
 import { append, type StreamEntry } from './append.js';
 import { consume, type QueueConsumer, type QueueHandler, type StreamConsumeOptions } from './consume.js';
 import { type ReadOptions, recordOf, StreamReader, type StreamRecord, withFiles } from './reader.js';
@@ -48,15 +47,14 @@ export class StreamClient extends StreamMethods {
    * After an error with the outcome `unknown`, and after the reason of the signal, the records may have been stored.
    * After any other they were not.
    */
-  append(route: string, entries: readonly StreamEntry[], options: WriteOptions = {}): Promise<bigint> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
-    return append(this.#engine, route, entries, options);
+  async append(route: string, entries: readonly StreamEntry[], options: WriteOptions = {}): Promise<bigint> {
+    checkOptions(options, ['buffered', 'attachment', 'signal']);
+    return await append(this.#engine, route, entries, options);
   }
 
   /** Returns a writer that expects an offset to be the next one of a log: 0 for a new log. Nothing is sent. */
   writer(route: string, offset: bigint, options: Pick<WriteOptions, 'buffered'> = {}): StreamWriter {
-    checkOptions(options, ['buffered'], this.#engine);
-    checked('stream.append', route, () => checkNoAttachment(options as WriteOptions));
+    checkOptions(options, ['buffered']);
     if (typeof offset !== 'bigint') throw named('stream.append', route, invalid('offset must be a bigint'));
     return new StreamWriter(this.#engine, route, offset, options.buffered);
   }
@@ -65,6 +63,9 @@ export class StreamClient extends StreamMethods {
    * Returns a reader that ends behind the last record of the logs that match a selector such as
    * `stream://acme/orders/*`. Nothing is sent before its loop, which fails with `config.invalid` for a selector or an
    * option that cannot be.
+   *
+   * Without a position it starts at the first record that exists. It then yields every record or fails: with
+   * `stream.records_removed` if retention or a delete was faster. Store a record's `cursor` to continue later.
    */
   read(selector: string, options: ReadOptions = {}): StreamReader {
     return new StreamReader(this.#engine, selector, options, false);
@@ -106,7 +107,7 @@ export class StreamClient extends StreamMethods {
 
   /** Returns the latest record of a log, or undefined when there is none. */
   async last(route: string, options: CallOptions = {}): Promise<StreamRecord | undefined> {
-    const signal = signalOf(options, this.#engine);
+    const signal = signalOf(options);
     const { entry, files, discriminator, headers } = await this.#describe(streamLast, route, signal);
     const record = entry && recordOf(this.#engine, route, route, { ...entry, discriminator, headers });
     return record && (await withFiles(this.#engine, record, files, 0, signal));
@@ -114,7 +115,7 @@ export class StreamClient extends StreamMethods {
 
   /** Describes a log. */
   async info(route: string, options: CallOptions = {}): Promise<StreamInfo> {
-    const signal = signalOf(options, this.#engine);
+    const signal = signalOf(options);
     const { metadata } = await this.#describe(streamGetMetadata, route, signal);
     const next = (metadata?.last ?? -1n) + 1n;
     return stringifiable(this.#engine, {
@@ -160,7 +161,7 @@ export class StreamWriter {
    * twice: for the only writer of a log, unless it is buffered, the conflict then means that they were stored.
    */
   async append(entries: readonly StreamEntry[], options: CallOptions = {}): Promise<bigint> {
-    const signal = signalOf(options, this.#engine);
+    const signal = signalOf(options);
     const count = BigInt(entries.length);
     const first = await append(this.#engine, this.#route, entries, { buffered: this.#buffered, signal }, this.#offset);
     if (this.#offset === first) this.#offset += count;

@@ -6,7 +6,7 @@ import { type Emit, Sequence } from '../base/sequence.js';
 import { stringifiable } from '../base/stringify.js';
 import type { OperationInfo } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
-import { bigintOf, checked, encodeInstant, optionalBigint } from '../core/method.js';
+import { checked, encodeInstant } from '../core/method.js';
 import { type CallOptions, checkNumber } from '../core/options.js';
 import { persist } from '../core/requests.js';
 import type { Follow } from '../core/session.js';
@@ -25,6 +25,7 @@ import {
 } from '../gen/stream.js';
 import type { Attachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyOf, type Files } from '../transfer/bodies.js';
+import { cursorWriter, type Place, parseCursor, placeOf } from './cursor.js';
 import { Removals } from './removals.js';
 
 /** A record that was read. */
@@ -40,6 +41,11 @@ export interface StreamRecord {
   readonly globalOffset: bigint | undefined;
   /** From which a read of the same selector goes on behind this record. */
   readonly position: bigint;
+  /**
+   * The string to store, with which the option `cursor` continues after this record. The SDK always sets it, but a
+   * record that a test builds may omit it. That of `last` is the position alone.
+   */
+  readonly cursor?: string | undefined;
   readonly body: Uint8Array;
   readonly metadata: Uint8Array;
   /** The SDK always sets it. It is empty if the record has no type. */
@@ -54,22 +60,37 @@ export interface StreamRecord {
 
 /** Which records to read; the default is all. Every condition on the type must hold. The signal ends every loop. */
 export interface ReadOptions extends CallOptions {
-  /** A position of the same selector; for one log, the offset of the first record. */
-  readonly from?: bigint | undefined;
+  /**
+   * Continues at the `cursor` of a record or a reader of the same selector. Reading fails with `stream.log_replaced` if
+   * the broker's data was restored or replaced since. The empty string means no position, and a decimal number `from`.
+   * Any other cursor excludes `from`, `fromEnd`, `since` and `dataId`.
+   */
+  readonly cursor?: string | undefined;
+  /**
+   * A position of the same selector, or its decimal string; for one log, the offset of the first record. One beyond the
+   * end fails with `stream.log_replaced`. Store a `cursor` instead, which detects every restore.
+   */
+  readonly from?: bigint | string | undefined;
   /** Starts after the last record that exists when the first loop begins. It excludes `from` and `since`. */
   readonly fromEnd?: boolean | undefined;
   /** Starts at the first record that was stored at or after this time. It excludes `from` and `fromEnd`. */
   readonly since?: Date | undefined;
   /**
-   * The reader's `dataId` that was stored with `from`. Reading fails with `stream.log_replaced` if the broker's data was
-   * restored or replaced since. The default, which zero also selects, trusts `from`.
+   * The reader's `dataId` that was stored with `from`, or its decimal string. Reading fails with `stream.log_replaced`
+   * if the broker's data was restored or replaced since. The default, which zero also selects, trusts `from`.
    */
-  readonly dataId?: bigint | undefined;
+  readonly dataId?: bigint | string | undefined;
   /**
-   * Fails with `stream.records_removed` at records that retention or a delete has removed. By default the reader passes
-   * over them, and reports that as the event `fitz.stream.records_removed`, or without an `event` hook as a warning.
+   * Fails with `stream.records_removed` even at records that were removed before a reader without a position began. By
+   * default such a reader starts with the records that exist. It excludes `skipRemoved`.
    */
   readonly failOnRemoved?: boolean | undefined;
+  /**
+   * Passes over records that retention or a delete has removed, and reports that as the event
+   * `fitz.stream.records_removed`, or without an `event` hook as a warning. By default a reader fails with
+   * `stream.records_removed` at a record after its position that it can no longer get.
+   */
+  readonly skipRemoved?: boolean | undefined;
   /** The type is one of these. An empty list is no condition. */
   readonly types?: readonly string[] | undefined;
   /** The type is none of these. */
@@ -102,14 +123,17 @@ export function recordOf(
   selector: string,
   route: string,
   entry: StreamGlobalEntry & Labels,
+  cursorAt: (position: bigint) => string = String,
 ): StreamRecord {
+  const position = (entry[axisOf(selector)] ?? 0n) + 1n;
   return stringifiable(engine, {
     route,
     offset: entry.resourceOffset,
     areaOffset: entry.areaOffset ?? 0n,
     realmOffset: entry.realmOffset ?? 0n,
     globalOffset: entry.globalOffset,
-    position: (entry[axisOf(selector)] ?? 0n) + 1n,
+    position,
+    cursor: cursorAt(position),
     body: entry.body,
     metadata: entry.metadata ?? new Uint8Array(),
     type: entry.discriminator ?? '',
@@ -143,6 +167,39 @@ function filterOf({ types = [], exceptTypes = [], typePrefix = '' }: ReadOptions
   }
 }
 
+/** Checks the options that say where a reader starts, and returns that place (S-63, S-65). */
+function startOf(selector: string, options: ReadOptions): Place {
+  checkOptions(options, [
+    'cursor',
+    'from',
+    'fromEnd',
+    'since',
+    'dataId',
+    'failOnRemoved',
+    'skipRemoved',
+    'types',
+    'exceptTypes',
+    'typePrefix',
+    'pageSize',
+    'signal',
+  ]);
+  const { cursor = '', from, fromEnd, since, dataId, failOnRemoved, skipRemoved } = options;
+  const numbered = placeOf(from ?? undefined, dataId);
+  const hasCursor = cursor !== '';
+  if (since !== undefined) encodeInstant('since', since);
+  if ([numbered.position, hasCursor, fromEnd, since].filter(Boolean).length > 1) {
+    throw invalid('only one of from, cursor, fromEnd and since may be set');
+  }
+  if (hasCursor && numbered.dataId !== undefined) throw invalid('only one of cursor and dataId may be set');
+  if (failOnRemoved && skipRemoved) throw invalid('only one of failOnRemoved and skipRemoved may be set');
+  const place = hasCursor ? parseCursor(cursor, selector) : numbered;
+  return failOnRemoved || fromEnd ? { ...place, horizon: 0n } : place;
+}
+
+function lower(position: bigint, limit: bigint | undefined): bigint {
+  return limit !== undefined && limit < position ? limit : position;
+}
+
 /** FETCH under the name that errors and spans have for it. */
 const fetchPage: typeof streamFetch = { ...streamFetch, name: 'stream.read' satisfies OperationName };
 
@@ -150,7 +207,7 @@ const fetchPage: typeof streamFetch = { ...streamFetch, name: 'stream.read' sati
 const waiting: Follow = { waitMs: streamFetchWaitMsMax };
 
 /** What all FETCH requests of one loop share. */
-type Query = Omit<StreamFetchRequest, 'position' | 'until' | 'dataId' | 'knownEnd'>;
+type Query = Omit<StreamFetchRequest, 'position' | 'until' | 'dataId' | 'knownEnd' | 'failOnRemoved'>;
 
 /** The reply to a FETCH. */
 interface Page {
@@ -160,47 +217,38 @@ interface Page {
   readonly next: bigint;
   /** The position at which a read ends. */
   readonly end: bigint;
+  /** The reader's horizon once it has yielded one of the records. */
+  readonly horizon: bigint;
 }
 
 /** Reads the logs of a selector in one order. A loop over it begins at its position; it runs one loop at a time. */
-export class StreamReader implements AsyncIterable<StreamRecord> {
+export class StreamReader implements AsyncIterable<StreamRecord & { readonly cursor: string }> {
   readonly #engine: Engine;
   readonly #selector: string;
   readonly #options: ReadOptions;
   readonly #follow: boolean;
   readonly #removals: Removals;
-  #position: bigint;
+  readonly #invalid: unknown; // what is wrong with the options, which fails every loop
+  #position = 0n;
+  #horizon: bigint | undefined;
   #located: boolean; // whether the position is where to read
   #dataId: bigint | undefined;
-  #knownEnd: bigint;
+  #knownEnd = 0n;
 
   /** @internal */
   constructor(engine: Engine, selector: string, options: ReadOptions, follow: boolean) {
-    checkOptions(
-      options,
-      [
-        'from',
-        'fromEnd',
-        'since',
-        'dataId',
-        'failOnRemoved',
-        'types',
-        'exceptTypes',
-        'typePrefix',
-        'pageSize',
-        'signal',
-      ],
-      engine,
-    );
     this.#engine = engine;
     this.#selector = selector;
     this.#options = { ...options };
     this.#follow = follow;
     this.#removals = new Removals(engine, selector);
-    this.#position = options.from ?? 0n;
     this.#located = !options.fromEnd && options.since === undefined;
-    this.#dataId = options.dataId || undefined;
-    this.#knownEnd = this.#dataId === undefined ? 0n : this.#position;
+    try {
+      const { position, dataId, horizon } = startOf(selector, options);
+      [this.#position, this.#knownEnd, this.#dataId, this.#horizon] = [position, position, dataId, horizon];
+    } catch (error) {
+      this.#invalid = error;
+    }
   }
 
   /**
@@ -211,19 +259,28 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
     return this.#position;
   }
 
-  /** The identity of the data that `position` belongs to. Store the two together. It is undefined until it is known. */
+  /**
+   * The string to store, with which the option `cursor` continues where this reader would. It has the position, the
+   * data's identity and the selector. Before the first reply it is the place that the reader was given, or empty.
+   */
+  get cursor(): string {
+    if (this.#dataId === undefined && this.#options.cursor) return this.#options.cursor;
+    return this.#located ? cursorWriter(this.#selector, this.#dataId, this.#horizon)(this.#position) : '';
+  }
+
+  /** The identity of the data that `position` belongs to. It is undefined until it is known. */
   get dataId(): bigint | undefined {
     return this.#dataId;
   }
 
-  [Symbol.asyncIterator](): AsyncIterableIterator<StreamRecord> {
+  [Symbol.asyncIterator](): AsyncIterableIterator<StreamRecord & { readonly cursor: string }> {
     const selector = this.#selector;
     return new Sequence(this.#options.signal, async (emit, signal) => {
       const query = checked('stream.read', selector, () => this.#query());
       const subscribed = this.#follow && this.#engine.closed === undefined;
       try {
         if (!this.#located) await this.#attempt(signal, () => this.#locate(signal));
-        await this.#read(query, emit, signal);
+        await this.#read(query, emit as Emit<StreamRecord>, signal); // `recordOf` sets every cursor
       } catch (error) {
         if (!subscribed || codeOf(error) !== 'conn.closed' || error === signal.reason) throw error;
         throw subscriptionLost(selector, 'client_closed', 0, error); // as every subscription ends
@@ -234,19 +291,14 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
   }
 
   #query(): Query {
-    const { pageSize = 0, from, fromEnd, since, dataId, failOnRemoved } = this.#options;
+    const { pageSize = 0 } = this.#options;
     checkSubject(streamFetch, this.#selector);
-    optionalBigint('dataId', dataId);
-    if (since !== undefined) encodeInstant('since', since);
-    if ([bigintOf('from', from ?? 0n), fromEnd, since].filter(Boolean).length > 1) {
-      throw invalid('only one of from, fromEnd and since may be set');
-    }
+    if (this.#invalid !== undefined) throw this.#invalid;
     return {
       selector: this.#selector,
       limit: checkNumber('pageSize', pageSize, 0, streamReadItemsMax) || streamReadItemsMax,
       filter: filterOf(this.#options),
       wait: this.#follow ? streamFetchWaitMsMax : 0,
-      failOnRemoved: Boolean(failOnRemoved),
     };
   }
 
@@ -279,6 +331,7 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
         if (record === undefined) break;
         signal.throwIfAborted(); // a record that is not handed out must not move the position
         this.#position = record.position;
+        this.#horizon = page.horizon;
         if (!(await emit(record))) return;
       }
       if (emitted < page.records.length) continue;
@@ -298,10 +351,19 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
     }
   }
 
+  /** A FETCH that may pass over removed records stops at the horizon, because those beyond it are an error (S-65). */
+  #limits(until: bigint | undefined): { failOnRemoved: boolean; until: bigint | undefined } {
+    const horizon = this.#horizon;
+    if (this.#options.skipRemoved || horizon === undefined) return { failOnRemoved: false, until };
+    if (this.#position >= horizon) return { failOnRemoved: true, until };
+    return { failOnRemoved: false, until: lower(horizon, until) };
+  }
+
   /** Reads the page at the position, and checks that it leads on. */
   async #fetch(query: Query, until: bigint | undefined, signal: AbortSignal): Promise<Page> {
     const [engine, selector, position] = [this.#engine, this.#selector, this.#position];
-    const request = { ...query, position, until, dataId: this.#dataId, knownEnd: this.#knownEnd };
+    const limits = this.#limits(until);
+    const request = { ...query, ...limits, position, dataId: this.#dataId, knownEnd: this.#knownEnd };
     const more = this.#follow ? waiting : undefined;
     const send = (info: OperationInfo) => {
       const page = engine.exchange(fetchPage, request, signal, more);
@@ -313,15 +375,20 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
     };
     const reply = await engine.operation(fetchPage, selector, send, this.#follow);
     const { next } = reply;
-    const end = until !== undefined && until < reply.end ? until : reply.end;
-    const records = reply.records.map((record) => recordOf(engine, selector, record.concreteRoute, record));
+    const end = lower(reply.end, until);
+    // One stream loses only its oldest records, so a gap after a record is a new loss.
+    const horizon = axisOf(selector) === 'resourceOffset' ? 0n : (this.#horizon ?? reply.end);
+    const cursorAt = cursorWriter(selector, this.#dataId ?? reply.dataId, horizon);
+    const records = reply.records.map((record) => recordOf(engine, selector, record.concreteRoute, record, cursorAt));
     const ordered = records.every((record, i) => record.position > (records[i - 1]?.position ?? position));
-    if (!ordered || next < (records.at(-1)?.position ?? position) || (next === position && next < end)) {
+    const stuck = next === position && next < lower(end, limits.until);
+    if (!ordered || next < (records.at(-1)?.position ?? position) || stuck) {
       throw named('stream.read', selector, violation('the page cursor does not advance'));
     }
     this.#dataId ??= reply.dataId;
+    this.#horizon ??= reply.end;
     if (reply.end > this.#knownEnd) this.#knownEnd = reply.end;
     this.#removals.add(Number(reply.removed));
-    return { records, files: reply.files, next, end };
+    return { records, files: reply.files, next, end, horizon };
   }
 }

@@ -46,13 +46,13 @@ export async function runFlow(
   const jobs = queue(client);
   const driver = new FlowDriver(jobs, signals);
   const stop = new AbortController();
-  // Only a wait that has begun before the job ends is sure to get the result of a job without keepFinishedMs.
+  // Only a wait that has begun before the job ends is sure to get the record of a job that keeps none.
   const ending = jobs.wait(route, id, queueJobWaitMsMax, { signal: stop.signal });
   ending.catch(() => {}); // it is cancelled if the job does not end
   try {
     for (const deadline = performance.now() + timeoutMs; ; ) {
-      const record = await jobs.get(route, id);
-      if (!isUnfinished(record.state)) {
+      const record = await getUnlessDropped(jobs, route, id);
+      if (record === undefined || !isUnfinished(record.state)) {
         const ended = await ending;
         const unused = driver.unanswered ? driver.describeUnused() : [];
         if (unused.length === 0) return ended;
@@ -134,10 +134,21 @@ class FlowDriver {
     if (sends.length === 0 && isFar(awaited.deadline)) await this.#jobs.reschedule(route, id, { endWait: true });
     for (const name of sends) {
       for await (const child of this.#jobs.stepJobs(route, id, name)) {
-        if (isUnfinished(child.state)) await this.advance(child.route, await this.#jobs.get(child.route, child.id));
+        const record = isUnfinished(child.state) && (await getUnlessDropped(this.#jobs, child.route, child.id));
+        if (record) await this.advance(child.route, record);
       }
     }
     return false;
+  }
+}
+
+/** Returns a job's record, or undefined if the job has finished and its result is not kept. */
+async function getUnlessDropped(jobs: QueueClient, route: string, id: bigint | string): Promise<JobRecord | undefined> {
+  try {
+    return await jobs.get(route, id);
+  } catch (error) {
+    if (codeOf(error) === 'queue.result_dropped') return undefined;
+    throw error;
   }
 }
 

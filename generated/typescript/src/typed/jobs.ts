@@ -12,7 +12,8 @@ import type { Payload } from './payload.js';
 
 /**
  * Handles one job, like a `QueueHandler`. If the queue's handle has a result type, it returns the result. A handler
- * that has given its message an outcome, or whose signal has aborted, may return undefined.
+ * that has given its message an outcome, or whose signal has aborted, may return undefined. Without a result
+ * type, the returned value is treated like that of a `QueueHandler`.
  */
 export type TypedHandler<T, R = unknown> = (
   value: T,
@@ -34,7 +35,7 @@ interface Decoding<T, R> {
 export function handlerOf<T, R>(handler: TypedHandler<T, R>, decoding: Decoding<T, R>): QueueHandler {
   const { jobs, results, rejectUndecodable } = decoding;
   checkHandler(handler);
-  const handle = async (message: QueueMessage, signal?: AbortSignal): Promise<void> => {
+  const handle = async (message: QueueMessage, signal?: AbortSignal): Promise<unknown> => {
     let value: T;
     try {
       value = await jobs.decode(message.body, { operation, route: message.route });
@@ -45,7 +46,7 @@ export function handlerOf<T, R>(handler: TypedHandler<T, R>, decoding: Decoding<
       throw error; // so that the consumer logs it
     }
     const result = await handler(value, message, signal as AbortSignal);
-    if (results !== undefined) await storeResult(message, signal, results, result as R);
+    return results === undefined ? result : await storeResult(message, signal, results, result as R);
   };
   // A consumer completes a cancelled job only if its handler cannot have seen the signal, so this one must not seem to.
   return seesSignal(handler, 2) ? handle : (message) => handle(message);

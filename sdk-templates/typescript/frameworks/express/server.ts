@@ -20,7 +20,8 @@ app.get('/reports/:id', async (request, response) => {
 app.use((error: unknown, _request: Request, response: Response, next: NextFunction) => {
   if (!(error instanceof FitzError)) return next(error);
   console.error(error.message);
-  response.status(['config.invalid', 'payload.invalid'].includes(error.code) ? 400 : 503).json({ error: error.code });
+  const invalid = ['config.invalid', 'payload.invalid'].includes(error.code);
+  response.status(invalid ? 400 : error.code === 'queue.result_dropped' ? 410 : 503).json({ error: error.code });
 });
 
 const server = app.listen(Number(process.env.PORT ?? 3000), '127.0.0.1', (error) => {

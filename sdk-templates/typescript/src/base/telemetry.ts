@@ -56,8 +56,8 @@ export interface Hooks {
   /**
    * Called for what happens in the background, after the client has acted on it. Without this hook, a queue handler
    * that fails and a rejected JWT are logged with `console.error`. A long outage, a rejected notice and other trouble of
-   * consumers, outboxes and stream readers are logged with `console.warn`. Abandoned messages and unknown options are
-   * logged in either case.
+   * consumers, outboxes and stream readers are logged with `console.warn`. Abandoned messages are logged in either
+   * case.
    */
   event?(event: FitzEvent): void;
   /**

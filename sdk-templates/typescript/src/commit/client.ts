@@ -73,38 +73,44 @@ export class Commit {
 
   /** Sets the value of a key. The result is its new version. */
   put(route: string, key: Uint8Array | string, value: Uint8Array | string, options: CommitPutOptions = {}): this {
-    checkOptions(options, ['ttlMs', 'ifVersion']);
-    return this.#add(route, () => ({
-      kind: 'put',
-      route,
-      key: copyOf(key, 'key'),
-      value: copyOf(value, 'value'),
-      ttl: ttlOf(options.ttlMs),
-      ifVersion: optionalBigint('ifVersion', options.ifVersion),
-    }));
+    return this.#add(route, () => {
+      checkOptions(options, ['ttlMs', 'ifVersion']);
+      return {
+        kind: 'put',
+        route,
+        key: copyOf(key, 'key'),
+        value: copyOf(value, 'value'),
+        ttl: ttlOf(options.ttlMs),
+        ifVersion: optionalBigint('ifVersion', options.ifVersion),
+      };
+    });
   }
 
   /** Sets the value of a key that is absent, or fails the commit with `kv.key_exists`. The result is its version. */
   insert(route: string, key: Uint8Array | string, value: Uint8Array | string, options: CommitInsertOptions = {}): this {
-    checkOptions(options, ['ttlMs']);
-    return this.#add(route, () => ({
-      kind: 'insert',
-      route,
-      key: copyOf(key, 'key'),
-      value: copyOf(value, 'value'),
-      ttl: ttlOf(options.ttlMs),
-    }));
+    return this.#add(route, () => {
+      checkOptions(options, ['ttlMs']);
+      return {
+        kind: 'insert',
+        route,
+        key: copyOf(key, 'key'),
+        value: copyOf(value, 'value'),
+        ttl: ttlOf(options.ttlMs),
+      };
+    });
   }
 
   /** Removes a key, if it is present. The result is 0. */
   delete(route: string, key: Uint8Array | string, options: CommitDeleteOptions = {}): this {
-    checkOptions(options, ['ifVersion']);
-    return this.#add(route, () => ({
-      kind: 'remove',
-      route,
-      key: copyOf(key, 'key'),
-      ifVersion: optionalBigint('ifVersion', options.ifVersion),
-    }));
+    return this.#add(route, () => {
+      checkOptions(options, ['ifVersion']);
+      return {
+        kind: 'remove',
+        route,
+        key: copyOf(key, 'key'),
+        ifVersion: optionalBigint('ifVersion', options.ifVersion),
+      };
+    });
   }
 
   /** Requires a key to have a version, or to be absent for `0n`, without changing it. The result is that version. */
@@ -122,8 +128,8 @@ export class Commit {
    * value, or an overflow, fails the commit with `kv.not_an_integer`. The result is the new value, with its sign.
    */
   increment(route: string, key: Uint8Array | string, amount: bigint, options: CommitIncrementOptions = {}): this {
-    checkOptions(options, ['ttlMs']);
     return this.#add(route, () => {
+      checkOptions(options, ['ttlMs']);
       if (typeof amount !== 'bigint') throw invalid('amount must be a bigint');
       return { kind: 'increment', route, key: copyOf(key, 'key'), amount, ttl: ttlOf(options.ttlMs) };
     });
@@ -131,19 +137,21 @@ export class Commit {
 
   /** Appends a record to a stream. The result is its offset. */
   append(route: string, entry: StreamEntry, options: CommitAppendOptions = {}): this {
-    checkOptions(options, ['expectedOffset']);
-    return this.#add(route, () => ({
-      kind: 'append',
-      route,
-      ...newRecordOf(entry),
-      expectedOffset: optionalBigint('expectedOffset', options.expectedOffset),
-    }));
+    return this.#add(route, () => {
+      checkOptions(options, ['expectedOffset']);
+      return {
+        kind: 'append',
+        route,
+        ...newRecordOf(entry),
+        expectedOffset: optionalBigint('expectedOffset', options.expectedOffset),
+      };
+    });
   }
 
   /** Sends a message to a queue. The result is its ID. */
   send(route: string, entry: QueueEntry, options: CommitSendOptions = {}): this {
-    checkOptions(options, ['after', 'parent', 'allowFailure']);
     return this.#add(route, () => {
+      checkOptions(options, ['after', 'parent', 'allowFailure']);
       const { after = [], parent, allowFailure = false } = options;
       if (!Array.isArray(after) || !after.every((index) => Number.isInteger(index) && index >= 0)) {
         throw invalid('after must be an array of indexes of parts');

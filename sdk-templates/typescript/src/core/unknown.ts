@@ -1,47 +1,78 @@
-// Warns of options that JavaScript would ignore in silence, such as `delay` for `delayMs`.
+// Rejects options that JavaScript would ignore in silence, such as `delay` for `delayMs`.
 
 import { invalid } from '../base/failures.js';
 import { quote } from '../base/logging.js';
-import type { Engine } from './engine.js';
 import type { CallOptions } from './options.js';
 
-/** How many different warnings a process logs. Data that is passed as options could have any number of names. */
-const warningsMax = 256;
+/** The names that users of BullMQ and ioredis try, in lower case, and the options that take their place. */
+const counterparts: readonly (readonly [tried: RegExp, ...options: string[]])[] = [
+  [/^delay$/, 'delayMs'],
+  [/^(attempts|retries)$/, 'maxAttempts'],
+  [/^(ttl|ex|px|expire[sd]?(in)?)$/, 'ttlMs', 'expiresAfterMs'],
+  [/^version$/, 'ifVersion', 'expectedOffset'],
+  [/^(jobid|deduplication|debounce)$/, 'unique'],
+  [/^removeoncomplete$/, 'keepFinishedMs'],
+  [/^(data|payload)$/, 'body'],
+  [/^lockduration$/, 'reservationMs'],
+  [/^(timeout|block)$/, 'timeoutMs', 'waitMs', 'requestTimeoutMs'],
+  [/^commandtimeout$/, 'requestTimeoutMs'],
+  [/^password$/, 'token'],
+  [/^connectionname$/, 'serviceName'],
+];
 
-const warned = new Set<string>();
+/** What to do about such a name if no option takes its place. */
+const advice: readonly (readonly [tried: RegExp, advice: string])[] = [
+  [/^backoff$/, "set the backoff in the queue's policy, or call the message's retry with delayMs"],
+  [/^removeonfail$/, "set keepDeadMs in the queue's policy"],
+  [/^limiter$/, "set the rate in the queue's policy"],
+  [/^repeat$/, 'define a schedule'],
+  [/^(nx|xx)$/, 'call insert, or set with ifVersion'],
+  [/^(host|port|connection)$/, 'the address is the first argument of connect'],
+  [/^lazyconnect$/, 'call lazyClient'],
+];
 
-/**
- * Logs each unknown option once, with the nearest known name. It compiles only if `known` lists every name. An instance
- * of a class is left alone: a request or a lease may be passed for its `signal`.
- */
+/** Throws `config.invalid` for an unknown option that is not undefined. It compiles only if `known` lists every name. */
 export function checkOptions<T extends object, K extends keyof T & string>(
   options: T,
   known: readonly K[] & (keyof T extends NoInfer<K> ? unknown : never),
-  engine?: Engine,
 ): void {
   const names: readonly string[] = known;
+  if (options !== undefined && (typeof options !== 'object' || options instanceof AbortSignal)) {
+    throw invalid(`expected an object such as { ${names[0]} }`);
+  }
   for (const name in options) {
-    if (names.includes(name) || options[name] === undefined) continue;
+    if (names.includes(name)) continue;
+    if (names.includes('signal') && lendsSignal(options)) return;
+    if (options[name] === undefined) continue;
     rejectMisplaced(name, options[name]);
-    const id = `${name} ${names}`;
-    if (warned.has(id) || warned.size === warningsMax || (options.constructor ?? Object).name !== 'Object') continue;
-    warned.add(id);
-    const [nearest] = [...names].sort((a, b) => likeness(name, b) - likeness(name, a));
-    const text = `unknown option ${quote(name)} is ignored; did you mean "${nearest}"?`;
-    console.warn(`fitz: ${text}`);
-    engine?.event({ name: 'fitz.unknown_option', error: new Error(text) });
+    throw invalid(`unknown option ${quote(name)}: ${hintFor(name, names)} Valid options: ${names.join(', ')}`);
   }
 }
 
-/** Rejects an `after` or a `parent` of a flow. Without it, a job would run too early or its parent would wait forever. */
+/** Reports whether an object has its `signal` from its class, as a lease or a fetch request that is passed for it. */
+function lendsSignal(options: object): boolean {
+  return 'signal' in options && !Object.hasOwn(options, 'signal') && (options.constructor ?? Object).name !== 'Object';
+}
+
+/** Rejects an `after` or a `parent` of a flow that is in the wrong object. */
 function rejectMisplaced(name: string, value: unknown): void {
   if (name === 'after' && Array.isArray(value)) throw invalid("after belongs in the options of a commit's send");
   if (name === 'parent' && 'step' in Object(value)) throw invalid('parent belongs in the options of a send');
 }
 
+/** Returns a sentence that says what to write in place of an unknown name. */
+function hintFor(name: string, known: readonly string[]): string {
+  const matches = ([tried]: readonly [RegExp, ...string[]]): boolean => tried.test(name.toLowerCase());
+  const [, ...candidates] = counterparts.find(matches) ?? [];
+  const other = advice.find(matches);
+  if (other !== undefined) return `${other[1]}.`;
+  const [nearest] = [...known].sort((a, b) => likeness(name, b) - likeness(name, a));
+  return `did you mean "${candidates.find((option) => known.includes(option)) ?? nearest}"?`;
+}
+
 /** Checks the options of a call that has only a signal, and returns that. */
-export function signalOf(options: CallOptions, engine: Engine): AbortSignal | undefined {
-  checkOptions(options, ['signal'], engine);
+export function signalOf(options: CallOptions): AbortSignal | undefined {
+  checkOptions(options, ['signal']);
   return options.signal;
 }
 

@@ -11,12 +11,13 @@ import type { Attachment } from '../transfer/attachment.js';
 import { type Draft, mayNeedFiles, uploadLargeBodies, whenUploaded } from '../transfer/bodies.js';
 import { type Bulk, pack, sendBulk } from '../transfer/packing.js';
 import { stored } from './levels.js';
+import { checkOwnKey } from './own_key.js';
 import { sendTraced, withHeaders } from './propagation.js';
 import { exchangeKeyed } from './resend.js';
 
 type Sending = QueueEnqueueRequest | QueueEnqueueBatchRequest;
 
-function messagesOf(request: Sending): readonly { readonly body: Uint8Array }[] {
+function messagesOf(request: Sending): readonly Pick<QueueEnqueueRequest, 'body' | 'unique' | 'replace'>[] {
   return 'entries' in request ? request.entries : [request];
 }
 
@@ -67,6 +68,7 @@ export function askSending<Q extends Sending, A>(
   return engine.operation(op, route, async (info) => {
     const made = make();
     engine.count(info, 'entries' in made ? made.entries.length : 1);
+    for (const message of messagesOf(made)) checkOwnKey(engine, route, message);
     const plain = !messagesOf(made).some(({ body }) => mayNeedFiles(body, attachment));
     const bulk = messagesOf(made).length > 1 ? bulkOf(op) : undefined;
     const checks = bulk && { checkBulk: (built: Q) => pack(bulk, built) };

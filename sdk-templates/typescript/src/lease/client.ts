@@ -65,14 +65,14 @@ export class LeaseClient extends LeaseMethods {
    * While the broker stops in order, it waits for the next session. In Node, it rejects with `conn.goaway` instead if
    * it is called from a function of `run` that the client is waiting for.
    */
-  acquire(route: string, options: AcquireOptions): Promise<Lease> {
-    checkOptions(options, acquireOptions, this.#engine);
-    return this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options, options?.signal);
+  async acquire(route: string, options: AcquireOptions): Promise<Lease> {
+    checkOptions(options, acquireOptions);
+    return await this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options, options?.signal);
   }
 
   /** Takes the lease unless it is held, by another owner or by this client. */
   async tryAcquire(route: string, options: TryAcquireOptions): Promise<Lease | undefined> {
-    checkOptions(options, ['ttlMs', 'ownerId', 'autoRenew', 'allowThrottledRenewal', 'signal'], this.#engine);
+    checkOptions(options, ['ttlMs', 'ownerId', 'autoRenew', 'allowThrottledRenewal', 'signal']);
     try {
       return await this.#acquire(route, 0, options, options?.signal);
     } catch (error) {
@@ -113,7 +113,7 @@ export class LeaseClient extends LeaseMethods {
     options: AcquireOptions,
     fn: (lease: Lease, signal: AbortSignal) => Promise<T> | T,
   ): Promise<T> {
-    checkOptions(options, acquireOptions, this.#engine);
+    checkOptions(options, acquireOptions);
     const holders = this.#engine.service(Holders);
     const { signal: cancelling } = holders.cancelling;
     const waitMs = options?.waitMs ?? acquireDefaults.waitMs;
@@ -146,7 +146,7 @@ export class LeaseClient extends LeaseMethods {
 
   /** Lists the leases that match a selector. Nothing is sent before the first loop. */
   list(selector: string, options: ListOptions = {}): Pager<LeaseEntry> {
-    checkOptions(options, ['pageSize', 'cursor', 'signal'], this.#engine);
+    checkOptions(options, ['pageSize', 'cursor', 'signal']);
     return new Pager(() => leasePages(this.#engine, this.#engine, String(selector), options));
   }
 
@@ -157,11 +157,11 @@ export class LeaseClient extends LeaseMethods {
    * broker ends it, when the reader is too slow. It is not restored; subscribe and list again, or use an observer, which
    * does both.
    */
-  subscribe(selector: string, options: SubscribeOptions = {}): Promise<Subscription<LeaseChange>> {
-    checkOptions(options, ['buffer', 'noEcho', 'signal'], this.#engine);
+  async subscribe(selector: string, options: SubscribeOptions = {}): Promise<Subscription<LeaseChange>> {
+    checkOptions(options, ['buffer', 'noEcho', 'signal']);
     const engine = this.#engine;
     const { signal } = options;
-    return engine.operation(leaseSubscribe, selector, async () => {
+    return await engine.operation(leaseSubscribe, selector, async () => {
       const buffer = bufferOf(options, 'lease');
       for (;;) {
         const session = await engine.ready(signal);
@@ -182,20 +182,16 @@ export class LeaseClient extends LeaseMethods {
    * selector that the broker refuses is reported by `ready`.
    */
   observe(selector: string, options: ObserveOptions = {}): InventoryObserver {
-    checkOptions(
-      options,
-      [
-        'expectedTtlMs',
-        'reconcileMinMs',
-        'reconcileMaxMs',
-        'reconcileJitter',
-        'pageSize',
-        'changeBuffer',
-        'includeRenewals',
-        'maxItems',
-      ],
-      this.#engine,
-    );
+    checkOptions(options, [
+      'expectedTtlMs',
+      'reconcileMinMs',
+      'reconcileMaxMs',
+      'reconcileJitter',
+      'pageSize',
+      'changeBuffer',
+      'includeRenewals',
+      'maxItems',
+    ]);
     return new InventoryObserver(this.#engine, selector, options);
   }
 

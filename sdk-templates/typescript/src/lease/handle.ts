@@ -204,10 +204,10 @@ export class Lease implements AsyncDisposable {
    * Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not end the
    * lease unless the broker answers that it is gone.
    */
-  extend(ttlMs: number, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#held.session.engine);
+  async extend(ttlMs: number, options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options);
     const { engine } = this.#held.session;
-    return engine.operation(leaseRenew, this.route, async () => {
+    return await engine.operation(leaseRenew, this.route, async () => {
       checkTtl(ttlMs);
       if (this.state === 'released') throw failure('handle.stale', 'the lease was released');
       const held = this.#held;
@@ -225,9 +225,9 @@ export class Lease implements AsyncDisposable {
    * first, the release goes on. It does nothing for a lease that has ended already (L-107). A lease whose signal a
    * shutdown or a stopping broker has aborted has not ended: the client waits for this call.
    */
-  release(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#held.session.engine);
-    return this.#held.session.engine.operation(leaseRelease, this.route, async () => {
+  async release(options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options);
+    return await this.#held.session.engine.operation(leaseRelease, this.route, async () => {
       this.#held.look();
       const released = this.#held.release();
       released?.catch(() => {});

@@ -8,6 +8,7 @@ import { sdkQueueUnsettledMax } from '../gen/bounds.js';
 import { gapBackoff, queueConcurrency, queueReservationMs, queueStuckLogIntervalMs } from '../gen/defaults.js';
 import { cancel } from '../gen/session.js';
 import { Alarm } from './alarm.js';
+import { checkConsumer } from './consumer_check.js';
 import { type Job, type QueueHandler, seesSignal } from './job.js';
 import { Outcomes } from './outcomes.js';
 import { longestWaitMs, queueReceive, take } from './receive.js';
@@ -122,6 +123,11 @@ export class QueueConsumer implements AsyncDisposable {
     task(taking.signal, (error) => this.#reportFailure(error)).catch((error: unknown) => {
       if (this.#state !== 'stopped') this.#fail(error);
     });
+  }
+
+  /** Reports in the background for as long as no stream consumer feeds the queue. @internal */
+  expectStreamConsumer(): void {
+    this.accompany((signal) => checkConsumer(this.#engine, this.#selector, this.#reporter, signal));
   }
 
   /** Makes the consumer one of the client's consumers, for as long as it can hold a message. */
@@ -370,7 +376,7 @@ export class QueueConsumer implements AsyncDisposable {
    * when it ends, unless the program has set a code.
    */
   async wait(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#engine);
+    const signal = signalOf(options);
     await orAbort(this.#ended, signal);
     if (this.#error === undefined) return;
     this.#engine.platform.unobserved?.delete(this.#error);
@@ -381,9 +387,10 @@ export class QueueConsumer implements AsyncDisposable {
    * Ends the consumer in order: it takes no more messages, releases the prefetched ones, and lets its handlers finish.
    * It settles like `wait`. When the signal aborts first, the handlers go on until `close`.
    */
-  drain(options: CallOptions = {}): Promise<void> {
+  async drain(options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options);
     this.#stop();
-    return this.wait(options);
+    await this.wait({ signal });
   }
 
   /**

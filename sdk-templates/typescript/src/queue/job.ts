@@ -4,6 +4,7 @@ import { quote } from '../base/logging.js';
 import { reasonOf } from '../base/thrown.js';
 import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
+import { runWithOwnKey } from '../durable/own_key.js';
 import { handleTraced } from '../durable/propagation.js';
 import {
   flowNotReachedMessage,
@@ -45,7 +46,11 @@ import {
  *
  * The signal also aborts when a wait of the message's `flow` suspends the job. The handler's outcome is then ignored.
  *
- * The returned value is never stored. Use the message's `setResult`.
+ * A string or `Uint8Array` that it returns is the job's result, unless it has called `setResult`, has given the message
+ * an outcome, or was cancelled. Any other value is not stored, and the consumer logs the first one.
+ *
+ * While the job has no outcome, a send with its own queue and unique key rejects with `job.own_key`, because it would
+ * be a duplicate. Send the successor in the message's `commit`. A browser cannot detect such a send.
  */
 export type QueueHandler = (message: QueueMessage, signal: AbortSignal) => Promise<unknown> | unknown;
 
@@ -141,10 +146,11 @@ export class Job implements Handling {
     }
     this.#begun = true;
     try {
-      await this.#call();
+      const value = await this.#call();
       if (this.#commit !== undefined) await this.#commit; // a completion that overtook it would make it fail
       this.message.noteHandlerReturned();
       this.#detectStall(engine.clock.now());
+      if (value !== undefined && value !== null) this.#keepResult(value);
       const uploading = this.#returned();
       if (uploading !== undefined) await uploading;
     } catch (error) {
@@ -160,6 +166,20 @@ export class Job implements Handling {
     this.look(this.startedAt);
     await this.#starting.promise;
     return this.#shop.engine.clock.now();
+  }
+
+  /** Makes what the handler has returned its job's result, or reports that it cannot be one (Q-220). */
+  #keepResult(value: unknown): void {
+    const { message } = this;
+    const { signalled, reporter } = this.#shop;
+    // A handler that cannot see its signal has finished its work even if it was cancelled.
+    const interrupted = this.cancelled && (signalled || this.#flowEnd !== undefined);
+    if (interrupted || message.hasResult || this.#settledBy === 'handler' || this.#outcomeFixed) return;
+    if (typeof value === 'string' || Object.prototype.toString.call(value) === '[object Uint8Array]') {
+      return message.setResult(value as string | Uint8Array);
+    }
+    const advice = 'return a string or a Uint8Array, or use a typed queue with a result type';
+    reporter.reportOnce('fitz.queue.result_ignored', message, () => `its type is ${typeof value}: ${advice}`);
   }
 
   /** Completes the message, unless the handler may have returned only because it was cancelled. */
@@ -293,7 +313,13 @@ export class Job implements Handling {
     const signal = this.#life?.signal as AbortSignal; // undefined only where the handler cannot see it
     if (signal !== undefined) lookFirst(signal, () => this.#expire(engine.clock.now()));
     const failureOf = engine.hooks?.process && this.#failureOf.bind(this);
-    return handleTraced(engine, 'queue.process', message, () => handler(message, signal), failureOf);
+    const call = (): unknown => handler(message, signal);
+    const run = message.unique === '' ? call : () => runWithOwnKey(engine, message, () => this.#unsettled, call);
+    return handleTraced(engine, 'queue.process', message, run, failureOf);
+  }
+
+  get #unsettled(): boolean {
+    return this.#settledBy === undefined && this.#state !== 'ended';
   }
 
   /** Returns the timeout if it fails the attempt, however the handler has ended, and otherwise the handler's error. */

@@ -1,4 +1,5 @@
 import type { FitzError } from '../base/error.js';
+import { failure, named } from '../base/failures.js';
 import type { Service } from '../core/service.js';
 import { decode, type Session } from '../core/session.js';
 import { queueClosing, queueRecall } from '../gen/queue.js';
@@ -26,6 +27,13 @@ export interface Outgoing {
   close(reason: FitzError): void;
 }
 
+/** What an outbox held when it ended. */
+interface Abandoned {
+  readonly route: string;
+  readonly count: number;
+  readonly reason: unknown;
+}
+
 /** The consumers and outboxes of one client. */
 export class QueueService implements Service {
   static readonly id = 'queue';
@@ -40,6 +48,10 @@ export class QueueService implements Service {
   finishing: FitzError | undefined;
   /** Whether the program has called `receive`. */
   hasReceived = false;
+  /** Is called when the program has learned of abandoned messages. */
+  onAbandonedKnown: (() => void) | undefined;
+  /** The messages that each outbox has abandoned, until the program learns of them (X-29). */
+  readonly #abandoned: Map<object, Abandoned> = new Map();
 
   opened(): void {
     this.#sessionChanged();
@@ -79,5 +91,32 @@ export class QueueService implements Service {
   /** Abandons the messages that outboxes still hold. */
   closeOutboxes(reason: FitzError): void {
     for (const outbox of this.outboxes) outbox.close(reason);
+  }
+
+  noteAbandoned(outbox: object, route: string, count: number, reason: unknown): void {
+    if (count > 0) this.#abandoned.set(outbox, { route, count, reason });
+  }
+
+  /** Leaves out an outbox whose counts the program has got. */
+  forgetAbandoned(outbox: object): void {
+    this.#abandoned.delete(outbox);
+    this.onAbandonedKnown?.();
+  }
+
+  /** How many abandoned messages the program does not know of. */
+  get abandoned(): number {
+    return [...this.#abandoned.values()].reduce((sum, { count }) => sum + count, 0);
+  }
+
+  /** Throws `outbox.abandoned` for those messages, once. */
+  throwIfAbandoned(): void {
+    const [first] = this.#abandoned.values();
+    if (first === undefined) return;
+    const count = this.abandoned;
+    const text = `outboxes have abandoned ${count} ${count === 1 ? 'message' : 'messages'}, which may not be stored`;
+    const route = [...this.#abandoned.values()].every((one) => one.route === first.route) ? first.route : '';
+    this.#abandoned.clear();
+    this.onAbandonedKnown?.();
+    throw named('queue.outbox', route, failure('outbox.abandoned', text, first.reason));
   }
 }

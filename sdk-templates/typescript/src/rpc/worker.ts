@@ -115,10 +115,10 @@ export class RpcWorker implements AsyncDisposable {
    * Ends the worker in order: it gets no new calls, and those that it has are finished. When the signal aborts first,
    * the handlers go on until `close`.
    */
-  drain(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#engine);
+  async drain(options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options);
     const confirmed = this.#drain().then(() => this.#engine.window?.confirm('told')); // the process may end now
-    return orAbort(confirmed, signal);
+    return await orAbort(confirmed, signal);
   }
 
   /** Takes no more calls in this session, and waits for the handlers. @internal */

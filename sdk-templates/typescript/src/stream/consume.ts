@@ -61,25 +61,21 @@ export async function consume(
   handler: QueueHandler,
   options: StreamConsumeOptions,
 ): Promise<QueueConsumer> {
-  checkOptions(
-    options,
-    [
-      'order',
-      'start',
-      'since',
-      'types',
-      'exceptTypes',
-      'typePrefix',
-      'window',
-      'concurrency',
-      'reservationMs',
-      'prefetch',
-      'timeoutMs',
-      'traces',
-      'signal',
-    ],
-    engine,
-  );
+  checkOptions(options, [
+    'order',
+    'start',
+    'since',
+    'types',
+    'exceptTypes',
+    'typePrefix',
+    'window',
+    'concurrency',
+    'reservationMs',
+    'prefetch',
+    'timeoutMs',
+    'traces',
+    'signal',
+  ]);
   const { order, start, since, types, exceptTypes, typePrefix, window } = options;
   const { concurrency, reservationMs, prefetch, timeoutMs, traces, signal } = options;
   const settings = { concurrency, reservationMs, prefetch, timeoutMs, traces, attachments: true };

@@ -82,6 +82,7 @@ export class TypedQueue<T, R = unknown> {
   readonly #jobs: Payload<T>;
   readonly #results: Payload<R> | undefined;
   #rejectUndecodable = false;
+  #checksConsumer = false;
 
   /** @internal */
   constructor(client: Client, route: string, jobs: Payload<T>, results: Payload<R> | undefined) {
@@ -97,8 +98,25 @@ export class TypedQueue<T, R = unknown> {
    * leaving it to a newer worker.
    */
   withRejectUndecodable(): TypedQueue<T, R> {
-    const copy = new TypedQueue(this.#client, this.route, this.#jobs, this.#results);
+    const copy = this.#copy();
     copy.#rejectUndecodable = true;
+    return copy;
+  }
+
+  /**
+   * Returns a copy of the handle for a queue that a contract's stream consumer feeds, as generated code makes it. Until
+   * that consumer exists, its workers report `fitz.stream.consumer_missing` every 30 s (stream_consumer_check_interval).
+   */
+  withConsumerCheck(): TypedQueue<T, R> {
+    const copy = this.#copy();
+    copy.#checksConsumer = true;
+    return copy;
+  }
+
+  #copy(): TypedQueue<T, R> {
+    const copy = new TypedQueue(this.#client, this.route, this.#jobs, this.#results);
+    copy.#rejectUndecodable = this.#rejectUndecodable;
+    copy.#checksConsumer = this.#checksConsumer;
     return copy;
   }
 
@@ -144,10 +162,15 @@ export class TypedQueue<T, R = unknown> {
    */
   async consume(handler: TypedHandler<T, R>, options: ConsumeOptions = {}): Promise<QueueConsumer> {
     const decoding = { jobs: this.#jobs, results: this.#results, rejectUndecodable: this.#rejectUndecodable };
-    return this.#queues.consume(this.route, handlerOf(handler, decoding), options);
+    const consumer = await this.#queues.consume(this.route, handlerOf(handler, decoding), options);
+    if (this.#checksConsumer) consumer.expectStreamConsumer();
+    return consumer;
   }
 
-  /** Returns the state, progress and result of a job, and why it waits. */
+  /**
+   * Returns the state, progress and result of a job, and why it waits. It rejects with `queue.result_dropped` if the
+   * broker has not kept the result.
+   */
   async get(messageId: bigint | string, options: QueueGetOptions = {}): Promise<TypedJobRecord<R>> {
     return this.#recordOf('queue.get', await this.#queues.get(this.route, messageId, options));
   }
@@ -221,7 +244,7 @@ export class TypedQueue<T, R = unknown> {
     return stringifiable(this.#client.engine, { ...record, result });
   }
 
-  /** Returns the body of a job, for a commit or an outbox. Set `defaultKeepFinishedMs` there to keep its result. */
+  /** Returns the body of a job, for a commit or an outbox. */
   async encode(value: T): Promise<Uint8Array> {
     return this.#jobs.encode(value, {});
   }

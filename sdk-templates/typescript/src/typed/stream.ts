@@ -24,7 +24,9 @@ export interface TypedStreamEntry<T> extends Omit<StreamEntry, 'body'> {
 export interface TypedRecord<T> extends StreamRecord, Decoded<T> {}
 
 /** A `StreamReader` of decoded records. */
-export interface TypedReader<T> extends AsyncIterable<TypedRecord<T>>, Pick<StreamReader, 'position' | 'dataId'> {}
+export interface TypedReader<T>
+  extends AsyncIterable<TypedRecord<T> & { readonly cursor: string }>,
+    Pick<StreamReader, 'position' | 'cursor' | 'dataId'> {}
 
 /** Returns the handle of a log whose records have a type. A handle that only reads may have a selector as its route. */
 export function typedStream<T>(client: Client, route: string, type?: PayloadType<T>): TypedStream<T> {
@@ -75,13 +77,16 @@ export class TypedStream<T> {
   }
 
   #decoding(reader: StreamReader): TypedReader<T> {
-    const decode = (record: StreamRecord): Promise<TypedRecord<T>> => {
+    const decode = (record: StreamRecord & { readonly cursor: string }) => {
       const place = { operation: 'stream.read', route: record.route, item: `offset ${record.offset}` };
       return this.#payload.decodeItem(this.#client.engine, record, record.body, place);
     };
     return {
       get position() {
         return reader.position;
+      },
+      get cursor() {
+        return reader.cursor;
       },
       get dataId() {
         return reader.dataId;

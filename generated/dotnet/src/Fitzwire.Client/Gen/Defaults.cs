@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x5f526e3d66bfada1;
+    public const ulong SpecFingerprint = 0xb46d0d9d00764111;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

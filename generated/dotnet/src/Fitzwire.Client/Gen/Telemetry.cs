@@ -488,7 +488,4 @@ public static class FitzTelemetry
 
     /// <summary>An outbox abandoned messages that may not be stored; the count is how many.</summary>
     public const string OutboxAbandonedEvent = "fitz.outbox.abandoned";
-
-    /// <summary>A JavaScript program passed an option that does not exist.</summary>
-    public const string UnknownOptionEvent = "fitz.unknown_option";
 }

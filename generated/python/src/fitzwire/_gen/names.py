@@ -194,7 +194,6 @@ EventName: TypeAlias = Literal[
     "fitz.queue.step_unreached",
     "fitz.outbox.resent",
     "fitz.outbox.abandoned",
-    "fitz.unknown_option",
 ]
 """What happened without being the result of a call."""
 

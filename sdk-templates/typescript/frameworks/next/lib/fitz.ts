@@ -11,6 +11,7 @@ export const reports = typedQueue(shared.fitz, route, json<{ pages: string[] }>(
 export function failed(error: unknown): Response {
   if (!(error instanceof FitzError)) throw error;
   console.error(error.message);
-  const status = ['config.invalid', 'payload.invalid'].includes(error.code) ? 400 : 503;
+  const invalid = ['config.invalid', 'payload.invalid'].includes(error.code);
+  const status = invalid ? 400 : error.code === 'queue.result_dropped' ? 410 : 503;
   return Response.json({ error: error.code }, { status });
 }
