@@ -22,6 +22,9 @@ func init() {
 // buildTypeScript links the built SDK as a package, compiles with the SDK's strict settings, and tests the codecs.
 func buildTypeScript(t *testing.T, w *workspace) []string {
 	addScriptContracts(t, w)
+	if !w.released {
+		w.generate(t, "members", "testdata/typescript/members.yaml")
+	}
 	for name, target := range map[string]string{"@fitzwire/client": ".", "@types/node": "node_modules/@types/node"} {
 		link := filepath.Join(w.dir, "node_modules", name)
 		check(t, os.MkdirAll(filepath.Dir(link), 0o755))

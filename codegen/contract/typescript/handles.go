@@ -57,7 +57,12 @@ func (m *module) method(e *contract.Entry, wildcards bool) string {
 	if e.Result != nil {
 		payloads, arguments = append(payloads, typeName(e.Result)), append(arguments, codecName(e.Result))
 	}
-	body = append(body, list(step+step, "return typed.typed"+handle+"(", arguments, ");"))
+	if e.Kind == contract.Consumer {
+		body = append(body, list(step+step, "const queue = typed.typedQueue(", arguments, ");"),
+			step+step+"return queue.withConsumerCheck();")
+	} else {
+		body = append(body, list(step+step, "return typed.typed"+handle+"(", arguments, ");"))
+	}
 
 	signature := script.Flat(step, name+"(", parameters, script.Flat("", "): typed.Typed"+handle+"<", payloads, "> {"))
 	code := signature + "\n" + strings.Join(body, "\n") + "\n" + step + "}"

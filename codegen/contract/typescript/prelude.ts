@@ -58,6 +58,7 @@ function $stringify(data: unknown, depth = 1): string {
     return Math.abs(data) > Number.MAX_SAFE_INTEGER ? data.toExponential() : String(data);
   }
   if (typeof data === 'bigint') return String(data);
+  if (data instanceof $Literal) return data.text;
   if (typeof data !== 'object' || data === null || $is('Date', data)) return JSON.stringify(data);
   if ($is('Uint8Array', data)) return new TextDecoder().decode(typed.json().encode(data) as Uint8Array);
   if (depth > 100) throw new $Mismatch('the value is nested more than 100 levels deep');
@@ -103,7 +104,7 @@ function $is(name: string, value: unknown): boolean {
   return Object.prototype.toString.call(value) === `[object ${name}]`;
 }
 
-function $members(value: unknown): Record<string, unknown> {
+function $members(value: unknown): Record<string | symbol, unknown> {
   if (!$is('Object', value) || value instanceof $Literal) throw new $Mismatch('expected an object');
   return value as Record<string, unknown>;
 }
@@ -233,7 +234,8 @@ function $map<T>(item: $Codec<T>): $Codec<Record<string, T>> {
 interface $Field {
   readonly name: string;
   readonly property: string;
-  readonly codec: $Codec<unknown>;
+  /** A retired field has none. */
+  readonly codec?: $Codec<unknown>;
   readonly required: boolean;
 }
 
@@ -245,22 +247,37 @@ function $optional(name: string, codec: $Codec<unknown>, property = name): $Fiel
   return { name, property, codec, required: false };
 }
 
-/** The fields are listed at first use, so that a type can refer to any other, and to itself. */
+/** A former field, which is neither read nor kept. */
+function $retired(name: string): $Field {
+  return { name, property: name, required: false };
+}
+
+/**
+ * The fields are listed at first use, so that a type can refer to any other, and to itself. A value keeps its unknown
+ * members under a symbol, which a spread copies. Each type has its own, so that they never reach another type.
+ */
 function $object<T>(list: () => readonly $Field[]): $Codec<T> {
+  const kept = Symbol('unknown members');
   let fields: readonly $Field[] | undefined;
+  let known: Set<string> | undefined;
   const missing = (): never => {
     throw new $Mismatch('the field is missing');
   };
   const convert = (direction: 'read' | 'write', value: unknown): unknown => {
     const members = $members(value);
-    const converted: [string, unknown][] = [];
+    const converted: [string | symbol, unknown][] = [];
     fields ??= list();
     for (const { name, property, codec, required } of fields) {
+      if (codec === undefined) continue;
       const field = direction === 'read' ? $member(members, name) : members[property];
       const absent = field === undefined || field === null;
       if (absent && !required) continue;
       converted.push([direction === 'read' ? property : name, $at(name, absent ? missing : codec[direction], field)]);
     }
+    if (direction === 'write') return Object.fromEntries(converted.concat(Object.entries(members[kept] ?? {})));
+    known ??= new Set(fields.map(({ name }) => name));
+    const unknown = Object.entries(members).filter(([name]) => !known?.has(name));
+    if (unknown.length > 0) converted.push([kept, Object.fromEntries(unknown)]);
     return Object.fromEntries(converted);
   };
   return new $Codec(
@@ -277,6 +294,7 @@ function $union<T>(union: {
   readonly variants: readonly (readonly [string, $Codec<unknown>])[];
 }): $Codec<T> {
   const [name, property] = union.tag;
+  const kept = Symbol('unknown variant');
   const variants = new Map<unknown, $Codec<unknown>>(union.variants);
   const variantOf = (tag: unknown): $Codec<unknown> => {
     const variant = variants.get(tag);
@@ -286,10 +304,15 @@ function $union<T>(union: {
   return new $Codec(
     (data) => {
       const tag = $at(name, $string.read, $member($members(data), name));
-      if (union.unknown && !variants.has(tag)) return { [property]: undefined, [union.unknown]: tag } as T;
-      return $at(name, variantOf, tag).read(data) as T;
+      if (!union.unknown || variants.has(tag)) return $at(name, variantOf, tag).read(data) as T;
+      // A variant that has only its tag stays equal to a literal.
+      const whole = { value: data, enumerable: Object.keys(data as object).length > 1 };
+      return Object.defineProperty({ [property]: undefined, [union.unknown]: tag }, kept, whole) as T;
     },
-    (value) => $at(name, variantOf, $members(value)[property]).write(value),
+    (value) => {
+      const { [property]: tag, [kept]: unknown } = $members(value);
+      return tag === undefined && unknown !== undefined ? unknown : $at(name, variantOf, tag).write(value);
+    },
   );
 }
 

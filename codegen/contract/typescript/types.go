@@ -101,7 +101,7 @@ func object(t *contract.Type) string {
 // unknownVariant declares what an unknown tag reads as. Its own tag is undefined, so that a test of the
 // tag still narrows the union.
 func unknownVariant(t *contract.Type) string {
-	doc := fmt.Sprintf("An unknown variant of `%s`. It cannot be written.", typeName(t))
+	doc := fmt.Sprintf("An unknown variant of `%s`. One that was read is written again as it was.", typeName(t))
 	return comment("", doc) + fmt.Sprintf("export interface %s {\n%s%s: undefined;\n%[2]s%[4]s: string;\n}",
 		unknownName(t), step, property(t.TagCodeName()), unknownProperty(t))
 }
@@ -156,6 +156,9 @@ func (m *module) fieldRows(t *contract.Type) []string {
 		} else {
 			add("$optional", f.Name, f.CodeName(), m.codecOf(f.Type))
 		}
+	}
+	for _, name := range t.Retired {
+		rows = append(rows, m.prelude.Use("$retired")+"("+quote(name.Text)+")")
 	}
 	return rows
 }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client } from '@fitzwire/client';
 import { edges, eventCodec, oddCodec, openedCodec, type Size } from './gen/edges.js';
+import { accountCodec, partCodec, payCodec } from './gen/members.js';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -40,6 +41,25 @@ test('a variant has its tag also alone', () => {
   assert.deepEqual(eventCodec.encode({ eventType: 'opened' }), bytes('{"event_type":"opened"}'));
   assert.throws(() => openedCodec.decode(closed), { text: 'event_type: expected one of ["opened"]' });
   assert.deepEqual(eventCodec.decode(closed), { eventType: undefined, unknownEventType: 'closed' });
+  assert.deepEqual(eventCodec.encode(eventCodec.decode(closed)), closed);
+});
+
+test('unknown members survive a change at every depth, with all their digits', () => {
+  const rest =
+    '"part":{"size":1,"a":18446744073709551615},"parts":[{"b":0.10000000000000000001}],"named":{"x":{"c":[1.0,null]}},' +
+    '"pays":[{"kind":"card","d":1e999},{"kind":"coin","e":{"f":9007199254740993}}],"__proto__":{"g":true},"h":null}';
+  const account = accountCodec.decode(bytes(`{"name":"a",${rest}`));
+  const changed = { ...account, name: 'b', part: { ...account.part } };
+  assert.equal(new TextDecoder().decode(accountCodec.encode(changed)), `{"name":"b",${rest}`);
+  assert.deepEqual(Object.keys(account), ['name', 'part', 'parts', 'named', 'pays']);
+});
+
+test('a cleared or retired field, another type and another variant get no kept member', () => {
+  const account = accountCodec.decode(bytes('{"name":"a","fax":"1","size":2}'));
+  assert.deepEqual(accountCodec.encode({ ...account, name: undefined }), bytes('{"size":2}'));
+  assert.deepEqual(partCodec.encode({ ...account, size: 1 }), bytes('{"size":1}'));
+  const coin = payCodec.decode(bytes('{"kind":"coin","value":2}'));
+  assert.deepEqual(payCodec.encode({ ...coin, kind: 'card' }), bytes('{"kind":"card"}'));
 });
 
 test('a parameter is checked', () => {
