@@ -26,6 +26,6 @@ pub(crate) async fn main() -> Result<(), Error> {
     let id = client.queue().send(ORDERS, "tea", SendOptions::default()).await?;
     client.queue().wait(ORDERS, id, Duration::from_secs(30), QueueWaitOptions::default()).await?;
     consumer.drain().await?;
-    client.close().await;
+    client.close().await?;
     Ok(())
 }

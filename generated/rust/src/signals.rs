@@ -17,6 +17,7 @@ use crate::client::Client;
 use crate::queue::outbox::Outboxes;
 use crate::queue::service::Consumers;
 use crate::rpc::service::Workers;
+use crate::shutdown;
 
 /// When a drain is logged as slow: before a supervisor would usually kill the process.
 const SLOW_DRAIN: Duration = Duration::from_secs(5);
@@ -62,7 +63,8 @@ impl Client {
     ///
     /// If a consumer of this client has stopped with an error, it drains the rest and returns that error.
     /// `auth.rejected` if the client's [fixed JWT](crate::ConnectOptions::token) has expired, `conn.closed` if
-    /// something else closes the client, and `config.invalid` if the signals cannot be caught.
+    /// something else closes the client, and `config.invalid` if the signals cannot be caught. Without any of these,
+    /// `outbox.abandoned` as for [`close`](Self::close).
     pub async fn run_until_signal(&self) -> Result<(), Error> {
         let engine = self.open.engine();
         let mut signals = Signals::catch().map_err(|error| invalid("cannot catch signals").because_io(error))?;
@@ -86,12 +88,13 @@ impl Client {
         tokio::select! {
             biased;
             () = report_slow_drain(self) => {}
-            () = self.drain() => {}
+            () = shutdown::drain(engine) => {}
             () = second_signal => {}
             _ = engine.ended.wait() => {} // a closed client does not wait for handlers that block
         }
-        self.close().await;
-        consumers.failed.get().or_else(|| engine.close_reason().lockout()).map_or(result, Err)
+        shutdown::request_close(engine).await;
+        consumers.failed.get().or_else(|| engine.close_reason().lockout()).map_or(result, Err)?;
+        engine.state::<Outboxes>().close_result()
     }
 }
 

@@ -33,6 +33,6 @@ async fn main() -> Result<(), Error> {
         () = work => {}
         _ = tokio::signal::ctrl_c() => {}
     }
-    client.close().await;
+    client.close().await?;
     Ok(())
 }

@@ -24,7 +24,7 @@ async fn with_options() -> Result {
     if let Some(status) = client.status_changes().next().await {
         println!("{}", status.state);
     }
-    client.close().await; // releases every lease
+    client.close().await?; // releases every lease
     Ok(())
 }
 
@@ -35,7 +35,7 @@ async fn with_token(url: &str) -> Result {
         client => client?,
     };
     println!("{} with a JWT", client.status().state);
-    client.close().await;
+    client.close().await?;
     Ok(())
 }
 
@@ -48,6 +48,6 @@ async fn with_tls(url: &str, secrets: &str) -> Result {
         .client_certificate(format!("{secrets}/cert.pem"), format!("{secrets}/key.pem")); // for mutual TLS
     let client = options.connect(url).await?;
     println!("{} with TLS", client.status().state);
-    client.close().await;
+    client.close().await?;
     Ok(())
 }

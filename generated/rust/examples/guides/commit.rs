@@ -75,16 +75,13 @@ async fn invoice(client: &Client) -> Result {
     let state = "kv://acme/shop/invoicing";
     let (mut options, mut version) = (ReadOptions::default(), 0);
     if let Some(stored) = client.kv().get_entry(state, "position").await? {
-        let value = text(&stored.value);
-        let (position, data_id) = value.split_once(' ').ok_or("malformed position")?;
-        options = options.from(position.parse()?).data_id(data_id.parse::<u64>()?);
+        options = options.cursor(text(&stored.value));
         version = stored.version;
     }
     let mut reader = client.stream().read("stream://acme/shop/*", options); // a service would follow
     while let Some(record) = reader.next().await.transpose()? {
-        let position = format!("{} {}", record.position, reader.data_id().ok_or("no data identity")?);
         let commit = Commit::new()
-            .put(state, "position", position, CommitPutOptions::default().if_version(version))
+            .put(state, "position", record.cursor(), CommitPutOptions::default().if_version(version))
             .send("queue://acme/shop/invoices", QueueEntry::new(record.body));
         version = client.commit(&commit).await?[0]; // after an error, start again from the stored position
     }

@@ -24,8 +24,9 @@ pub async fn run(client: &Client) -> Result {
         await_loss(&last).await;
         last.release().await // the close waits for this
     };
-    tokio::join!(lead, client.close()).0?;
-    Ok(())
+    let (released, closed) = tokio::join!(lead, client.close());
+    released?;
+    Ok(closed?)
 }
 
 async fn work(token: u64) {

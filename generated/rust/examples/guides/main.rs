@@ -63,7 +63,7 @@ async fn with_client(name: Option<&str>) -> Result {
         Some("client") => client::run().await?,
         _ => return Err("want the name of a module, such as kv or queue".into()),
     }
-    client.close().await;
+    client.close().await?;
     Ok(())
 }
 

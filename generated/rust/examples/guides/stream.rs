@@ -9,7 +9,7 @@ use fitzwire::{
     StreamConsumeOptions, StreamConsumerInfoOptions, StreamEntry,
 };
 
-use crate::{Result, number, text};
+use crate::{Result, text};
 
 const STATE: &str = "kv://acme/shop/state";
 const VIEW: &str = "kv://acme/shop/view";
@@ -42,13 +42,13 @@ async fn order(client: &Client, item: &str) -> Result {
 
 /// Applies the next record to a view. A service would do that in a loop, for ever.
 async fn project(client: &Client) -> Result {
-    let from = number(client.kv().get(VIEW, "position").await?)?;
-    let mut records = client.stream().follow("stream://acme/shop/*", ReadOptions::default().from(from));
+    let cursor = text(&client.kv().get(VIEW, "position").await?.unwrap_or_default());
+    let mut records = client.stream().follow("stream://acme/shop/*", ReadOptions::default().cursor(cursor));
     if let Some(record) = records.next().await.transpose()? {
         let commit = Commit::new().put(VIEW, "latest", &record.body, CommitPutOptions::default()).put(
             VIEW,
             "position",
-            record.position.to_string(),
+            record.cursor(),
             CommitPutOptions::default(),
         );
         client.commit(&commit).await?;

@@ -40,6 +40,6 @@ pub async fn main() -> anyhow::Result<()> {
         Some(receipt) => println!("completed, total {}", receipt.total),
         None => println!("{}: {}", job.state, job.last_error),
     }
-    client.close().await;
+    client.close().await?;
     Ok(())
 }

@@ -32,6 +32,10 @@ use crate::generated::queue::QueueTakeRequest;
 /// after a backoff, with the error's message and its causes as its `last_error`. To choose another outcome, call
 /// [`retry`](QueueMessage::retry), [`reject`](QueueMessage::reject) or [`snooze`](QueueMessage::snooze).
 ///
+/// A job with a unique key sends its successor in the [commit](QueueMessage::commit) that completes it. Any other send
+/// of the handler with that queue and key fails with `job.own_key`, unless it has `replace`. The client cannot detect
+/// this in a task that the handler has spawned, where such a send is a duplicate.
+///
 /// A handler that has run for a second survives lost connections and broker restarts. Its future is dropped when its
 /// reservation may end, when the connection is lost earlier than that, at the consumer's timeout, when the consumer is
 /// closed, and when its job is cancelled or purged. That is logged, and never completes the message.

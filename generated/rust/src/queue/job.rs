@@ -18,6 +18,7 @@ use super::escapes::Escapes;
 use super::interruptions::Interruptions;
 use super::message::{QueueMessage, Reservation, Verdict, already_settled, reservation_ended};
 use super::outcomes::{Answer, Outcome};
+use super::own_key;
 use super::panics::Panic;
 use super::reporter::Failed;
 use super::result::completion;
@@ -183,7 +184,7 @@ impl Job {
             if let Some(body) = unfetched {
                 message.body = Box::pin(self.fetch(body)).await?;
             }
-            let result = handler(message).await;
+            let result = own_key::call(handler, message).await;
             if self.wait_state() != WaitState::Idle {
                 // A wait, perhaps in another task, decides the outcome. If it ends the delivery, this is cancelled.
                 Box::pin(self.until(|state| state.wait == WaitState::Idle)).await;
@@ -534,6 +535,10 @@ impl Job {
         drop(state);
         self.changed.notify_waiters();
         true
+    }
+
+    pub(super) fn is_settled(&self) -> bool {
+        self.stage() == Stage::Settled
     }
 
     fn stage(&self) -> Stage {

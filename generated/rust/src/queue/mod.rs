@@ -17,6 +17,7 @@ pub(crate) mod outbox;
 mod outbox_batches;
 mod outbox_sender;
 mod outcomes;
+pub(crate) mod own_key;
 mod panics;
 mod receive;
 mod renewal;

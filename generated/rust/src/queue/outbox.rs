@@ -2,7 +2,7 @@
 
 //! A bounded buffer in front of a queue.
 
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
@@ -12,6 +12,7 @@ use tokio::task::coop::consume_budget;
 use super::client::QueueClient;
 use super::outbox_batches;
 use super::outbox_batches::{Message, OutboxBatches};
+use super::send::Enqueue;
 use crate::base::codec::Record;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::logging::{ABANDONED, Log};
@@ -109,11 +110,28 @@ pub(crate) struct Outboxes {
     /// How many of them hold messages.
     pub sending: AtomicUsize,
     pub(super) emptied: Notify,
+    /// The messages that they hold, and those that they have abandoned and no drain has counted.
+    at_risk: Arc<AtomicU64>,
+    /// A close has had its result.
+    reported: AtomicBool,
 }
 
 impl Service for Outboxes {}
 
 impl Outboxes {
+    /// Returns the result of a close that has ended. Only the first one fails.
+    pub fn close_result(&self) -> Result<(), Error> {
+        let count = self.at_risk.load(Ordering::Relaxed);
+        if self.reported.swap(true, Ordering::Relaxed) || count == 0 {
+            return Ok(());
+        }
+        let messages = if count == 1 { "message" } else { "messages" };
+        Err(failure(
+            Code::OutboxAbandoned,
+            format!("the client has closed with {count} outbox {messages} that may not be stored"),
+        ))
+    }
+
     /// Waits until no outbox holds a message.
     pub async fn empty(&self) {
         loop {
@@ -128,7 +146,8 @@ impl Outboxes {
 
 /// Sends messages to one queue in the background and in order, also across lost connections and broker restarts.
 /// Only a long outage can cause duplicates ([`OutboxOptions::in_doubt`]). It holds the messages in memory until they
-/// have reached its level, so drain or close the client before the process exits.
+/// have reached its level, so drain or close the client before the process exits. That fails with `outbox.abandoned`
+/// if messages remain.
 ///
 /// A clone is the same outbox. If all are dropped, its messages are still sent while the client is open.
 #[derive(Clone)]
@@ -163,7 +182,7 @@ impl QueueClient {
             if options.max_messages == 0 || options.max_bytes == 0 {
                 return Err(invalid("max_messages and max_bytes must not be 0"));
             }
-            let ledger = OutboxBatches::new();
+            let ledger = OutboxBatches::new(Arc::clone(&self.0.engine().state::<Outboxes>().at_risk));
             let shared = Shared {
                 engine: Arc::clone(self.0.engine()),
                 route: route.to_owned(),
@@ -194,7 +213,7 @@ impl Outbox {
     ///
     /// # Errors
     ///
-    /// As [`put`](Self::put).
+    /// As [`put`](Self::put), or `job.own_key` if a handler puts a job with the queue and unique key of its own.
     pub async fn put_entry(&self, entry: QueueEntry) -> Result<u64, Error> {
         let shared = &self.shared;
         let run = async {
@@ -225,6 +244,7 @@ impl Outbox {
 
     /// Rejects further puts, waits until every message has reached the outbox's level, and returns the counts since
     /// the outbox was made. At the timeout, if there is one, it counts the remaining messages as unknown or unsent.
+    /// A close of the client does not fail for the messages that this has counted.
     pub async fn drain(&self, timeout: impl Into<Option<Duration>>) -> OutboxCounts {
         let (shared, timeout) = (&self.shared, timeout.into());
         lock(&shared.ledger).draining = true;
@@ -235,7 +255,7 @@ impl Outbox {
             None => emptied.await,
         }
         shared.end(drained());
-        lock(&shared.ledger).counts
+        lock(&shared.ledger).report()
     }
 }
 
@@ -252,6 +272,7 @@ impl Shared {
         }
         let body = entry.body.len();
         let mut alone = outbox_batches::request(&self.route, 0, 0, vec![encode_queue_entry(entry)?]);
+        alone.check_own_key(&self.engine)?;
         let large = move_out(&self.engine, &mut alone)?;
         if let Some(traced) = inject(&self.engine, &alone)
             && traced.encode().is_ok_and(|value| self.engine.can_send(value.len(), traced.needs()))

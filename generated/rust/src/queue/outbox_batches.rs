@@ -5,6 +5,7 @@
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use super::outbox::{OutboxCounts, OutboxOptions};
@@ -59,6 +60,10 @@ pub(super) struct OutboxBatches {
     /// The highest number that may have been stored under an earlier key, or when the outbox ended.
     doubted: u64,
     pub counts: OutboxCounts,
+    /// The client's number of messages for which a close would fail, which all of its outboxes share.
+    at_risk: Arc<AtomicU64>,
+    /// How many of those this outbox has abandoned.
+    uncounted: u64,
     /// The outbox has a task.
     pub sending: bool,
     pub draining: bool,
@@ -82,8 +87,8 @@ fn random_key() -> u128 {
 }
 
 impl OutboxBatches {
-    pub fn new() -> Self {
-        Self { key: random_key(), ..Self::default() }
+    pub fn new(at_risk: Arc<AtomicU64>) -> Self {
+        Self { key: random_key(), at_risk, ..Self::default() }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -97,6 +102,7 @@ impl OutboxBatches {
     pub fn add(&mut self, message: Message) -> u64 {
         self.bytes += message.bytes;
         self.messages.push_back(message);
+        self.at_risk.fetch_add(1, Ordering::Relaxed);
         self.numbered += 1;
         self.numbered
     }
@@ -169,6 +175,7 @@ impl OutboxBatches {
         let count = self.count(batches);
         self.batches.drain(..batches);
         self.bytes -= self.messages.drain(..count).map(|message| message.bytes).sum::<usize>();
+        self.at_risk.fetch_sub(count as u64, Ordering::Relaxed);
         count as u64
     }
 
@@ -248,7 +255,14 @@ impl OutboxBatches {
         self.batches.clear();
         self.counts.unknown += unknown;
         self.counts.unsent += unsent;
+        self.uncounted += unknown + unsent;
         (unknown, unsent)
+    }
+
+    /// Returns the counts for a drain. The program then knows of the abandoned messages, so no close fails for them.
+    pub fn report(&mut self) -> OutboxCounts {
+        self.at_risk.fetch_sub(std::mem::take(&mut self.uncounted), Ordering::Relaxed);
+        self.counts
     }
 
     /// Returns the result of a wait, or None if the message may yet reach the level.

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::own_key;
 use crate::base::error::{Error, invalid};
 use crate::base::operation::Operation;
 use crate::core::engine::Engine;
@@ -22,6 +23,9 @@ pub(crate) trait Enqueue: Packable + Carrier {
     fn is_idempotent(&self) -> bool;
 
     fn messages(&self) -> usize;
+
+    /// Fails if a handler sends a job with the unique key of its own.
+    fn check_own_key(&self, engine: &Arc<Engine>) -> Result<(), Error>;
 }
 
 impl Enqueue for QueueEnqueueRequest {
@@ -32,6 +36,10 @@ impl Enqueue for QueueEnqueueRequest {
     fn messages(&self) -> usize {
         1
     }
+
+    fn check_own_key(&self, engine: &Arc<Engine>) -> Result<(), Error> {
+        own_key::check(engine, &self.route, self.unique.as_deref(), self.replace)
+    }
 }
 
 impl Enqueue for QueueEnqueueBatchRequest {
@@ -41,6 +49,10 @@ impl Enqueue for QueueEnqueueBatchRequest {
 
     fn messages(&self) -> usize {
         self.entries.len()
+    }
+
+    fn check_own_key(&self, engine: &Arc<Engine>) -> Result<(), Error> {
+        self.entries.iter().try_for_each(|one| own_key::check(engine, &self.route, one.unique.as_deref(), one.replace))
     }
 }
 
@@ -59,6 +71,7 @@ pub(crate) async fn ask_traced<R: Enqueue>(
     engine
         .moving(name, &route, move |_, _| messages, async {
             R::check(&route).map_err(invalid)?;
+            request.check_own_key(engine)?;
             let large = move_out(engine, &mut request)?;
             let mut prepared = prepare(engine, request, large).await?;
             prepared.needs |= needs;

@@ -10,6 +10,7 @@ use std::time::SystemTime;
 use futures_core::Stream;
 
 use super::client::StreamClient;
+use super::cursor::{Cursor, Origin};
 use crate::base::channel::Updates;
 use crate::base::codec::Record;
 use crate::base::error::{Error, invalid};
@@ -36,7 +37,8 @@ pub struct StreamRecord {
     pub realm_offset: u64,
     /// Among all logs. None unless the realm of the selector is a wildcard.
     pub global_offset: Option<u64>,
-    /// From which a read of the same selector goes on behind this record.
+    /// From which a read of the same selector continues after this record. To continue in a later run, store the
+    /// [`cursor`](Self::cursor).
     pub position: u64,
     /// What was appended, unchanged.
     pub body: Vec<u8>,
@@ -50,9 +52,19 @@ pub struct StreamRecord {
     pub created_at: SystemTime,
     /// The attachment that it was appended with.
     pub attachment: Option<Attachment>,
+    pub(super) origin: Origin,
 }
 
 impl StreamRecord {
+    /// Returns the string to store once this record is processed. With [`ReadOptions::cursor`], a reader of the same
+    /// selector then gets every later record, or an error. For the record of [`StreamClient::last`] it is the position
+    /// alone.
+    #[must_use]
+    pub fn cursor(&self) -> String {
+        let Origin { ref selector, data_id, horizon } = self.origin;
+        Cursor { data_id, position: self.position, horizon }.text(selector)
+    }
+
     /// Returns the latest record of a log, without its type and headers.
     pub(crate) fn latest(route: String, entry: StreamEntry, attachment: Option<Attachment>) -> Self {
         Self {
@@ -68,6 +80,7 @@ impl StreamRecord {
             headers: BTreeMap::new(),
             created_at: decode_instant(entry.created_at),
             attachment,
+            origin: Origin::default(),
         }
     }
 }
@@ -75,11 +88,13 @@ impl StreamRecord {
 /// Which records to read. The default is all. Every condition on the type must hold.
 #[derive(Clone, Debug, Default)]
 pub struct ReadOptions {
+    pub(super) cursor: String,
     pub(super) from: u64,
     pub(super) from_end: bool,
     pub(super) since: Option<SystemTime>,
     pub(super) data_id: Option<u64>,
     pub(super) fail_on_removed: bool,
+    pub(super) skip_removed: bool,
     types: Vec<String>,
     except_types: Vec<String>,
     type_prefix: String,
@@ -87,7 +102,13 @@ pub struct ReadOptions {
 }
 
 options!(ReadOptions {
-    /// A position of the same selector; for one log, the offset of the first record.
+    /// Continues at a stored [`StreamRecord::cursor`] or [`StreamReader::cursor`] of the same selector. The reader
+    /// fails with `stream.log_replaced` if the broker's data has been restored or replaced since, and with
+    /// `stream.records_removed` at records that were removed. The default, the empty string, is no position, and a
+    /// decimal number alone means `from`. It excludes `from`, `from_end`, `since` and `data_id`.
+    cursor: impl Into<String>,
+    /// A position of the same selector; for one log, the offset of the first record. One beyond the end fails with
+    /// `stream.log_replaced`. A number cannot show a restore once the log has grown past it again, so store a cursor.
     from: u64,
     /// Starts after the last record that exists when the reader is first read. It excludes `from` and `since`.
     from_end: bool,
@@ -97,9 +118,12 @@ options!(ReadOptions {
     /// The [`StreamReader::data_id`] that was stored with `from`. The reader fails with `stream.log_replaced` if the
     /// broker's data has been restored or replaced since. The default, None or 0, accepts the data that it finds first.
     data_id: impl Into<Option<u64>>,
-    /// Fails with `stream.records_removed` at records that were removed before they were read. By default the reader
-    /// logs a warning and continues.
+    /// Makes a reader without a position fail with `stream.records_removed` too, unless it gets every record that was
+    /// ever appended. By default such a reader begins with the records that exist, and fails only at later removals.
     fail_on_removed: bool,
+    /// Logs a warning and continues at records that were removed before they were read. By default the reader fails
+    /// with `stream.records_removed`. It excludes `fail_on_removed`.
+    skip_removed: bool,
     /// The type begins with this.
     type_prefix: impl Into<String>,
     /// At most so many items are asked for at a time; the default is `stream_read_items_max`.
@@ -119,6 +143,23 @@ impl ReadOptions {
     pub fn except_types(mut self, types: impl IntoIterator<Item: Into<String>>) -> Self {
         self.except_types = types.into_iter().map(Into::into).collect();
         self
+    }
+
+    /// Returns the place that `cursor`, or `from` and `data_id`, give.
+    pub(super) fn start(&self, selector: &str) -> Result<Cursor, Error> {
+        let (has_cursor, data_id) = (!self.cursor.is_empty(), self.data_id.unwrap_or_default());
+        if [has_cursor, self.from > 0, self.from_end, self.since.is_some()].into_iter().filter(|&set| set).count() > 1 {
+            return Err(invalid("only one of cursor, from, from_end and since can be set"));
+        }
+        if has_cursor && data_id != 0 {
+            return Err(invalid("cursor cannot be combined with data_id, which it contains"));
+        }
+        if has_cursor {
+            let cursor = Cursor::parse(&self.cursor, selector)?;
+            Ok(if self.fail_on_removed { Cursor { horizon: 0, ..cursor } } else { cursor })
+        } else {
+            Ok(Cursor { data_id, position: self.from, horizon: 0 })
+        }
     }
 
     /// Returns the conditions as the broker takes them, if there are any.
@@ -148,11 +189,15 @@ impl ReadOptions {
 pub struct StreamReader {
     records: Updates<Result<StreamRecord, Error>>,
     progress: Arc<Progress>,
+    /// The option `cursor`.
+    given: String,
 }
 
 /// Where a reader is.
 pub(super) struct Progress {
+    pub(super) selector: Arc<str>,
     pub(super) position: AtomicU64,
+    pub(super) horizon: AtomicU64,
     /// 0 until it is known.
     pub(super) data_id: AtomicU64,
 }
@@ -161,6 +206,18 @@ impl StreamReader {
     /// Returns the next record, or waits for it; None behind the last one. A call that is given up takes nothing.
     pub async fn next(&mut self) -> Option<Result<StreamRecord, Error>> {
         self.records.next().await
+    }
+
+    /// Returns the string to store for [`ReadOptions::cursor`]. It is after the last record that the reader has
+    /// returned, and after what it has passed over since.
+    #[must_use]
+    pub fn cursor(&self) -> String {
+        let data_id = self.data_id().unwrap_or_default();
+        if data_id == 0 && !self.given.is_empty() {
+            return self.given.clone();
+        }
+        let horizon = self.progress.horizon.load(Ordering::Relaxed);
+        Cursor { data_id, position: self.position(), horizon }.text(&self.progress.selector)
     }
 
     /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
@@ -172,7 +229,7 @@ impl StreamReader {
     }
 
     /// The identity of the data that the position belongs to, or None until the broker has told it. A restore changes
-    /// it. Store it with the position, and pass it to [`ReadOptions::data_id`].
+    /// it. A [`cursor`](Self::cursor) contains both.
     #[must_use]
     pub fn data_id(&self) -> Option<u64> {
         unless_zero(self.progress.data_id.load(Ordering::Relaxed))
@@ -197,7 +254,7 @@ impl StreamClient {
 
     /// As [`read`](Self::read), with a reader that waits for further records. It misses and repeats none, also over
     /// reconnects and restarts of the broker, and ends only with an error, such as `stream.log_replaced` after a
-    /// restore.
+    /// restore, or `stream.records_removed` if retention overtakes it.
     #[must_use]
     pub fn follow(&self, selector: impl AsRef<str>, options: ReadOptions) -> StreamReader {
         reader(self, selector.as_ref().to_owned(), options, true)
@@ -205,12 +262,19 @@ impl StreamClient {
 }
 
 fn reader(streams: &StreamClient, selector: String, options: ReadOptions, follow: bool) -> StreamReader {
-    let data_id = options.data_id.unwrap_or_default();
-    let progress = Arc::new(Progress { position: options.from.into(), data_id: data_id.into() });
+    // The first read reports invalid options.
+    let Cursor { data_id, position, horizon } = options.start(&selector).unwrap_or_default();
+    let progress = Arc::new(Progress {
+        selector: selector.as_str().into(),
+        position: position.into(),
+        horizon: horizon.into(),
+        data_id: data_id.into(),
+    });
+    let given = options.cursor.clone();
     let (client, moved) = (Arc::clone(&streams.0), Arc::clone(&progress));
     let records = Updates::lazy(|out| async move {
         let read = super::reading::run(client.engine(), &selector, options, follow, &moved, &out).await;
         read.map_err(|error| error.named(operation::STREAM_READ, &selector))
     });
-    StreamReader { records, progress }
+    StreamReader { records, progress, given }
 }

@@ -35,7 +35,7 @@ type Decode<Raw, T> = Box<dyn Fn(Raw) -> Result<T, Error> + Send + Sync>;
 /// A stream that decodes the items of a reader, scan, watch or subscription. An item that does not decode is the error
 /// `payload.invalid`, after which the stream continues. Any other error is its last item.
 ///
-/// It dereferences to its source, for methods such as [`position`](crate::StreamReader::position).
+/// It dereferences to its source, for methods such as [`cursor`](crate::StreamReader::cursor).
 pub struct Items<T, S: Stream> {
     source: S,
     decode: Decode<S::Item, T>,

@@ -36,6 +36,8 @@ macro_rules! handle {
 
 mod call;
 mod codec;
+mod consumer_check;
+pub mod contract;
 pub(crate) mod flow;
 mod flow_value;
 mod handler;

@@ -191,7 +191,7 @@ async fn changes() {
         }
     };
     compare("send and receive a change", 1000, receive, "codec by hand", async || read_by_hand(1000)).await;
-    client.close().await;
+    client.close().await.expect("it has no outbox");
 }
 
 async fn view() {
@@ -230,7 +230,7 @@ async fn view() {
         (0..10).for_each(|_| drop(black_box(copied.clone())));
     })
     .await;
-    client.close().await;
+    client.close().await.expect("it has no outbox");
 }
 
 /// Sends back whatever it gets.
@@ -271,7 +271,7 @@ async fn loopback() {
         }
     };
     compare("acquire and release", 500, lease, "two echoes over TCP", echoes).await;
-    client.close().await;
+    client.close().await.expect("it has no outbox");
 }
 
 #[tokio::main(flavor = "current_thread")]

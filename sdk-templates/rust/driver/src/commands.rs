@@ -134,11 +134,11 @@ async fn client_command(act: &str, call: &Call) -> Outcome {
             Ok(Value::Null)
         }
         "drain" => {
-            client(call)?.drain().await;
+            client(call)?.drain().await?;
             Ok(Value::Null)
         }
         "close" => {
-            client(call)?.close().await;
+            client(call)?.close().await?;
             Ok(Value::Null)
         }
         _ => unsupported(act),

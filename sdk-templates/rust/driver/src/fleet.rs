@@ -132,7 +132,7 @@ async fn main() {
             observers.lock().expect("nobody panics with the lock")[index] = observer.ok();
             let reported = tokio::spawn(report(index, client.clone()));
             compete(index, &client, number / 2, over).await;
-            client.close().await;
+            client.close().await.expect("it has no outbox");
             let _ = reported.await;
         })
     };

@@ -31,7 +31,7 @@ pub async fn run(url: &str, world: &str) -> Result<(), Failure> {
     let _consumer = client.queue().consume("queue://flows/test/*", handler, options).await?;
     println!("ready");
     tokio::task::spawn_blocking(|| std::io::copy(&mut std::io::stdin(), &mut std::io::sink())).await??;
-    client.close().await;
+    client.close().await?;
     Ok(())
 }
 

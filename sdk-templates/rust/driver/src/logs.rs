@@ -36,7 +36,7 @@ impl Items<StreamRecord> for Reader {
 }
 
 fn position(reader: &StreamReader) -> Value {
-    json!({ "position": reader.position(), "data_id": reader.data_id().map(|id| id.to_string()) })
+    json!({ "position": reader.position(), "data_id": reader.data_id().map(|id| id.to_string()), "cursor": reader.cursor() })
 }
 
 pub fn entry(call: &Call) -> Result<StreamEntryWithHeaders, Failure> {
@@ -60,6 +60,14 @@ fn record(record: StreamRecord) -> Value {
         "created_at_ms": since_epoch(record.created_at),
     });
     with(written, record.attachment)
+}
+
+/// Describes a record of a reader.
+fn read_record(read: StreamRecord) -> Value {
+    let cursor = read.cursor();
+    let mut written = record(read);
+    written["cursor"] = cursor.into();
+    written
 }
 
 pub async fn command(act: &str, call: &Call) -> Outcome {
@@ -137,11 +145,13 @@ async fn consume(call: &Call) -> Outcome {
 
 fn open_reader(call: &Call) -> Outcome {
     let options = ReadOptions::default()
+        .cursor(call.word("cursor"))
         .from(call.number("from")?.unwrap_or_default())
         .from_end(call.flag("from_end"))
         .since(call.ms("since_ms")?.and_then(|since| UNIX_EPOCH.checked_add(since)))
         .data_id(call.number("data_id")?)
         .fail_on_removed(call.flag("fail_on_removed"))
+        .skip_removed(call.flag("skip_removed"))
         .types(call.list("types").filter_map(Value::as_str))
         .except_types(call.list("except_types").filter_map(Value::as_str))
         .type_prefix(call.word("type_prefix"))
@@ -149,6 +159,6 @@ fn open_reader(call: &Call) -> Outcome {
     let (streams, selector) = (client(call)?.stream().clone(), call.word("selector"));
     let reader = if call.flag("follow") { streams.follow(selector, options) } else { streams.read(selector, options) };
     lock(&call.driver.positions).insert(call.name.clone(), position(&reader));
-    keep_subscription(call, Reader(reader, call.clone()), record);
+    keep_subscription(call, Reader(reader, call.clone()), read_record);
     Ok(Value::Null)
 }

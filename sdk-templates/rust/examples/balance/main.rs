@@ -118,6 +118,6 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     if let Some((presence, _)) = &worker.presence {
         let _ = presence.release().await; // as long as it is there the others leave its share to this worker
     }
-    worker.client.close().await;
+    worker.client.close().await?;
     Ok(())
 }

@@ -35,6 +35,9 @@ impl<M, F, H: Fn(M) -> F> Handler<M> for H {
 /// # Ok(())
 /// # }
 /// ```
+///
+/// The handler of a job returns `()`, so no value is lost. Its result is set with
+/// [`set_result`](crate::QueueMessage::set_result).
 pub fn handler<M, R, E: Into<Box<dyn std::error::Error + Send + Sync>> + 'static>(
     handle: impl AsyncFn(M) -> Result<R, E>,
 ) -> impl Handler<M, Future = impl Future<Output = Result<R, Box<dyn std::error::Error + Send + Sync>>>> {

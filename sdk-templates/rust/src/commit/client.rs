@@ -291,6 +291,14 @@ impl Commit {
         self
     }
 
+    /// Returns the valid sends, each with the index of its part.
+    pub(crate) fn sends(&self) -> impl Iterator<Item = (usize, &CommitPartSend)> {
+        self.parts.iter().enumerate().filter_map(|(index, part)| match part {
+            Ok(CommitPart::Send(send)) => Some((index, send)),
+            _ => None,
+        })
+    }
+
     /// Adds a part, or the reason why it is invalid.
     fn with_part(
         mut self,

@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use super::client::{QueueClient, check_reservation};
 use super::job::Job;
+use super::own_key::check_commit;
 use super::result::{JobResult, completion};
 use super::stale::StaleMessages;
 use super::traces::Traces;
@@ -166,10 +167,11 @@ impl QueueMessage {
 
     /// Sets the job's result, which [`get`](QueueClient::get) and [`wait`](QueueClient::wait) return. It sends nothing:
     /// the last result travels with the message's completion or [`commit`](Self::commit), and with no other outcome.
-    /// The broker stores it if the job or its queue has `keep_finished`.
+    /// The broker keeps it for a day, unless the job or its queue has `keep_finished`. Reading a result that the broker
+    /// has dropped at a limit fails with `queue.result_dropped`.
     ///
     /// A result above 16 KiB (`queue_result_bytes_max`) is uploaded before the completion. If storage has no room for
-    /// it, the job is completed with `result_dropped`. A commit cannot drop its result: in a handler it repeats the
+    /// it, the job is completed and the result is dropped. A commit cannot drop its result: in a handler it repeats the
     /// upload until the handler is cancelled, and for a message of `receive` it fails with `attachment.full`.
     ///
     /// # Errors
@@ -267,6 +269,7 @@ impl QueueMessage {
     pub async fn commit(&self, commit: &Commit) -> Result<Vec<u64>, Error> {
         let reservation = self.holder.reservation();
         let run = async {
+            check_commit(&reservation.session.engine, commit, Some(reservation))?;
             let (completing, mut failures) = (reservation.result.begin_completion(), 0_u32);
             let Some(result) = &completing.large else { return self.commit_with(commit, None).await };
             loop {

@@ -1,6 +1,7 @@
 //! Streams and their readers.
 
 pub(crate) mod client;
+mod cursor;
 pub(crate) mod entry;
 pub(crate) mod reader;
 mod reading;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use super::cursor::Origin;
 use super::reader::{Progress, ReadOptions, StreamRecord};
 use super::removals::Removals;
 use crate::base::channel::Output;
@@ -75,6 +76,12 @@ struct Reading<'a> {
     locate: Option<StreamLocateRequest>,
     /// The request for the next page.
     fetch: StreamFetchRequest,
+    /// Removed records below this position are skipped. A reader that begins with the records that exist has None
+    /// until its first page (S-65).
+    horizon: Option<u64>,
+    skip_removed: bool,
+    /// Where a read of the global scope ends, so that it reads one moment.
+    until: Option<u64>,
 }
 
 impl<'a> Reading<'a> {
@@ -85,9 +92,12 @@ impl<'a> Reading<'a> {
             2 => Axis::Area,
             _ => Axis::Resource,
         };
-        if u8::from(options.from > 0) + u8::from(options.from_end) + u8::from(options.since.is_some()) > 1 {
-            return Err(invalid("only one of from, from_end and since can be set"));
+        let (start, skip_removed) = (options.start(selector)?, options.skip_removed);
+        if options.fail_on_removed && skip_removed {
+            return Err(invalid("only one of fail_on_removed and skip_removed can be set"));
         }
+        let has_position = start.position > 0 || start.data_id != 0 || options.from_end;
+        let horizon = (has_position || options.fail_on_removed).then_some(start.horizon);
         let since = options.since.map(|since| encode_instant("since", since)).transpose()?;
         let locate = (options.from_end || since.is_some()).then(|| StreamLocateRequest {
             selector: selector.to_owned(),
@@ -97,35 +107,38 @@ impl<'a> Reading<'a> {
         let limit = options.page_size.map_or(STREAM_READ_ITEMS_MAX, u64::from);
         let limit = check_range("page_size", limit, 1, STREAM_READ_ITEMS_MAX)?;
         let wait = if follow { STREAM_FETCH_WAIT_MS_MAX } else { 0 };
-        let data_id = options.data_id.and_then(unless_zero);
         let fetch = StreamFetchRequest {
             selector: selector.to_owned(),
-            position: options.from,
+            position: start.position,
             limit: u32::try_from(limit).unwrap_or(u32::MAX),
             wait: u32::try_from(wait).unwrap_or(u32::MAX),
-            data_id,
-            known_end: data_id.map_or(0, |_| options.from),
-            fail_on_removed: options.fail_on_removed,
+            data_id: unless_zero(start.data_id),
+            known_end: start.position,
             filter: options.filter()?,
             ..Default::default()
         };
-        Ok(Self { engine, follow, axis, locate, fetch })
+        Ok(Self { engine, follow, axis, locate, fetch, horizon, skip_removed, until: None })
     }
 
     async fn run(&mut self, progress: &Progress, out: &Output<StreamRecord>) -> Result<(), Error> {
         if let Some(locate) = &self.locate {
             let start = self.ask(locate, Duration::ZERO, |_| 0).await?;
             self.fetch.position = start.position;
+            self.fetch.known_end = start.position;
             progress.position.store(start.position, Ordering::Relaxed);
             self.identify(start.data_id, progress);
         }
         let mut removals = Removals::new(self.engine, &self.fetch.selector);
         'pages: loop {
+            self.limit_skipping();
             let wait = Duration::from_millis(self.fetch.wait.into());
             let page = self.ask(&self.fetch, wait, |page| page.records.len()).await?;
-            let more = page.next < page.end.min(self.fetch.until.unwrap_or(u64::MAX));
-            let positions = self.positions(&page, more).ok_or_else(|| violation("the page cursor does not advance"))?;
+            let stops_before = |until: Option<u64>| page.next < page.end.min(until.unwrap_or(u64::MAX));
+            let (more, is_partial) = (stops_before(self.until), stops_before(self.fetch.until));
+            let positions =
+                self.positions(&page, is_partial).ok_or_else(|| violation("the page cursor does not advance"))?;
             self.identify(page.data_id, progress);
+            self.set_horizon(self.horizon.unwrap_or(page.end), progress);
             removals.add(page.removed);
             for (index, (mut record, position)) in page.records.into_iter().zip(positions).enumerate() {
                 let files = Files::of(page.files.as_ref(), index);
@@ -138,7 +151,15 @@ impl<'a> Reading<'a> {
                 }
                 self.fetch.position = position;
                 progress.position.store(position, Ordering::Relaxed);
-                out.give(public(record, position, files.attachment)).await;
+                if self.axis == Axis::Resource {
+                    self.set_horizon(0, progress); // a stream loses only its oldest records
+                }
+                let origin = Origin {
+                    selector: Arc::clone(&progress.selector),
+                    data_id: self.fetch.data_id.unwrap_or_default(),
+                    horizon: self.horizon.unwrap_or_default(),
+                };
+                out.give(public(record, position, files.attachment, origin)).await;
             }
             progress.position.store(page.next, Ordering::Relaxed);
             if !more && !self.follow {
@@ -147,7 +168,7 @@ impl<'a> Reading<'a> {
             self.fetch.position = page.next;
             self.fetch.known_end = self.fetch.known_end.max(page.end);
             if self.axis == Axis::Global && !self.follow {
-                self.fetch.until.get_or_insert(page.end);
+                self.until.get_or_insert(page.end);
             }
         }
     }
@@ -180,6 +201,19 @@ impl<'a> Reading<'a> {
         progress.data_id.store(*self.fetch.data_id.get_or_insert(data_id), Ordering::Relaxed);
     }
 
+    /// Decides which removed records the next page may pass over. One that may stops at the horizon, because those
+    /// beyond it are an error.
+    fn limit_skipping(&mut self) {
+        let horizon = self.horizon.filter(|_| !self.skip_removed);
+        self.fetch.fail_on_removed = horizon.is_some_and(|horizon| self.fetch.position >= horizon);
+        self.fetch.until = horizon.filter(|&horizon| self.fetch.position < horizon).into_iter().chain(self.until).min();
+    }
+
+    fn set_horizon(&mut self, horizon: u64, progress: &Progress) {
+        self.horizon = Some(horizon);
+        progress.horizon.store(horizon, Ordering::Relaxed);
+    }
+
     /// Returns the position after each record, or None if the page goes backwards or has more without advancing.
     fn positions(&self, page: &StreamFetchReply, more: bool) -> Option<Vec<u64>> {
         let mut at = self.fetch.position;
@@ -192,7 +226,7 @@ impl<'a> Reading<'a> {
     }
 }
 
-fn public(record: StreamFetchedRecord, position: u64, attachment: Option<Attachment>) -> StreamRecord {
+fn public(record: StreamFetchedRecord, position: u64, attachment: Option<Attachment>, origin: Origin) -> StreamRecord {
     StreamRecord {
         route: record.concrete_route,
         offset: record.resource_offset,
@@ -206,5 +240,6 @@ fn public(record: StreamFetchedRecord, position: u64, attachment: Option<Attachm
         headers: decode_headers(record.headers),
         created_at: decode_instant(record.created_at),
         attachment,
+        origin,
     }
 }

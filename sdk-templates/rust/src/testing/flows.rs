@@ -87,7 +87,7 @@ pub async fn run_flow(
     }
     let job = tokio::select! {
         biased;
-        // A wait that is parked from the start gets the result of a job without `keep_finished`.
+        // A wait that is parked from the start sees the end of a job that leaves no record.
         job = Box::pin(client.queue().wait(route, id, timeout, QueueWaitOptions::default())) => job?,
         suspended = Box::pin(runner.drive(route, id, until.as_deref())) => return suspended,
     };
@@ -129,7 +129,10 @@ impl Runner<'_> {
         loop {
             let (mut jobs, mut seen) = (vec![(route.to_owned(), id)], Vec::new());
             while let Some((route, id)) = jobs.pop() {
-                let job = self.queue.get(&route, id, QueueGetOptions::default()).await?;
+                let job = match self.queue.get(&route, id, QueueGetOptions::default()).await {
+                    Err(error) if error.code() == Code::QueueResultDropped => continue, // it has finished
+                    job => job?,
+                };
                 if seen.is_empty() && job.state == QueueJobState::Blocked && until == Some(&job.awaited_step) {
                     return Ok(job);
                 }

@@ -1,11 +1,13 @@
 use std::any::TypeId;
 use std::ops::Deref;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::codec::{Codec, Payload, invalid_payload, step_subject};
+use super::consumer_check::report_while_missing;
 use super::handler::decoding;
 use super::items::Items;
 use super::json::{Json, to_json};
@@ -20,8 +22,9 @@ use crate::generated::methods::{
 };
 use crate::generated::names::operation;
 use crate::queue::client::QueueClient;
-use crate::queue::consumer::{ConsumeOptions, QueueConsumer};
+use crate::queue::consumer::{ConsumeOptions, QueueConsumer, SourceWatch, erased, start_consumer};
 use crate::queue::message::QueueMessage;
+use crate::stream::client::StreamClient;
 
 /// A queue whose jobs have the type `T`, and their results the type `R`. With the default, `()`, they have no result.
 ///
@@ -32,9 +35,10 @@ pub struct Queue<T, R = ()> {
     payload: Payload<T>,
     results: Option<Payload<R>>,
     reject_undecodable: bool,
+    expects_consumer: bool,
 }
 
-handle!(Queue<T, R> { client, results, reject_undecodable });
+handle!(Queue<T, R> { client, results, reject_undecodable, expects_consumer });
 
 /// A job's record with its decoded result. It dereferences to the record, for fields such as `state` and `progress`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,6 +101,7 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
             payload: Payload::new(route.as_ref(), jobs),
             results,
             reject_undecodable: false,
+            expects_consumer: false,
         }
     }
 
@@ -105,6 +110,13 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     #[must_use]
     pub fn reject_undecodable(self, reject_undecodable: bool) -> Self {
         Self { reject_undecodable, ..self }
+    }
+
+    /// Declares that a contract's stream consumer feeds the queue, as a generated handle does. While that consumer does
+    /// not exist, [`consume`](Self::consume) logs a warning every 30 seconds (`stream_consumer_check_interval`).
+    #[must_use]
+    pub fn expect_stream_consumer(self) -> Self {
+        Self { expects_consumer: true, ..self }
     }
 
     /// Returns a job's body.
@@ -199,14 +211,18 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
         F: Future<Output = Result<R, Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
     {
         let handler = decoding(self.payload.clone(), self.results.clone(), self.reject_undecodable, handler);
-        self.client.consume(self.route(), handler, options).await
+        let check = self.expects_consumer.then(|| -> SourceWatch {
+            Box::pin(report_while_missing(StreamClient(Arc::clone(&self.client.0)), self.route().to_owned()))
+        });
+        start_consumer(&self.client, self.route(), erased(handler), options, check).await
     }
 
     /// Returns the state, progress and result of a job, and why it waits.
     ///
     /// # Errors
     ///
-    /// `payload.invalid` if the result does not decode, or as [`QueueClient::get`].
+    /// `payload.invalid` if the result does not decode, `queue.result_dropped` if the broker has not kept it, or as
+    /// [`QueueClient::get`].
     pub async fn get(&self, id: u64, options: QueueGetOptions) -> Result<Job<R>, Error> {
         let record = self.client.get(self.route(), id, options).await?;
         self.job(operation::QUEUE_GET, record)
@@ -226,7 +242,8 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     ///
     /// # Errors
     ///
-    /// `payload.invalid` if the result does not decode, or as [`QueueClient::wait`].
+    /// `payload.invalid` if the result does not decode, `queue.result_dropped` if the broker has not kept it, or as
+    /// [`QueueClient::wait`].
     pub async fn wait(&self, id: u64, wait: Duration, options: QueueWaitOptions) -> Result<Job<R>, Error> {
         let record = self.client.wait(self.route(), id, wait, options).await?;
         self.job(operation::QUEUE_WAIT, record)

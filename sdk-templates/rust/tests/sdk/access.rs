@@ -149,7 +149,7 @@ async fn the_jwts_of_a_source_are_retried_and_each_new_rejection_is_logged() {
     let clock = ManualClock::default();
     let options = ConnectOptions::new().clock(&clock).random(|| 0.0).connect_timeout(HOUR).token_source(source);
     let client = past_backoffs(&clock, 4 * SECOND, options.wait_for_broker(true).connect(url)).await.unwrap();
-    client.close().await;
+    client.close().await.unwrap();
 }
 
 #[test]
@@ -232,7 +232,7 @@ async fn rejected_notices_are_logged_once_before_a_close_returns() {
     for number in 0..50 {
         client.notice().publish(format!("notice://a/{number}"), "").await.unwrap();
     }
-    client.close().await;
+    client.close().await.unwrap();
     writeln!(std::io::stderr(), "closed").unwrap();
 }
 

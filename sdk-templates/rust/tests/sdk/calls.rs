@@ -187,10 +187,10 @@ fn a_call_fails_when_its_worker_is_cut_off_or_closed() {
             match how {
                 "cut" => network.cut(),
                 "worker" => world.worker.close(),
-                _ => world.server.close().await,
+                _ => world.server.close().await.unwrap(),
             }
             assert_eq!(stream.next().await.unwrap().unwrap_err().code(), Code::RpcWorkerNotFound);
-            tokio::join!(world.server.close(), world.caller.close());
+            tokio::try_join!(world.server.close(), world.caller.close()).unwrap();
             assert!(world.worker.drain().now_or_never().is_some());
             assert_eq!(network.clock.pending(), 0);
         }

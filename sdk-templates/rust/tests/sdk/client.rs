@@ -75,8 +75,8 @@ fn no_caller_gets_the_answer_of_another_whoever_gives_up() {
             let left = owner.lease().list(selector, ListOptions::default()).next().await.expect("no fault reaches it");
             assert!(left.is_none(), "{left:?} is held, and nobody wants it");
         }
-        client.close().await;
-        owner.close().await;
+        client.close().await.unwrap();
+        owner.close().await.unwrap();
     });
 }
 
@@ -113,7 +113,7 @@ fn close_leaves_nothing(prepare: impl AsyncFn(&Network)) {
             clock.sleep(Duration::from_secs(1)).await;
             prepare(network).await;
             let began = clock.now();
-            client.close().await;
+            client.close().await.unwrap();
             assert!(clock.now().saturating_sub(began) <= Duration::from_secs(5));
         };
         let ((queued, lined, ran, change, _, ()), ()) = tokio::join!(waiting, close);
@@ -123,7 +123,7 @@ fn close_leaves_nothing(prepare: impl AsyncFn(&Network)) {
         assert_ne!(mine.state(), LeaseState::Held);
         let late = client.lease().query("lease://a/b/mine").await.expect_err("the client is closed");
         assert_eq!(late.code(), Code::ConnClosed);
-        rival.close().await;
+        rival.close().await.unwrap();
         network.black_hole(false);
         clock.sleep(Duration::from_secs(60)).await;
         assert_eq!(clock.pending(), 0, "timers are left");

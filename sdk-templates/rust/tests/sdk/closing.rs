@@ -28,8 +28,8 @@ async fn a_close_a_drain_and_a_drop_free_a_received_job() {
         let (client, next) = (connect(broker.url()).await, connect(broker.url()).await);
         let id = receive_grouped(&client).await;
         match how {
-            "close" => client.close().await,
-            "drain" => client.drain().await,
+            "close" => client.close().await.unwrap(),
+            "drain" => client.drain().await.unwrap(),
             _ => drop(client),
         }
         let again = next.queue().receive(JOBS, ReceiveOptions::default().wait(HOUR / 120)).await.unwrap();
@@ -55,7 +55,7 @@ async fn nothing_is_sent_without_a_receive() {
     let proxy = Proxy::start(broker.url()).await;
     let worker = connect(&proxy.url).await;
     let _consumer = worker.queue().consume(JOBS, async |_| Ok(()), ConsumeOptions::default()).await.unwrap();
-    worker.close().await;
+    worker.close().await.unwrap();
     assert_eq!(proxy.seen(CLOSING), 0);
 }
 
@@ -75,6 +75,6 @@ async fn a_close_ends_although_its_announcement_fails() {
             }
         };
         let closed = async { tokio::join!(client.close(), time_passes) };
-        tokio::time::timeout(HOUR / 60, closed).await.expect("the close hangs");
+        tokio::time::timeout(HOUR / 60, closed).await.expect("the close hangs").0.unwrap();
     }
 }

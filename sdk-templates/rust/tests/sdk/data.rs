@@ -169,7 +169,7 @@ async fn removed_records_are_reported_at_most_once_a_second_and_all_are_counted(
     };
     let client = ConnectOptions::new().clock(&ManualClock::default()).connect(url).await.unwrap();
     let (streams, options) = (client.stream(), WriteOptions::default());
-    let mut follower = streams.follow(LOG, ReadOptions::default());
+    let mut follower = streams.follow(LOG, ReadOptions::default().skip_removed(true));
     for removed in 1..=3 {
         streams.append(LOG, options, &vec![entry(0); removed]).await.unwrap();
         streams.delete(LOG, StreamDeleteOptions::default()).await.unwrap();

@@ -26,7 +26,7 @@ fn with_client(options: ConnectOptions, test: impl AsyncFnOnce(&Client, &str)) {
     let run = async {
         let client = options.connect(&broker.url).await.unwrap();
         test(&client, &broker.url).await;
-        client.close().await;
+        client.close().await.unwrap();
         while Handle::current().metrics().num_alive_tasks() > 0 {
             tokio::task::yield_now().await;
         }
@@ -69,7 +69,7 @@ fn an_update_that_is_dropped_at_any_await_applies_all_or_nothing_and_frees_its_r
             }
             assert!(keys == 0 || keys == 3, "{keys} keys after {times} polls");
         }
-        client.drain().await;
+        client.drain().await.unwrap();
     });
 }
 
@@ -120,7 +120,7 @@ fn a_client_drains_although_a_read_of_its_watched_prefix_was_dropped() {
             let client = fitzwire::connect(url).await.unwrap();
             let mut watch = client.kv().watch_prefix(KEYS, "");
             let first = polled(times, watch.next()).await;
-            client.drain().await;
+            client.drain().await.unwrap();
             if let Some(first) = first {
                 assert_eq!(first.unwrap().unwrap(), []);
                 break;

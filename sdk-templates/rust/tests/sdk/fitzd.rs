@@ -22,7 +22,7 @@ fn a_burst_of_changes_does_not_overflow_a_reader_that_waits() {
         let terms = AcquireOptions::ttl(Duration::from_secs(3600));
         let take = |i| writer.lease().acquire(format!("lease://a/b/{i}"), terms.clone());
         let _held = futures_util::future::try_join_all((0..LEASES).map(take)).await.unwrap();
-        writer.close().await;
+        writer.close().await.unwrap();
     });
     reading.block_on(async {
         for _ in 0..2 * LEASES {

@@ -231,9 +231,9 @@ fn a_close_or_drain_during_the_wait_still_waits_for_the_work() {
                 world.announce(HOUR).await;
                 world.clock.sleep(SECOND).await;
                 if drains {
-                    world.client.drain().await;
+                    world.client.drain().await.unwrap();
                 } else {
-                    world.client.close().await;
+                    world.client.close().await.unwrap();
                 }
                 assert_eq!((world.clock.now().as_secs(), world.is_held(LEADER).await), (6, false));
             };
@@ -250,7 +250,7 @@ fn a_close_during_the_wait_keeps_its_own_time_limit() {
         let lease = world.client.lease().acquire(LEADER, AcquireOptions::ttl(HOUR)).await.unwrap();
         tokio::join!(lease.ended(), world.announce(HOUR));
         let began = world.clock.now();
-        world.client.close().await;
+        world.client.close().await.unwrap();
         assert_eq!(world.clock.now().saturating_sub(began).as_secs(), CLOSE_TIMEOUT.as_secs() / 4);
         assert!(!world.is_held(LEADER).await);
     });

@@ -85,8 +85,8 @@ fn whatever_a_broker_sends_a_client_recovers() {
         tokio::join!(user(&client), user(&client), user(&client), user(&other), end);
         let view: Vec<_> = observer.snapshot().expect("it has listed").iter().map(|held| held.route).collect();
         assert_eq!(view, [0, 1, 2, 3, 4].map(|i| format!("lease://a/c/{i}")));
-        client.close().await;
-        other.close().await;
+        client.close().await.unwrap();
+        other.close().await.unwrap();
     });
     assert!(failed.get() > 0, "nothing was garbled");
 }

@@ -39,7 +39,7 @@ impl World {
         let watcher = ConnectOptions::new().request_timeout(HOUR).connect(&url).await.unwrap();
         let world = Self { proxy, worker, watcher };
         tokio::time::timeout(HOUR / 20, Box::pin(test(&world))).await.expect("the test hangs");
-        world.worker.close().await;
+        world.worker.close().await.unwrap();
         None
     }
 

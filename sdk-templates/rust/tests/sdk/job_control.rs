@@ -191,7 +191,7 @@ async fn a_wait_outlasts_the_request_timeout_and_delays_no_drain() {
     receive(&client).await.complete().await.unwrap();
     let [finished, abandoned] = waits;
     assert_eq!(finished.await.unwrap().state, QueueJobState::Completed); // without a record, so it was not resent
-    tokio::time::timeout(HOUR / 60, client.drain()).await.unwrap();
+    tokio::time::timeout(HOUR / 60, client.drain()).await.unwrap().unwrap();
     assert_eq!(abandoned.await.unwrap_err().code(), Code::ConnClosed);
 }
 

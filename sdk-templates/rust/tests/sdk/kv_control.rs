@@ -59,7 +59,7 @@ async fn a_drain_waits_for_no_hold_or_watch_and_releases_the_keys() {
         while client.stats().pending < 2 {
             tokio::task::yield_now().await;
         }
-        client.drain().await;
+        client.drain().await.unwrap();
     };
     let (waiting, ()) = tokio::join!(hold(&client), drain);
     assert_eq!(waiting.unwrap_err().code(), Code::ConnClosed);
@@ -89,8 +89,9 @@ fn a_hold_ends_with_its_wait_while_the_broker_is_down() {
 #[tokio::test]
 async fn a_drain_waits_for_an_increment() {
     with_client(ConnectOptions::new(), &[], async |client| {
-        let (sum, ()) =
+        let (sum, drained) =
             tokio::join!(client.kv().increment(KEYS, "n", -2, KvIncrementOptions::default()), client.drain());
+        drained.unwrap();
         assert_eq!(sum.unwrap(), -2);
     })
     .await;
@@ -153,7 +154,7 @@ async fn a_lost_key_is_logged_without_a_subscriber_unless_its_client_closes() {
     };
     let closing = fitzwire::connect(&url).await.unwrap();
     let _held = closing.kv().hold(KEYS, "other", "me", HOUR, HoldOptions::default()).await.unwrap();
-    closing.close().await;
+    closing.close().await.unwrap();
 
     let clock = ManualClock::default();
     let client = ConnectOptions::new().clock(&clock).connect(&url).await.unwrap();

@@ -325,8 +325,11 @@ async fn a_result_without_room_is_dropped() {
         Setup::new(&["--limit=attachment_family_bytes_max=100000", "--limit=queue_value_excess_bytes_max=100000"])
             .await;
     let _consumer = setup.consume(async |job: QueueMessage| Ok(job.set_result(value(1 << 20))?)).await;
-    let job = finished(&setup.client, setup.send("").await).await;
-    assert!(job.state == QueueJobState::Completed && job.result_dropped && job.result.is_empty(), "{:?}", job.state);
+    let id = setup.send("").await;
+    let waited = setup.client.queue().wait(JOBS, id, HOUR / 60, QueueWaitOptions::default()).await;
+    assert_eq!(waited.unwrap_err().code(), Code::QueueResultDropped);
+    let typed = typed::Queue::<u32, u32>::new(&setup.client, JOBS).get(id, QueueGetOptions::default()).await;
+    assert_eq!(typed.unwrap_err().code(), Code::QueueResultDropped);
 }
 
 #[tokio::test]

@@ -152,8 +152,8 @@ fn a_lease_is_lost_before_the_broker_gives_it_to_somebody_else() {
         let stats = client.stats();
         let left = (stats.leases, stats.acquiring, stats.pending, stats.given_up, stats.queued);
         assert_eq!(left, (0, 0, 0, 0, 0), "left in the client");
-        client.close().await;
-        rival.close().await;
+        client.close().await.unwrap();
+        rival.close().await.unwrap();
         clock.sleep(Duration::from_secs(60)).await; // the broker hears of it
         assert_eq!(tokio::runtime::Handle::current().metrics().num_alive_tasks(), 0, "tasks are left");
         grants.set(grants.get() + world.grants.get());

@@ -82,7 +82,7 @@ async fn leases_and_streams_that_are_over_leave_nothing() {
     }
     let grown = memory("VmRSS:").saturating_sub(before);
     assert!(grown < 1 << 20, "{grown} bytes for streams that were dropped");
-    client.close().await;
+    client.close().await.unwrap();
 }
 
 #[tokio::test]

@@ -121,7 +121,8 @@ fn a_subscription_comes_back_and_leaves_no_timer_behind() {
         assert_eq!(gap.reason, SubscriptionLostReason::Disconnected);
 
         disconnect(network, &client).await;
-        let (waiting, ()) = tokio::join!(client.notice().publish(ROUTE, ""), client.close());
+        let (waiting, closed) = tokio::join!(client.notice().publish(ROUTE, ""), client.close());
+        closed.unwrap();
         assert_eq!(waiting.unwrap_err().code(), Code::ConnClosed);
         assert_eq!(network.clock.pending(), 0);
         let end = notices.next().now_or_never().flatten().unwrap().unwrap_err();

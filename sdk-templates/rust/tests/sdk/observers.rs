@@ -173,8 +173,8 @@ fn after_any_faults_an_inventory_equals_a_listing_and_so_do_its_changes() {
             assert_eq!(holders(inventory.iter()), holders(listed.into_iter()));
             assert_eq!(*folded.borrow(), holders(inventory.iter()), "the changes lead elsewhere");
             observer.close();
-            client.close().await;
-            writer.close().await;
+            client.close().await.unwrap();
+            writer.close().await.unwrap();
         };
         let changes = observer.changes();
         tokio::join!(

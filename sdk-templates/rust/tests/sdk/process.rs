@@ -44,7 +44,7 @@ queues: {jobs: {route: "queue://a/b/c", job: Job, policy: {max_attempts: 5}}}
 async fn the_broker_is_gone_when_it_is_dropped() {
     let broker = BrokerProcess::start_binary(&*BINARY, &[]).unwrap();
     let url = broker.url().to_owned();
-    fitzwire::connect(&url).await.unwrap().close().await;
+    fitzwire::connect(&url).await.unwrap().close().await.unwrap();
     drop(broker);
     assert_eq!(fitzwire::connect(&url).await.err().unwrap().code(), Code::ConnRefused);
 }
@@ -62,7 +62,7 @@ async fn the_token_file_and_the_binary_default_to_the_environment() {
     let broker = BrokerProcess::start(&[]).unwrap();
     let error = fitzwire::connect(broker.url()).await.err().unwrap();
     assert!(error.to_string().contains("missing-token"), "{error}");
-    ConnectOptions::new().token("").connect(broker.url()).await.unwrap().close().await;
+    ConnectOptions::new().token("").connect(broker.url()).await.unwrap().close().await.unwrap();
 }
 
 #[tokio::test]

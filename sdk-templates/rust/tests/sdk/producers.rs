@@ -1,7 +1,10 @@
 //! What the scenarios cannot show of producers: bursts, the largest batches, and a program that exits early.
 
+use std::time::Duration;
+
 use fitzwire::{
-    Client, Code, Commit, ConnectOptions, OutboxOptions, QueueEntry, ReceiveOptions, SendManyOptions, SendOptions,
+    Client, Code, Commit, ConnectOptions, Level, OutboxOptions, QueueEntry, ReceiveOptions, SendManyOptions,
+    SendOptions,
 };
 use futures_util::FutureExt;
 use futures_util::future::join_all;
@@ -75,6 +78,38 @@ async fn an_outbox_logs_the_messages_that_end_with_its_runtime() {
     let outbox = fitzwire::connect(url).await.unwrap().queue().outbox(JOBS, OutboxOptions::default()).unwrap();
     outbox.put("a").await.unwrap();
     outbox.put("b").await.unwrap();
+}
+
+///
+#[tokio::test]
+async fn the_first_close_fails_with_the_messages_that_no_drain_has_counted() {
+    let broker = broker(&[]);
+    let (client, idle) =
+        (connect(broker.url(), ConnectOptions::new()).await, connect(broker.url(), ConnectOptions::new()).await);
+    let outbox =
+        |client: &Client| client.queue().outbox(JOBS, OutboxOptions::default().level(Level::Accepted)).unwrap();
+    let (held, drained) = (outbox(&client), outbox(&client));
+    held.wait(held.put("sent").await.unwrap(), Level::Accepted).await.unwrap();
+    drop(broker);
+    for one in [&held, &held, &drained, &outbox(&idle)] {
+        one.put("lost").await.unwrap();
+    }
+    let counts = drained.drain(Duration::ZERO).await;
+    assert_eq!(counts.unknown + counts.unsent, 1);
+    let error = client.close().await.unwrap_err();
+    assert!(error.code() == Code::OutboxAbandoned && error.text().contains(" 2 outbox messages"), "{error}");
+    client.close().await.unwrap();
+    assert_eq!(idle.close().await.unwrap_err().code(), Code::OutboxAbandoned);
+}
+
+/// A single broker cannot reach the outbox's level.
+#[tokio::test]
+async fn a_drain_of_the_client_fails_with_the_messages_of_an_outbox_that_an_error_has_ended() {
+    let broker = broker(&[]);
+    let client = connect(broker.url(), ConnectOptions::new()).await;
+    let outbox = client.queue().outbox(JOBS, OutboxOptions::default().level(Level::Replicated)).unwrap();
+    outbox.put("").await.unwrap();
+    assert_eq!(client.drain().await.unwrap_err().code(), Code::OutboxAbandoned);
 }
 
 #[tokio::test]

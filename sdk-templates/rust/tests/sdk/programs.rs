@@ -161,7 +161,7 @@ fn the_largest_values_mean_no_limit() {
         let close = async {
             network.cut();
             client.lease().acquire(ROUTE, terms()).await.unwrap();
-            client.close().await;
+            client.close().await.unwrap();
         };
         tokio::join!(close, async { while states.next().await.is_some() {} });
     });

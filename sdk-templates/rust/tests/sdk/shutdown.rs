@@ -36,8 +36,8 @@ impl Stop {
 
     async fn of(self, client: &Client) {
         match self {
-            Self::Close => client.close().await,
-            Self::Drain => client.drain().await,
+            Self::Close => client.close().await.unwrap(),
+            Self::Drain => client.drain().await.unwrap(),
         }
     }
 }
@@ -124,7 +124,7 @@ async fn a_drain_does_not_cancel_a_handler_that_holds_a_lease() {
             assert!(is_held(client, LEADER).await);
             finish.send(()).expect("the work was not dropped");
         };
-        tokio::join!(client.drain(), end);
+        tokio::join!(client.drain(), end).0.unwrap();
         assert!(peek(rival, JOBS).await.is_empty(), "the job was not completed");
     })
     .await;
@@ -152,7 +152,7 @@ async fn a_leader_that_fills_an_outbox_is_drained_and_returns_once_that_is_empty
         };
         tokio::join!(lead, async {
             leads.notified().await;
-            client.drain().await;
+            client.drain().await.unwrap();
         });
         assert_eq!(peek(rival, JOBS).await.len(), count.get());
     })
@@ -259,7 +259,7 @@ fn a_shutdown_inside_nested_work_waits_only_for_the_other_holders() {
             let outer = leases.run(LEADER, terms(), |_| leases.run("lease://a/b/inner", terms(), inner));
             let (led, _) = tokio::join!(outer, leases.run(OTHER, finishing(HOUR), other));
             assert_eq!(led.unwrap_err().lease_lost(), Some(LeaseLostReason::ClientClosed));
-            client.close().await;
+            client.close().await.unwrap();
             assert!(clock.now() < GRACE && !is_held(rival, LEADER).await, "{stop:?}");
         });
     }
@@ -370,6 +370,6 @@ async fn a_watched_key_that_is_never_released_is_deleted_when_the_time_is_up() {
         held.ended().await;
         clock.advance(SECOND);
     };
-    tokio::join!(ignore, client.close());
+    tokio::join!(ignore, client.close()).1.unwrap();
     assert_eq!(fitzwire::connect(&url).await.unwrap().kv().get(KEYS, "leader").await.unwrap(), None);
 }

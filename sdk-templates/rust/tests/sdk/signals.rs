@@ -7,7 +7,9 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use fitzwire::testing::ManualClock;
-use fitzwire::{Code, ConnState, ConnectOptions, ConsumeOptions, QueueMessageState, SendOptions, ServeOptions};
+use fitzwire::{
+    Code, ConnState, ConnectOptions, ConsumeOptions, Level, OutboxOptions, QueueMessageState, SendOptions, ServeOptions,
+};
 use futures_util::FutureExt;
 use tokio::sync::{mpsc, oneshot};
 
@@ -58,8 +60,24 @@ async fn the_first_signal_drains_and_the_second_closes() {
         assert_eq!(client.status().state, ConnState::Closed);
         assert_eq!(peek(&watcher, JOBS).await.iter().map(|one| one.state).collect::<Vec<_>>(), left);
     }
-    let (closed, ()) = tokio::join!(watcher.run_until_signal(), watcher.close());
+    let (closed, ()) = tokio::join!(watcher.run_until_signal(), async { watcher.close().await.unwrap() });
     assert_eq!(closed.unwrap_err().code(), Code::ConnClosed);
+}
+
+/// A single broker cannot reach the outbox's level.
+#[tokio::test]
+async fn a_signal_that_abandons_messages_is_an_error() {
+    let Ok(url) = std::env::var(BROKER_URL) else {
+        pass_in_child(&broker(&[]));
+        return;
+    };
+    let client = fitzwire::connect(&url).await.unwrap();
+    let outbox = client.queue().outbox(JOBS, OutboxOptions::default().level(Level::Replicated)).unwrap();
+    outbox.put("").await.unwrap();
+    let mut running = pin!(client.run_until_signal());
+    assert!(running.as_mut().now_or_never().is_none()); // it catches the signals from here on
+    kill("TERM", std::process::id());
+    assert_eq!(running.await.unwrap_err().code(), Code::OutboxAbandoned);
 }
 
 #[tokio::test]
@@ -86,7 +104,7 @@ async fn waiting_with_nothing_to_run_is_logged() {
     drop(worker);
     begin();
 
-    client.close().await;
+    client.close().await.unwrap();
     mark("closed");
     begin();
 }

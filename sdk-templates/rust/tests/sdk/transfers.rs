@@ -102,7 +102,8 @@ async fn a_wait_for_a_slot_ends_with_its_caller_its_turn_or_the_client() {
         next.await.unwrap();
 
         let _output = slow_download(client, film).await;
-        let (last, ()) = tokio::join!(client.download(film, sink()), client.close());
+        let (last, closed) = tokio::join!(client.download(film, sink()), client.close());
+        closed.unwrap();
         assert_eq!(last.unwrap_err().code(), Code::ConnClosed);
     })
     .await;

@@ -4,15 +4,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use fitzwire::testing::ManualClock;
 use fitzwire::typed::{self, Codec, NoticeEvent};
 use fitzwire::{
     CallOptions, Code, Commit, ConnectOptions, ConsumeOptions, Error, Outcome, QueueGetOptions, QueueJobState,
     QueueMessage, QueueMessageState, QueueSubmitOptions, QueueWaitOptions, ReadOptions, ScanOptions, SendManyOptions,
-    SendOptions, ServeOptions, SetOptions, StreamConsumeOptions, StreamEntry, SubscribeOptions, WriteOptions,
+    SendOptions, ServeOptions, SetOptions, StreamConsumeOptions, StreamCreateConsumerOptions, StreamEntry,
+    SubscribeOptions, WriteOptions,
 };
 use serde::{Deserialize, Serialize};
 
 use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, pass_in_child, peek, with_client};
+use crate::support::proxy::{CONSUMER_INFO, Proxy};
 
 type Failure = Box<dyn std::error::Error + Send + Sync>;
 
@@ -114,6 +117,33 @@ async fn a_bad_job_or_result_is_a_dead_letter_and_is_logged() {
     }
     consumer.drain().await.unwrap();
     assert_eq!(calls.load(Ordering::Relaxed), 3);
+}
+
+/// PL-09.
+#[tokio::test]
+async fn a_worker_reports_its_stream_consumer_until_that_exists() {
+    let Ok(url) = std::env::var(BROKER_URL) else {
+        let log = pass_in_child(&broker(&[]));
+        let reports: Vec<_> = log.lines().filter(|line| line.starts_with("fitz.stream.consumer_missing")).collect();
+        assert!(reports.len() == 2 && reports[0].contains("fitz contract apply") && reports[0].contains(JOBS), "{log}");
+        return;
+    };
+    let (proxy, clock) = (Proxy::start(&url).await, ManualClock::default());
+    let client = ConnectOptions::new().clock(&clock).connect(&proxy.url).await.unwrap();
+    let checks_after = async |seconds| {
+        for _ in 0..seconds {
+            clock.advance(Duration::from_secs(1));
+            peek(&client, JOBS).await; // a silent session would time out
+        }
+        proxy.seen(CONSUMER_INFO)
+    };
+    let orders = typed::Queue::<Order>::new(&client, JOBS).expect_stream_consumer();
+    let _consumer = orders.consume(async |_, _| Ok(()), ConsumeOptions::default()).await.unwrap();
+    let id = orders.send(&order(1), SendOptions::default().keep_finished(HOUR)).await.unwrap();
+    assert_eq!(finished(&orders, id).await.state, QueueJobState::Completed);
+    assert_eq!(checks_after(45).await, 2);
+    client.stream().create_consumer(JOBS, "stream://a/b/c", StreamCreateConsumerOptions::default()).await.unwrap();
+    assert_eq!(checks_after(75).await, 3);
 }
 
 /// Writes an order as its quantity in one byte.

@@ -117,7 +117,7 @@ async fn last_outage(network: &Network, lasting: Duration, end: fn(&Network)) ->
         while changes.next().await.is_some_and(|now| now.state != ConnState::Ready || now.sessions <= ended) {}
         outage = clock.now().saturating_sub(began);
     }
-    client.close().await;
+    client.close().await.unwrap();
     outage
 }
 

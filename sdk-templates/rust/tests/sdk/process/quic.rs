@@ -102,7 +102,7 @@ async fn a_lease_survives_changes_of_the_clients_address() {
         assert!(is_held(&client).await);
     }
     assert_eq!(client.status().sessions, 1);
-    client.close().await;
+    client.close().await.unwrap();
     assert!(!is_held(&fitzwire::connect(broker.url(broker.quic)).await.unwrap()).await);
 }
 
@@ -117,7 +117,7 @@ async fn large_bodies_travel_side_by_side_with_and_without_tickets() {
             assert!(client.kv().get(KEYS, [number]).await.unwrap() == Some(body), "body {number} differs");
         };
         join_all((0..20).map(round_trip)).await;
-        client.close().await;
+        client.close().await.unwrap();
     }
 }
 

@@ -105,7 +105,7 @@ async fn a_private_broker_exits_when_its_parent_is_killed() {
     command.env("FITZ_BROKER_BINARY", &*BINARY).stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut parent = command.spawn().unwrap();
     let connecting = ConnectOptions::new().wait_for_broker(true).connect(format!("unix://{}", socket.display()));
-    tokio::time::timeout(PATIENCE, connecting).await.unwrap().unwrap().close().await;
+    tokio::time::timeout(PATIENCE, connecting).await.unwrap().unwrap().close().await.unwrap();
     parent.kill().unwrap();
     // The broker has inherited the pipe, so the output ends only when the broker has exited too.
     let (exited, exit) = std::sync::mpsc::channel();

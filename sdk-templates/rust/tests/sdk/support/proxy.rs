@@ -16,6 +16,7 @@ pub const AWAIT_STEP: u16 = 236;
 pub const STEPS: u16 = 237;
 pub const CLOSING: u16 = 239;
 pub const SIGNAL: u16 = 261;
+pub const CONSUMER_INFO: u16 = 619;
 pub const COMMIT: u16 = 800;
 pub const CREATE: u16 = 950;
 pub const READ: u16 = 952;

@@ -112,7 +112,7 @@ async fn a_program_that_exits_right_after_close_has_closed_its_connection() {
     let program = async move {
         let client = fitzwire::connect(url).await.unwrap();
         client.upload(JOBS, [0; 100].as_slice()).await.unwrap();
-        client.close().await;
+        client.close().await.unwrap();
     };
     let runtime = || tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     spawn_blocking(move || runtime().block_on(program)).await.unwrap();
