@@ -26,7 +26,21 @@ func init() {
 	}
 }
 
+// upgradeRustProbe applies the upgrade step for regenerated types to the probe of 0.5.0: a struct literal ends with
+// the default of the other fields, and a program does not construct an unknown variant.
+var upgradeRustProbe = strings.NewReplacer(
+	"0xff].into()),", "0xff].into()), ..Default::default()",
+	"Placed { items }", "Placed { items, ..Default::default() }",
+	"count: number(count),", "count: number(count), ..Default::default()",
+	" sent_at,\n", " sent_at, ..Default::default()\n",
+	"Stock { item, count }", "Stock { item, count, ..Default::default() }",
+	"Some(Move::Unknown)", "None",
+)
+
 func buildRust(t *testing.T, w *workspace) []string {
+	if w.released && strings.HasSuffix(w.dir, "-0-5-0-regenerated") {
+		w.put(t, "src/main.rs", upgradeRustProbe.Replace(read(t, filepath.Join(w.dir, "src/main.rs"))))
+	}
 	var modules []string
 	for _, file := range w.files {
 		modules = append(modules, "pub mod "+strings.TrimSuffix(path.Base(file), ".rs")+";\n")

@@ -8,7 +8,7 @@ import (
 
 // handles adds the struct whose methods return the SDK's typed handles.
 func (f *file) handles(c *contract.Contract) {
-	f.usesSDK = true
+	f.usesTyped, f.usesContract = true, true
 	f.P(`
 /// Makes the contract's typed handles. Making one sends nothing, and a clone is cheap.
 #[derive(Clone, Debug)]`)
@@ -67,7 +67,7 @@ func (f *file) handle(e *contract.Entry) {
 	result, returned := handle, f.construct(e, "route")
 	notes := []string{"Returns the handle of " + codeSpan(e.Route.Text) + "."}
 	if e.Kind == contract.Consumer {
-		notes = append(notes, "The queue stays empty until `fitz contract apply` has created the consumer.")
+		notes = append(notes, "Its workers log a warning until `fitz contract apply` has created the consumer.")
 	}
 	if len(free) > 0 {
 		result, returned = generic("Result", handle, generic("fitzwire::Error")), "let handle = "+returned+";\n        Ok(handle)"
@@ -77,6 +77,11 @@ func (f *file) handle(e *contract.Entry) {
 	f.P("")
 	f.comment("    ///", e.Description, notes...)
 	f.signature(methodName(e), parameters, result)
+	if e.Kind == contract.Consumer { // its route has no parameters
+		f.letRoute("", quote(e.Route.Text))
+		f.P("        let handle = %s;\n        handle.expect_stream_consumer()\n    }", returned)
+		return
+	}
 	if len(parameters) == 0 {
 		f.fixedRoute(e, e.Route.Text)
 		return
@@ -109,9 +114,9 @@ func (f *file) construct(e *contract.Entry, route string) string {
 
 // arguments returns the arguments of a handle's constructor.
 func arguments(e *contract.Entry, route string) string {
-	list := "&self.client, " + route + ", codec::Json"
+	list := "&self.client, " + route + ", contract::Json"
 	if e.Result != nil {
-		list += ", codec::Json"
+		list += ", contract::Json"
 	}
 	return list
 }

@@ -101,18 +101,6 @@ func (f *file) open(start string) {
 	}
 }
 
-// emptyStruct adds a struct without fields.
-func (f *file) emptyStruct(start string) {
-	switch {
-	case len(start+" {}") < width-1:
-		f.P("%s {}", start)
-	case len(start+" {}") <= width:
-		f.P("%s {\n}", start)
-	default:
-		f.P("%s\n{}", start)
-	}
-}
-
 // implement adds the start of an implementation, up to its brace. Without a trait it is inherent.
 func (f *file) implement(trait, name string) {
 	start := "impl"

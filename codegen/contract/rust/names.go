@@ -9,12 +9,10 @@ import (
 	"github.com/fitzwire/fitz/codegen/reserved"
 )
 
-// systemTime is the name by which the SDK's codec recognizes std::time::SystemTime, which it rejects.
-const systemTime = "SystemTime"
-
-// usedTypes are the types and traits that the module names without a path.
+// usedTypes are the types and traits that the module names without a path, and the
+// standard type that the SDK's codec rejects by its name.
 var usedTypes = []string{
-	"BTreeMap", "DateTime", "Deserialize", "Option", "Result", "Self", "Serialize", "String", systemTime, "Utc", "Vec",
+	"BTreeMap", "DateTime", "Deserialize", "Option", "Result", "Self", "Serialize", "String", "SystemTime", "Utc", "Vec",
 }
 
 // usedModules are the files that Cargo gives a meaning, and the crates that a module would hide.
@@ -38,8 +36,13 @@ func handlesName(c *contract.Contract) string { return contract.Pascal(c.Name) +
 
 func typeName(t *contract.Type) string { return escape(contract.Pascal(t.Name), usedTypes...) }
 
-// fieldsName is the private struct through which a union reads a variant that is also used alone.
-func fieldsName(t *contract.Type) string { return contract.Pascal(t.Name) + "Fields" }
+// readerName is the private struct through which an object is read. No type's name starts with an
+// underscore.
+func readerName(t *contract.Type) string { return "_" + typeName(t) }
+
+// unknownField holds an object's unknown members. Only a digit follows the leading underscore of a
+// declared field.
+const unknownField = "_unknown"
 
 func valueName(v contract.Value) string { return escape(contract.Pascal(v.CodeName()), "Self") }
 
@@ -60,21 +63,15 @@ func wildcardName(e *contract.Entry) string { return "any_" + contract.Snake(e.N
 func CheckNames(c *contract.Contract) findings.List {
 	var found findings.List
 	scope := func(taken ...string) *contract.Scope { return contract.NewScope("Rust", &found, taken...) }
-	types, alone := scope(handlesName(c)), variantsUsedAlone(c)
+	types := scope(handlesName(c))
 	for _, t := range c.Types {
 		types.Declare(typeName(t), fmt.Sprintf("type %q", t.Name), t.Pos)
-		if alone[t] {
-			types.Declare(fieldsName(t), "the reader of the variant "+t.Name, t.Pos)
-		}
 		members := scope()
 		for _, v := range t.Values {
 			members.Declare(valueName(v), fmt.Sprintf("value %q", v.Text), v.Pos)
 		}
 		for _, field := range t.Fields {
 			members.Declare(variableName(field.CodeName()), fmt.Sprintf("field %q", field.Name), field.Pos)
-		}
-		if t.TagValue == systemTime { // serde passes a variant's tag as the name of its struct
-			found.Add(t.TagPos, "NAME_COLLISION", `Rust's codec takes the tag "SystemTime" for the standard type`, "rename it")
 		}
 	}
 	methods := scope()

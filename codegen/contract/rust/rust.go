@@ -13,8 +13,10 @@ import (
 
 // The fixed parts of a module. Each starts with an empty line.
 var (
-	//go:embed prelude/codec.rs.txt
-	codecPrelude string
+	//go:embed prelude/object.rs.txt
+	objectPrelude string
+	//go:embed prelude/union.rs.txt
+	unionPrelude string
 	//go:embed prelude/json.rs.txt
 	jsonPrelude string
 	//go:embed prelude/times.rs.txt
@@ -24,22 +26,21 @@ var (
 // file is a module's items, with what they need to have imported.
 type file struct {
 	lines.Buffer
-	usesMap, usesFmt, usesChrono, usesSDK bool
+	usesMap, usesFmt, usesChrono, usesTyped, usesContract bool
 
 	defaults map[*contract.Type]bool // the results of hasDefault
-	alone    map[*contract.Type]bool // the variants that are also used without their union
 }
 
 // Generate returns the module of types and handles.
 func Generate(c *contract.Contract) (contract.File, error) {
-	f := &file{defaults: map[*contract.Type]bool{}, alone: variantsUsedAlone(c)}
+	f := &file{defaults: map[*contract.Type]bool{}}
 	for _, t := range c.Types {
 		f.declare(t)
 	}
 	if len(c.Entries) > 0 {
 		f.handles(c)
-		f.WriteString(lines.Select(codecPrelude, c.HasJSON()))
 	}
+	f.readers(c)
 	if c.HasJSON() {
 		f.WriteString(jsonPrelude)
 	}
@@ -66,7 +67,7 @@ func (f *file) header(c *contract.Contract) []byte {
 	h.P("// %s", c.Notice())
 	if usesSerde {
 		h.P("//\n// This module needs these dependencies:\n//")
-		h.lineIf(f.usesSDK, "//     cargo add fitzwire")
+		h.lineIf(f.usesContract, "//     cargo add fitzwire")
 		h.P("//     cargo add serde --features derive")
 		h.lineIf(c.HasJSON(), "//     cargo add serde_json --features preserve_order")
 		h.lineIf(f.usesChrono, "//     cargo add chrono --features serde")
@@ -79,7 +80,8 @@ func (f *file) header(c *contract.Contract) []byte {
 	h.lineIf(f.usesFmt, "use std::fmt;")
 	h.lineIf(usesSerde, "")
 	h.lineIf(f.usesChrono, "use chrono::{DateTime, Utc};")
-	h.lineIf(f.usesSDK, "use fitzwire::typed;")
+	h.lineIf(f.usesTyped, "use fitzwire::typed;")
+	h.lineIf(f.usesContract, "use fitzwire::typed::contract;")
 	h.lineIf(usesSerde, "use serde::{Deserialize, Serialize};")
 	return h.Bytes()
 }

@@ -31,8 +31,8 @@ func TestDescriptionsAreNoMarkdown(t *testing.T) {
 
 func TestHeaderNamesOnlyTheDependenciesInUse(t *testing.T) {
 	for kind, want := range map[contract.Kind]string{
-		contract.String: "serde", contract.Bytes: "fitzwire serde", contract.Time: "serde chrono",
-		contract.JSON: "serde serde_json",
+		contract.String: "fitzwire serde", contract.Time: "fitzwire serde chrono",
+		contract.JSON: "fitzwire serde serde_json",
 	} {
 		field := &contract.Field{Name: "a", Type: &contract.Type{Kind: kind}}
 		object := &contract.Type{Kind: contract.Object, Name: "A", Fields: []*contract.Field{field}}
@@ -60,7 +60,6 @@ func TestCollisions(t *testing.T) {
 		"becomes ShopContract": {Types: []*contract.Type{object("shop_contract")}},
 		"becomes a_b":          {Types: []*contract.Type{object("A", &contract.Field{Name: "aB"}, &contract.Field{Name: "a-b"})}},
 		"becomes _2x":          {Types: []*contract.Type{{Name: "A", Values: []contract.Value{{Text: "2x"}, {Text: "+2x"}}}}},
-		`tag "SystemTime"`:     {Types: []*contract.Type{{Name: "A", TagValue: "SystemTime"}}},
 		"becomes any_a":        {Entries: []*contract.Entry{{Name: "any-a"}, {Name: "a", Route: route(&contract.Parameter{Name: "p"})}}},
 		"becomes type_": {Entries: []*contract.Entry{
 			{Name: "a", Route: route(&contract.Parameter{Name: "type"}, &contract.Parameter{Name: "type_"})},

@@ -37,7 +37,7 @@ func (f *file) typeOf(t *contract.Type) rustType {
 		f.usesChrono = true
 		return generic("DateTime", generic("Utc"))
 	case contract.Bytes:
-		f.usesSDK = true
+		f.usesTyped = true
 		return generic("typed::Bytes")
 	case contract.JSON:
 		return generic("serde_json::Value")
@@ -71,29 +71,20 @@ func holdsTimes(t *contract.Type) bool {
 }
 
 func (f *file) object(t *contract.Type) {
-	traits := "Clone, Debug, PartialEq, Serialize"
+	f.usesContract = true
+	traits := "Clone, PartialEq, Serialize"
 	if f.hasDefault(t) {
-		traits = "Clone, Debug, Default, PartialEq, Serialize"
-	}
-	if !f.alone[t] {
-		traits += ", Deserialize"
+		traits = "Clone, Default, PartialEq, Serialize"
 	}
 	f.P("#[derive(%s)]", traits)
 	if t.Union != nil { // the struct writes its own tag, because it may be used alone
 		f.serde(0, "tag = "+quote(t.Tag), "rename = "+quote(t.TagValue))
 	}
 	f.structure("pub struct "+typeName(t), t.Fields, true)
-	if f.alone[t] {
-		f.readThroughUnion(t)
-	}
 }
 
-// structure adds a struct, from its start to its closing brace.
-func (f *file) structure(start string, fields []*contract.Field, documented bool) {
-	if len(fields) == 0 {
-		f.emptyStruct(start)
-		return
-	}
+// structure adds an object's public struct or its reader, from its start to its closing brace.
+func (f *file) structure(start string, fields []*contract.Field, public bool) {
 	f.open(start)
 	for _, field := range fields {
 		name, typ := variableName(field.CodeName()), f.typeOf(field.Type)
@@ -118,12 +109,19 @@ func (f *file) structure(start string, fields []*contract.Field, documented bool
 			}
 			options = append(options, `with = "times"`)
 		}
-		if documented {
+		if public {
 			f.comment("    ///", field.Description)
 		}
 		f.serde(1, options...)
 		f.field(name, typ)
 	}
+	if public {
+		f.P("    /// The members that this version of the contract lacks. A new value has the default.")
+		f.serde(1, "flatten")
+	} else {
+		f.serde(1, "skip")
+	}
+	f.field(unknownField, generic("contract::UnknownMembers", generic("Self")))
 	f.P("}")
 }
 
@@ -147,22 +145,15 @@ func (f *file) enum(t *contract.Type) {
 }
 
 func (f *file) union(t *contract.Type) {
-	f.P("#[derive(Clone, Debug, PartialEq, Deserialize)]")
-	f.serde(0, "tag = "+quote(t.Tag))
+	f.P("#[derive(Clone, Debug, PartialEq)]")
 	f.open("pub enum " + typeName(t))
 	for _, v := range t.Variants {
 		f.comment("    ///", v.Description)
-		options := []string{"rename = " + quote(v.TagValue)}
-		if f.alone[v] {
-			options = append(options, "with = "+quote(fieldsName(v)))
-		}
-		f.serde(1, options...)
 		f.P("%s", call(1, variantName(v), ",", typeName(v)))
 	}
 	if t.Open {
-		f.P("    /// A variant that this version of the contract lacks. It cannot be written.")
-		f.P("    #[serde(other)]")
-		f.P("    Unknown,")
+		f.P("    /// A variant that this version of the contract lacks. It is written again unchanged.")
+		f.P("    Unknown(contract::UnknownVariant<Self>),")
 	}
 	f.P("}\n")
 	f.implement("Serialize", typeName(t))
@@ -172,7 +163,7 @@ func (f *file) union(t *contract.Type) {
 		f.arm(variantName(v), "v.serialize(serializer)")
 	}
 	if t.Open {
-		f.P(`            Self::Unknown => Err(serde::ser::Error::custom("cannot write an unknown variant")),`)
+		f.arm("Unknown", "v.serialize(serializer)")
 	}
 	f.P("        }\n    }\n}")
 }

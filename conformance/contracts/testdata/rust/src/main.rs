@@ -11,10 +11,11 @@ use fitzwire::{
     SendOptions, ServeOptions, SetOptions, SubscribeOptions, WriteOptions,
 };
 
-use generated::probe::{All, Move, Note, ProbeContract, Remark};
+use generated::probe::{All, Note, ProbeContract, Remark};
 use generated::shop::{Mail, OrderEvent, Placed, Receipt, Region, ShopContract, Stock};
 
 mod generated;
+mod unknown;
 
 struct Probe {
     bodies: ProbeContract,
@@ -37,6 +38,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         workers: Vec::new(),
     };
     check_variant_alone();
+    unknown::check();
     println!("ready");
     for line in std::io::stdin().lines() {
         match probe.answer(&line?.split('\t').collect::<Vec<_>>()).await {
@@ -48,7 +50,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
             ),
         }
     }
-    client.close().await;
+    client.close().await?;
     Ok(())
 }
 
@@ -69,6 +71,7 @@ impl Probe {
                     from: from.into(),
                     to: vec![to.into()],
                     attachment: Some(vec![0x00, 0xff].into()),
+                    ..Mail::default()
                 };
                 let queue = self.shop.mail(region(to_region));
                 let id = queue.send(&mail, SendOptions::default()).await?;
@@ -85,7 +88,10 @@ impl Probe {
             }
             ["order", order, item, count] => {
                 let items = BTreeMap::from([(item.into(), number(count))]);
-                let events = [OrderEvent::Placed(Placed { items })];
+                let events = [OrderEvent::Placed(Placed {
+                    items,
+                    ..Placed::default()
+                })];
                 self.shop
                     .orders(order)?
                     .append(WriteOptions::default(), &events)
@@ -95,6 +101,7 @@ impl Probe {
                 let request = Stock {
                     item: item.into(),
                     count: number(count),
+                    ..Stock::default()
                 };
                 let response = self
                     .shop
@@ -145,6 +152,7 @@ impl Probe {
             Ok(Receipt {
                 message_id: 9_007_199_254_740_993 + size,
                 sent_at,
+                ..Receipt::default()
             })
         };
         let consumer = self
@@ -172,7 +180,11 @@ impl Probe {
         let invoice = typed::handler(async move |event: OrderEvent, _| {
             if let OrderEvent::Placed(placed) = event {
                 for (item, count) in placed.items {
-                    let stock = Stock { item, count };
+                    let stock = Stock {
+                        item,
+                        count,
+                        ..Stock::default()
+                    };
                     shop.stock()
                         .set(&stock.item, &stock, SetOptions::default())
                         .await?;
@@ -206,10 +218,6 @@ fn invalid() -> Vec<All> {
         },
         All {
             grid: Some(vec![vec![f64::INFINITY]]),
-            ..All::default()
-        },
-        All {
-            move_: Some(Move::Unknown),
             ..All::default()
         },
         All {
