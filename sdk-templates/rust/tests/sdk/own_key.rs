@@ -6,7 +6,7 @@ use fitzwire::{
 };
 use tokio::sync::mpsc;
 
-use crate::support::jobs::{JOBS, with_client};
+use crate::support::jobs::{JOBS, peek, with_client};
 
 fn successor() -> QueueEntry {
     QueueEntry::new("next").unique("series")
@@ -35,16 +35,18 @@ async fn only_the_commit_that_completes_a_job_sends_its_successor() {
             queue.send("queue://a/b/other", "", own()).await?;
             let outsider = queue.clone();
             let duplicate = tokio::spawn(async move { outsider.send(JOBS, "", own()).await }).await??;
+            let stored = peek(&shared, JOBS).await.len();
             let next = job.commit(&commit).await?[0];
             queue.send(JOBS, "next", own()).await?; // the job is settled
-            Ok(report.send((stepped, rejected, duplicate, next))?)
+            Ok(report.send((stepped, rejected, duplicate, stored, next))?)
         });
         let id = client.queue().send(JOBS, "first", SendOptions::default().unique("series")).await.unwrap();
         let _consumer = client.queue().consume(JOBS, handle, ConsumeOptions::default()).await.unwrap();
-        let (stepped, rejected, duplicate, next) = reports.recv().await.unwrap();
+        let (stepped, rejected, duplicate, stored, next) = reports.recv().await.unwrap();
         assert!(stepped.unwrap_err().ends_with("send the successor in the commit that completes the job"));
         assert_eq!(rejected.map(|result| result.map_err(|error| error.code())), [Err(Code::JobOwnKey); 6]);
-        assert_eq!((duplicate, next), (id, id + 1), "the rejected batches have stored nothing");
+        assert_eq!((duplicate, stored), (id, 1), "the rejected batches have stored nothing");
+        assert!(next > id, "the successor is a new job");
     })
     .await;
 }
