@@ -1,6 +1,7 @@
 package rust
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -33,7 +34,7 @@ func (f *file) readers(c *contract.Contract) {
 func (f *file) objectReader(t *contract.Type) {
 	f.P("\n#[derive(Deserialize)]")
 	f.serde(0, "remote = "+quote(typeName(t)))
-	f.structure("struct "+readerName(t), t.Fields, false)
+	fields := f.structure("struct "+readerName(t), t.Fields, false)
 
 	tag := "None"
 	if t.Union != nil {
@@ -43,11 +44,8 @@ func (f *file) objectReader(t *contract.Type) {
 	for _, name := range t.Retired {
 		retired = append(retired, quote(name.Text))
 	}
-	var fields strings.Builder
-	for _, field := range t.Fields {
-		fields.WriteString(" " + variableName(field.Name))
-	}
-	f.P("\nobject! { %s, %s, %s, &[%s];%s }", typeName(t), readerName(t), tag, strings.Join(retired, ", "), fields.String())
+	start := fmt.Sprintf("%s, %s, %s, &[%s];", typeName(t), readerName(t), tag, strings.Join(retired, ", "))
+	f.P("\nobject! { %s }", strings.Join(append([]string{start}, fields...), " "))
 }
 
 func (f *file) unionReader(t *contract.Type) {

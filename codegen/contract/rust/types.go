@@ -83,8 +83,9 @@ func (f *file) object(t *contract.Type) {
 	f.structure("pub struct "+typeName(t), t.Fields, true)
 }
 
-// structure adds an object's public struct or its reader, from its start to its closing brace.
-func (f *file) structure(start string, fields []*contract.Field, public bool) {
+// structure adds an object's public struct or its reader, from its start to its closing brace. It
+// returns the names of the declared fields.
+func (f *file) structure(start string, fields []*contract.Field, public bool) (names []string) {
 	f.open(start)
 	for _, field := range fields {
 		name, typ := variableName(field.CodeName()), f.typeOf(field.Type)
@@ -114,6 +115,7 @@ func (f *file) structure(start string, fields []*contract.Field, public bool) {
 		}
 		f.serde(1, options...)
 		f.field(name, typ)
+		names = append(names, name)
 	}
 	if public {
 		f.P("    /// The members that this version of the contract lacks. A new value has the default.")
@@ -123,6 +125,7 @@ func (f *file) structure(start string, fields []*contract.Field, public bool) {
 	}
 	f.field(unknownField, generic("contract::UnknownMembers", generic("Self")))
 	f.P("}")
+	return names
 }
 
 func (f *file) enum(t *contract.Type) {
