@@ -78,7 +78,7 @@ const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_fil
     reverse buffered read_only message delay_ms count reservation_ms stuck entries offset follow from types \
     no_echo \
     except_types type_prefix cron single prefetch reason if_version version from_end since_ms data_id fail_on_removed \
-    skip_removed \
+    cursor skip_removed \
     parts lease fence body_max transfers attachment attachments source hold zeros download discard level full \
     max_messages max_bytes number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events \
     options text keys order window opentelemetry undecodable whole_queue name allow_failure ";
