@@ -168,6 +168,9 @@ inside:
     reason: "depend on the storage engine's measure of a tenant's usage, and on the data directory of a stopped broker"
   - clauses: [Q-154]
     reason: "drivers send bytes and have no tracer; each SDK's own tests cover typed steps and the trace"
+  - clauses: [Q-221, job.own_key]
+    reason: "a driver's sends do not come from a handler's context; each SDK's own tests send from one"
+    tests: [sdk-templates/go/package/tests TestHandlerCannotSendItsOwnUniqueKey]
   - clauses: [job.suspended]
     reason: "drivers report it as the state suspended"
     tests: [sdk-templates/go/package/tests TestSwallowedSuspensionSettlesAndRenewsNothing]
@@ -180,6 +183,8 @@ inside:
 
 # Rules that scenarios prove, that have a rejecting case, and for which no fault is seeded.
 no_mutant:
+  - clauses: [Q-220]
+    reason: "faults are seeded in the Go SDK, whose plain handlers cannot return a value"
   - clauses: [D-1, D-3, D-4, D-6, D-9, E-01, E-02, W-01, W-02, W-07, W-10, W-13, W-20, W-22, W-23, W-24, W-52, W-54, W-56, W-61, W-62]
     reason: "bytes that break it are refused: golden vectors and the scenarios that list the refusal show both sides"
   - clauses: [A-03, C-07, C-40, L-10, L-24, L-36, L-40, L-41, L-47, L-63, L-74, AC-P01, W-41]

@@ -5103,9 +5103,9 @@
   what: never notices that its stream consumer is gone
   killed_by: [STREAM-SDK-CONSUME-WATCH]
   edits:
-  - file: generated/go/fitz/queue_stream_watch.go
-    find: if !k.ended {
-    put: if !k.ended && !fault("sdk.consume-without-watch") {
+  - file: generated/go/fitz/queue_stream_consume.go
+    find: s.watch(k, selector, watch)
+    put: if !fault("sdk.consume-without-watch") { s.watch(k, selector, watch) }
 
 - id: sdk.consume-without-receipt
   side: sdk
@@ -5485,7 +5485,7 @@
 - id: sdk.stream-removed-is-no-error
   side: sdk
   breaks: [S-65]
-  what: passes over removed records although the caller has asked for an error
+  what: passes over records that were removed after its position
   killed_by: [STREAM-SDK-REMOVED]
   edits:
   - file: generated/go/fitz/stream_place.go
@@ -5493,6 +5493,30 @@
       request.FailOnRemoved = true
     put: |-
       request.FailOnRemoved = !fault("sdk.stream-removed-is-no-error")
+
+- id: sdk.stream-gap-spans-horizon
+  side: sdk
+  breaks: [S-65]
+  what: passes over removed records beyond the horizon, if their gap begins below it
+  killed_by: [STREAM-SDK-REMOVED]
+  edits:
+  - file: generated/go/fitz/stream_place.go
+    find: |-
+      = p.at.Horizon, true
+    put: |-
+      = p.at.Horizon, request.HasUntil || !fault("sdk.stream-gap-spans-horizon")
+
+- id: sdk.stream-cursor-lacks-identity
+  side: sdk
+  breaks: [S-67]
+  what: gives a record a cursor that is only its position
+  killed_by: [STREAM-SDK-CURSOR]
+  edits:
+  - file: generated/go/fitz/stream_reader.go
+    find: |-
+      return r.place.Text(r.selector)
+    put: |-
+      if fault("sdk.stream-cursor-lacks-identity") { r.place.DataID = 0 }; return r.place.Text(r.selector)
 
 - id: sdk.watch-scans-for-every-change
   side: sdk

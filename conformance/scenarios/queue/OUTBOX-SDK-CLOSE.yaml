@@ -3,6 +3,7 @@ id: OUTBOX-SDK-CLOSE
 title: closing a client flushes its outboxes within the close timeout, and fails with the count of what remains
 proves: [X-29, Q-39]
 refuses: [X-29]
+codes: [outbox.abandoned]
 transports: [tcp]
 auth: [anonymous]
 auth_reason: "other scenarios send the same requests with a JWT"
