@@ -18,6 +18,7 @@ internal sealed record Arguments
     public string? Mode { get; init; }
     public string Route { get; init; } = "";
     public string Selector { get; init; } = "";
+    public string? Cursor { get; init; }
     public string? CursorOf { get; init; }
     public string? Dir { get; init; }
     public string Bytes { get; init; } = "";
@@ -82,6 +83,7 @@ internal sealed record Arguments
     public bool Single { get; init; }
     public bool FromEnd { get; init; }
     public bool FailOnRemoved { get; init; }
+    public bool SkipRemoved { get; init; }
     public ulong Message { get; init; }
     public ulong Version { get; init; }
     public ulong FencingToken { get; init; }

@@ -57,9 +57,15 @@ internal static partial class Commands
         ["client.drain"] = Done(call => call.Client.DrainAsync().WaitAsync(call.CancellationToken)),
         ["client.close"] = Done(async call =>
         {
-            await call.Client.DisposeAsync();
-            // With a manual clock, closing does not wait for its own warnings to be written.
-            if (call.Driver.Time.IsVirtual) await call.Driver.Time.SettleAsync();
+            try
+            {
+                await call.Client.DisposeAsync();
+            }
+            finally
+            {
+                // With a manual clock, closing does not wait for its own warnings to be written.
+                if (call.Driver.Time.IsVirtual) await call.Driver.Time.SettleAsync();
+            }
         }),
         ["client.sync"] = Done(call => call.Client.SyncAsync(LevelOf(call), call.CancellationToken)),
 
@@ -243,7 +249,12 @@ internal static partial class Commands
         ["stream.position"] = Answer(call =>
         {
             FitzStreamReader reader = call.Handle<Ahead>().Reader!;
-            return new() { ["position"] = Text(reader.Position), ["data_id"] = Text(reader.DataId) };
+            return new()
+            {
+                ["position"] = Text(reader.Position),
+                ["data_id"] = Text(reader.DataId),
+                ["cursor"] = reader.Cursor,
+            };
         }),
         ["stream.last"] = async call =>
             await call.Client.Stream.LastAsync(call.Args.Route, call.CancellationToken) is { } one ? Write(one) : null,

@@ -276,11 +276,13 @@ internal static partial class Commands
         Arguments args = call.Args;
         var options = new ReadOptions
         {
+            Cursor = args.Cursor,
             From = args.From,
             FromEnd = args.FromEnd,
             Since = args.Since,
             DataId = args.DataId,
             FailOnRemoved = args.FailOnRemoved,
+            SkipRemoved = args.SkipRemoved,
             Types = args.Types,
             ExceptTypes = args.ExceptTypes,
             TypePrefix = args.TypePrefix,
@@ -289,7 +291,14 @@ internal static partial class Commands
         StreamClient streams = call.Client.Stream;
         FitzStreamReader reader =
             args.Follow ? streams.Follow(args.Selector, options) : streams.Read(args.Selector, options);
-        Follow<StreamRecord>(call, _ => reader, Write).Reader = reader;
+        Follow<StreamRecord>(call, _ => reader, WithCursor).Reader = reader;
+
+        static JsonObject WithCursor(StreamRecord record)
+        {
+            JsonObject fields = Write(record);
+            fields["cursor"] = record.Cursor;
+            return fields;
+        }
     }
 
     private static JsonObject Write(StreamRecord record) => With(Fields(record), record.Attachment);

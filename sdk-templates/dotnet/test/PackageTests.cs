@@ -36,6 +36,15 @@ public sealed partial class PackageTests : IDisposable
         for (int i = 0; i < 100; i++) await outbox.PutAsync(new byte[30_000]);
         """;
 
+    /// <summary>With an argument, returns 0 from a program whose outbox has no broker.</summary>
+    private const string Lose = """
+        if (args.Length > 0)
+        {
+            await new FitzClient(new()).Queue.Outbox("queue://a/b/exit").PutAsync("tea");
+            return 0;
+        }
+        """;
+
     private readonly string _folder = Directory.CreateTempSubdirectory("fitz-package-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -97,10 +106,14 @@ public sealed partial class PackageTests : IDisposable
         await using FitzClient client = await FitzClient.ConnectAsync(environment["FITZ_URL"]);
         Assert.Equal(100, await client.Queue.PeekAsync("queue://a/b/exit").CountAsync());
 
-        File.WriteAllText(program, $"using Fitzwire; {Exit} throw new InvalidOperationException();");
+        File.WriteAllText(program, $"using Fitzwire; {Lose} {Exit} throw new InvalidOperationException();");
         output = RealBroker.Run("sh", project, environment, "-c", "ulimit -c 0; ! dotnet run --no-restore 2>&1");
         Assert.Contains("Unhandled exception", output, StringComparison.Ordinal);
         Assert.Equal(200, await client.Queue.PeekAsync("queue://a/b/exit").CountAsync());
+
+        environment["FITZ_URL"] = $"unix://{_folder}/no-broker";
+        output = RealBroker.Run("sh", project, environment, "-c", "dotnet run --no-build -- lose 2>&1; echo exit $?");
+        Assert.Matches("abandoned messages: count 1\n(.*\n)*exit 1\n$", output);
     }
 
     /// <summary>

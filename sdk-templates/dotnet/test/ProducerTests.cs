@@ -140,12 +140,14 @@ public sealed class ProducerTests
     }
 
     [Fact]
-    public async Task ClosingLogsWhatAnOutboxCouldNotSend()
+    public async Task ClosingLogsWhatAnOutboxCouldNotSendAndFails()
     {
         await RunAsync(async (_, peer, client) =>
         {
             peer.Refuse(QueueEnqueueBatch, ErrorCodes.QueueFull);
             await client.Queue.Outbox(Jobs).PutAsync("tea");
+            Assert.Equal(
+                (ErrorCodes.OutboxAbandoned, Outcome.Unknown), await ErrorAsync(client.DisposeAsync().AsTask()));
         });
         Assert.Matches("abandoned messages: count 1$", await _log.NextAsync(FitzTelemetry.OutboxAbandonedEvent));
     }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Fitzwire;
 
@@ -24,8 +23,6 @@ internal static class Streams
 
     private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
-    private static ulong Number(byte[]? value) => value is null ? 0 : ulong.Parse(value, CultureInfo.InvariantCulture);
-
     /// <summary>Changes the state and appends the event together.</summary>
     private static async Task OrderAsync(FitzClient client, string item)
     {
@@ -39,12 +36,12 @@ internal static class Streams
     private static async Task ProjectAsync(FitzClient client, int records)
     {
         const string View = "kv://acme/shop/view";
-        ulong from = Number(await client.Kv.GetAsync(View, "position"));
-        await foreach (StreamRecord record in client.Stream.Follow("stream://acme/shop/*", new() { From = from }))
+        string cursor = Text(await client.Kv.GetAsync(View, "position")); // empty at first
+        await foreach (StreamRecord record in client.Stream.Follow("stream://acme/shop/*", new() { Cursor = cursor }))
         {
             await client.CommitAsync(new Commit()
                 .Put(View, "latest", record.Body)
-                .Put(View, "position", $"{record.Position}"));
+                .Put(View, "position", record.Cursor));
             Console.WriteLine($"projected {Text(record.Body)}, position {record.Position}");
             if (--records == 0) break;
         }

@@ -178,7 +178,7 @@ public partial class LeaseClient
             async (lease, working) =>
             {
                 await body(lease, working).ConfigureAwait(Loop.IsCurrent);
-                return true;
+                return default(Nothing);
             },
             options,
             cancellationToken);
