@@ -24,6 +24,8 @@ var (
 	jsonPrelude string
 	//go:embed prelude/union.cs.txt
 	unionPrelude string
+	//go:embed prelude/unknown.cs.txt
+	unknownPrelude string
 	//go:embed prelude/route.cs.txt
 	routePrelude string
 )
@@ -57,6 +59,7 @@ func Generate(c *contract.Contract) (contract.File, error) {
 	f.handles(c)
 	f.usings["System.Linq"] = true // for the codec's extension methods
 	f.WriteString(f.resolve(lines.Select(codecPrelude, c.HasJSON())))
+	f.WriteString(f.resolve(unknownPrelude))
 	if c.HasJSON() {
 		f.WriteString(f.resolve(jsonPrelude))
 	}

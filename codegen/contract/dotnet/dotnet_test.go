@@ -16,7 +16,7 @@ func TestATypeKeepsTheNameOfALibraryType(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"/// <summary>&lt;b&gt; &amp; $Type</summary>\npublic sealed record Type;",
+		"/// <summary>&lt;b&gt; &amp; $Type</summary>\npublic sealed record Type\n",
 		"ref Utf8JsonReader reader, global::System.Type type",
 	} {
 		if !strings.Contains(string(file.Content), want) {

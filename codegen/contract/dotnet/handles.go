@@ -100,9 +100,12 @@ func (f *file) construct(e *contract.Entry, route string) {
 	if e.Result != nil {
 		args = append(args, "Codec<"+typeName(e.Result)+">()")
 	}
-	if line := "        new(" + strings.Join(args, ", ") + ");"; len(line) <= width {
-		f.P("%s", line)
-	} else {
-		f.P("        new(\n            %s);", strings.Join(args, ",\n            "))
+	call := "        new(" + strings.Join(args, ", ") + ")"
+	if len(call+";") > width {
+		call = "        new(\n            " + strings.Join(args, ",\n            ") + ")"
 	}
+	if e.Kind == contract.Consumer {
+		call += "\n        {\n            ExpectsStreamConsumer = true,\n        }"
+	}
+	f.P("%s;", call)
 }

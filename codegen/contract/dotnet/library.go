@@ -22,6 +22,7 @@ var libraries = []struct{ namespace, types string }{
 	{"System.Text.Json", "JsonException JsonSerializer JsonSerializerOptions JsonTokenType Utf8JsonReader Utf8JsonWriter"},
 	{"System.Text.Json", jsonTypes},
 	{"System.Text.Json.Serialization", "JsonConverter JsonIgnoreCondition JsonPropertyName"},
+	{"System.Text.Json.Serialization", "IJsonOnDeserialized IJsonOnSerializing JsonExtensionData JsonInclude JsonRequired"},
 	{"System.Text.Json.Serialization.Metadata", "DefaultJsonTypeInfoResolver JsonPropertyInfo JsonTypeInfo"},
 	{"System.Text.RegularExpressions", "Regex"},
 	{"Fitzwire", "ErrorCodes FitzClient FitzException"},

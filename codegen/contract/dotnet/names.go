@@ -13,7 +13,7 @@ import (
 // helpers are the types of the preludes.
 var helpers = []string{
 	"ContractEnum", "ContractJson", "ContractNumber", "ContractRoute", "ContractString", "ContractTime", "ContractUnion",
-	"UnionTag", "UnionTagAttribute", "UnionVariant", "UnionVariantAttribute",
+	"ContractMember", "ContractUnknown", "UnionTag", "UnionTagAttribute", "UnionVariant", "UnionVariantAttribute",
 }
 
 // usedNamespaces are the names that a namespace would merge with, or hide from the whole program.

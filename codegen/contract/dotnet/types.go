@@ -1,6 +1,10 @@
 package dotnet
 
-import "github.com/fitzwire/fitz/codegen/contract"
+import (
+	"strings"
+
+	"github.com/fitzwire/fitz/codegen/contract"
+)
 
 // declare adds a named type.
 func (f *file) declare(t *contract.Type) {
@@ -44,22 +48,22 @@ func (f *file) typeOf(t *contract.Type) string {
 
 func (f *file) object(t *contract.Type) {
 	name := typeName(t)
-	switch {
-	case t.Union != nil:
-		f.P("public sealed record %s : %s\n{", name, typeName(t.Union))
-		f.P("    /// <summary>The tag that identifies this variant.</summary>")
-		f.code("    [$JsonPropertyName(%s)]", quote(t.Tag))
-		f.P("    public string %s => %s;", memberName(t.TagCodeName(), name), quote(t.TagValue))
-	case len(t.Fields) == 0:
-		f.P("public sealed record %s;", name)
-		return
-	default:
+	var bases []string
+	if t.Union != nil {
+		bases = append(bases, typeName(t.Union))
+	}
+	if len(t.Retired) > 0 {
+		bases = append(bases, f.resolve("$IJsonOnDeserialized"))
+	}
+	if len(bases) > 0 {
+		f.P("public sealed record %s : %s\n{", name, strings.Join(bases, ", "))
+	} else {
 		f.P("public sealed record %s\n{", name)
 	}
-	for i, field := range t.Fields {
-		if i > 0 || t.Union != nil {
-			f.P("")
-		}
+	if t.Union != nil {
+		f.tag(t)
+	}
+	for _, field := range t.Fields {
 		f.summary("    ", field.Description)
 		f.code("    [$JsonPropertyName(%s)]", quote(field.Name))
 		if field.Required {
@@ -67,8 +71,36 @@ func (f *file) object(t *contract.Type) {
 		} else {
 			f.P("    public %s? %s { get; init; }", f.typeOf(field.Type), memberName(field.CodeName(), name))
 		}
+		f.P("")
+	}
+	f.unknownMembers()
+	if len(t.Retired) > 0 {
+		f.code("\n    void $IJsonOnDeserialized.OnDeserialized()\n    {")
+		for _, retired := range t.Retired {
+			f.P("        _unknown.Members?.Remove(%s);", quote(retired.Text))
+		}
+		f.P("    }")
 	}
 	f.P("}")
+}
+
+// tag adds a variant's tag. Its attributes and its setter make every serializer's options require it.
+func (f *file) tag(t *contract.Type) {
+	f.P("    /// <summary>The tag that identifies this variant.</summary>")
+	f.code("    [$JsonPropertyName(%s), $JsonInclude, $JsonRequired]", quote(t.Tag))
+	f.P("    public string %s\n    {", memberName(t.TagCodeName(), typeName(t)))
+	f.P("        get => %s;", quote(t.TagValue))
+	f.P("        internal set\n        {")
+	f.code("            if (value != %s) throw new $JsonException(%s);", quote(t.TagValue), quote("expected "+t.TagValue))
+	f.P("        }\n    }\n")
+}
+
+// unknownMembers adds the place where any serializer keeps the members that a record lacks. No name
+// of a contract begins with an underscore and a letter in C#, or has a control character in JSON.
+func (f *file) unknownMembers() {
+	f.P("    private ContractUnknown _unknown;\n")
+	f.code(`    [$JsonExtensionData, $JsonInclude, $JsonPropertyName("\0")]`)
+	f.code("    internal $Dictionary<string, object?>? _Members { get => _unknown.Members; set => _unknown.Members = value; }")
 }
 
 func (f *file) enum(t *contract.Type) {
@@ -99,8 +131,24 @@ func (f *file) union(t *contract.Type) {
 	}
 	f.P("public abstract record %s;", name)
 	if t.Open {
-		f.P("\n/// <summary>A variant that this version of the contract lacks. It cannot be written.</summary>")
-		f.P(`/// <param name="Tag">The variant's tag.</param>`)
-		f.P("public sealed record %s(string Tag) : %s;", unknownName(t), name)
+		f.unknownVariant(t)
 	}
+}
+
+// unknownVariant adds the record of an open union's other variants. Only one that was read can be
+// written, because the program cannot know which members a tag needs.
+func (f *file) unknownVariant(t *contract.Type) {
+	f.P("\n/// <summary>A variant that this version of the contract lacks. It is written as it was read.</summary>")
+	f.P(`/// <param name="Tag">The variant's tag.</param>`)
+	f.code("public sealed record %s([property: $JsonPropertyName(%s), $JsonRequired] string Tag)", unknownName(t), quote(t.Tag))
+	f.code("    : %s, $IJsonOnDeserialized, $IJsonOnSerializing\n{", typeName(t))
+	f.unknownMembers()
+	f.code(`
+    void $IJsonOnDeserialized.OnDeserialized() => _unknown.Tag = Tag;
+
+    void $IJsonOnSerializing.OnSerializing()
+    {
+        if (Tag is null || Tag != _unknown.Tag) throw new $JsonException("cannot write an unknown variant that was not read");
+    }
+}`)
 }

@@ -20,12 +20,14 @@ List<object> workers = [];
 
 // The values that the types allow and the contract does not.
 var least = new All { From = "a", Tags = [] };
+var down = (UnknownMove)ProbeContract.Codec<Move>().Decode("""{"type":"down"}"""u8.ToArray());
 All[] invalid =
 [
     least with { Real = double.NaN },
     least with { Grid = [[double.PositiveInfinity]] },
     least with { Color = (Color)7 },
     least with { Move = new UnknownMove("down") },
+    least with { Move = down with { Tag = "up" } },
     least with { From = null! },
     least with { From = "a\ud800" },
     least with { Counts = new Dictionary<string, long> { ["\udc00"] = 1 } },
@@ -39,6 +41,11 @@ All[] invalid =
 ];
 
 CheckVariantAlone();
+CheckWebOptions();
+if (!shop.Invoices().ExpectsStreamConsumer || shop.AnyMail().ExpectsStreamConsumer)
+{
+    throw new InvalidOperationException("only a consumer's handle expects a stream consumer");
+}
 Console.WriteLine("ready");
 while (Console.ReadLine() is { } line)
 {
@@ -126,6 +133,48 @@ static void CheckVariantAlone()
         return;
     }
     throw new InvalidOperationException("another variant's tag is accepted");
+}
+
+// ASP.NET Core binds a body with these options. The contract's codec then writes what the handler has changed.
+static void CheckWebOptions()
+{
+    JsonSerializerOptions web = JsonSerializerOptions.Web;
+    const string Rest = """
+        "move":{"type":"down","by":0.12345678901234567890123},"z":[18446744073709551617,null],"y":null}
+        """;
+    All read = JsonSerializer.Deserialize<All>($$"""{"from":"a","tags":[],"id":"x","data":"AP8=",{{Rest}}""", web)!;
+    All changed = read with { From = "b", Id = null };
+    string written = System.Text.Encoding.UTF8.GetString(ProbeContract.Codec<All>().Encode(changed));
+    Expect(written == $$"""{"from":"b","tags":[],"data":"AP8=",{{Rest}}""" && read.Data is [0x00, 0xff], written);
+    Expect(JsonSerializer.Serialize(changed, web).Contains("18446744073709551617", StringComparison.Ordinal), "a response");
+
+    Card card = JsonSerializer.Deserialize<Card>("""{"kind":"card","last4":"1","z":1}""", web)!;
+    var built = new Card { Last4 = "1" };
+    Expect(card == built && card.GetHashCode() == built.GetHashCode() && $"{card}" == $"{built}", $"{card}");
+
+    Rejects<All>("""{"from":"a","tags":[],"data":"plain text!"}""");
+    Rejects<Pay>("""{"last4":"1"}""");
+    Rejects<Move>("""{"by":1}""");
+    Rejects<Cash>("{}");
+    Rejects<Cash>("""{"kind":"card"}""");
+
+    static void Expect(bool holds, string what)
+    {
+        if (!holds) throw new InvalidOperationException($"wrong with the web's options: {what}");
+    }
+
+    void Rejects<T>(string body)
+    {
+        try
+        {
+            JsonSerializer.Deserialize<T>(body, web);
+        }
+        catch (JsonException)
+        {
+            return;
+        }
+        Expect(false, body);
+    }
 }
 
 static Receipt Deliver(Mail mail) => new()
