@@ -90,15 +90,13 @@ internal static class Commits
     {
         const string State = "kv://acme/shop/invoicing";
         KvEntry? stored = await client.Kv.GetEntryAsync(State, "position");
-        ReadOptions? options = stored is not null && Text(stored.Value).Split(' ') is [string from, string dataId]
-            ? new() { From = Number(from), DataId = Number(dataId) }
-            : null;
+        var options = new ReadOptions { Cursor = stored is null ? null : Text(stored.Value) };
         ulong version = stored?.Version ?? 0;
         FitzStreamReader reader = client.Stream.Read("stream://acme/shop/*", options); // a service would Follow
         await foreach (StreamRecord record in reader)
         {
             Commit commit = new Commit()
-                .Put(State, "position", $"{record.Position} {reader.DataId}", new() { IfVersion = version })
+                .Put(State, "position", record.Cursor, new() { IfVersion = version })
                 .Send("queue://acme/shop/invoices", new(record.Body));
             version = (await client.CommitAsync(commit))[0]; // after an error, start again from the stored position
         }

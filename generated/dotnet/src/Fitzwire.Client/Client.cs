@@ -283,10 +283,14 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// A cancelled function of <c>Lease.RunAsync</c> keeps its lease and can use the client until it returns, or until
     /// the caller cancels. With a token that cannot be cancelled, it has four times the close timeout. A lease or held
     /// key whose <c>LostToken</c> has been read is kept in the same way until it is released or disposed, but with such
-    /// a token only for the close timeout.
+    /// a token only for the close timeout. It fails with <c>outbox.abandoned</c> as <see cref="DisposeAsync"/> does.
     /// </remarks>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
-        Engine.Loop.CallAsync(() => _shutdown!.DrainAsync(cancellationToken));
+        Engine.Loop.CallAsync(async () =>
+        {
+            await _shutdown!.DrainAsync(cancellationToken);
+            ThrowIfAbandoned();
+        });
 
     /// <inheritdoc cref="RpcSessions.Failed"/>
     internal Task<Exception>? RpcWorkerFailed => _engine?.State<RpcSessions>().Failed.Task;
@@ -307,7 +311,8 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// <remarks>
     /// If a consumer has stopped with an error, it drains the others and throws that error. If the client is closed
     /// first, it throws <see cref="ConnectionClosedException"/>, or <see cref="AuthException"/> if its fixed JWT has
-    /// expired. It logs a warning if no consumer or worker is running when it begins.
+    /// expired. Otherwise it fails with <c>outbox.abandoned</c> as <see cref="DisposeAsync"/> does. It logs a warning
+    /// if no consumer or worker is running when it begins.
     /// </remarks>
     /// <param name="cancellationToken">Starts the drain like a signal, for example a host's stopping token.</param>
     public virtual Task RunUntilSignalAsync(CancellationToken cancellationToken = default) =>
@@ -317,8 +322,13 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// Releases every lease and held key of the client, ends its subscriptions and its session, and waits for that, all
     /// within the close timeout. Calls that are running fail with <see cref="ConnectionClosedException"/>; handlers are
     /// cancelled, and the messages of consumers are released without using an attempt. A connected client flushes its
-    /// outboxes, and messages that remain in them are logged. Received jobs without an outcome are freed.
+    /// outboxes. Received jobs without an outcome are freed.
     /// </summary>
+    /// <exception cref="QueueException">
+    /// <c>outbox.abandoned</c>, from the first close only: outboxes have abandoned messages that no drain of theirs has
+    /// counted. The client is closed anyway, and the inner exception is what ended the outbox. Like any exception of a
+    /// dispose, it replaces one that is leaving the <c>using</c> block.
+    /// </exception>
     /// <remarks>
     /// A function of <c>Lease.RunAsync</c> is cancelled, and keeps its lease until it returns. After a quarter of the
     /// close timeout the lease is released anyway, with a warning. A function that calls this is not awaited. A lease
@@ -328,6 +338,7 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     {
         if (_engine is not null) await _engine.Loop.Do(_shutdown!.CloseAsync).ConfigureAwait(Loop.IsCurrent);
         GC.SuppressFinalize(this);
+        ThrowIfAbandoned();
     }
 
     /// <summary>Is <see cref="DisposeAsync"/> for callers that cannot await. It blocks the thread meanwhile.</summary>
@@ -337,5 +348,11 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
         _engine?.Loop.Do(_shutdown!.CloseAsync).Wait(
             _engine.Options.CloseTimeout < Clock.Longest ? _engine.Options.CloseTimeout : Clock.Longest);
         GC.SuppressFinalize(this);
+        ThrowIfAbandoned();
+    }
+
+    private void ThrowIfAbandoned()
+    {
+        if (_engine?.Loop.Do(_shutdown!.TakeFailure) is { } failure) throw failure;
     }
 }

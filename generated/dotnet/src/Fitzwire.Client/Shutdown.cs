@@ -146,6 +146,11 @@ internal sealed class Shutdown(Engine engine)
                 await freed;
                 await released;
                 await confirmed;
+                if (session.Window.HasUnconfirmedPublishes)
+                {
+                    engine.Telemetry.Warn(
+                        new(FitzTelemetry.SystemName, "client"), "closing before the broker has confirmed all notices");
+                }
             }
             await flushed;
             await engine.State<OrderlyClose>().AnnounceAsync(timeout / 4);
@@ -162,6 +167,9 @@ internal sealed class Shutdown(Engine engine)
             if (_clock.IsReal && !warned.IsCompleted) await _clock.AtMost(end - _clock.Now, warned);
         }
     }
+
+    /// <summary>Returns the error of the program's first close, if outboxes have abandoned messages .</summary>
+    public FitzException? TakeFailure() => _outboxes.TakeFailure(engine.RejectCalls());
 
     /// <summary>Lets nothing new begin, and returns the error of whatever tries.</summary>
     private FitzException RejectNewWork()

@@ -49,8 +49,10 @@ internal static class Signals
             + $"{engine.State<Outboxes>().Held}, connection: {Failures.Word(engine.Status.Latest.State)}); "
             + "a second signal closes"));
         await shutdown.DrainAsync(CancellationToken.None);
+        // It is taken even if another error wins, which a later dispose would hide. The messages are logged anyway.
+        FitzException? abandoned = shutdown.TakeFailure();
         if (failed.IsCompleted) throw await failed;
-        if ((engine.Access.Reason ?? closedEarly) is { } reason) throw reason;
+        if ((engine.Access.Reason ?? closedEarly ?? abandoned) is { } reason) throw reason;
 
         void Received(PosixSignalContext signal)
         {

@@ -133,13 +133,24 @@ public static class FitzConsumers
 
     private static QueueHandler Untyped<THandler>(IServiceScopeFactory scopes)
         where THandler : class, IJobHandler =>
-        (message, cancelled) => InScopeAsync<THandler>(scopes, handler => handler.HandleAsync(message, cancelled));
+        (message, cancelled) =>
+            HandleInScopeAsync<THandler>(scopes, message, handler => handler.HandleAsync(message, cancelled));
 
     private static Func<TJob, QueueMessage, CancellationToken, Task> Decoding<THandler, TJob>(
         IServiceScopeFactory scopes)
         where THandler : class, IJobHandler<TJob> =>
         (job, message, cancelled) =>
-            InScopeAsync<THandler>(scopes, handler => handler.HandleAsync(job, message, cancelled));
+            HandleInScopeAsync<THandler>(scopes, message, handler => handler.HandleAsync(job, message, cancelled));
+
+    /// <summary>Runs a handler whose task may have a value, which the task of its scope would hide.</summary>
+    private static async Task HandleInScopeAsync<THandler>(
+        IServiceScopeFactory scopes, QueueMessage message, Func<THandler, Task> handle)
+        where THandler : class
+    {
+        Task handled = Task.CompletedTask;
+        await InScopeAsync<THandler>(scopes, handler => handled = handle(handler));
+        message.Job?.Returned(message, handled);
+    }
 
     private static async Task InScopeAsync<THandler>(IServiceScopeFactory scopes, Func<THandler, Task> handle)
         where THandler : class

@@ -98,6 +98,12 @@ internal interface IHasLoop
     Loop Loop { get; }
 }
 
+/// <summary>
+/// The value of a task that the program gets as a plain one. A handler may return that task, and a public type would
+/// pass for the handler's own value.
+/// </summary>
+internal readonly struct Nothing;
+
 /// <summary>A task that is completed by hand. What awaits it never runs inside of that.</summary>
 internal sealed class Deferred<T>() : TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -192,6 +198,9 @@ internal static class Waiting
         once.Stop = () => registration.Unregister(); // to dispose it would wait for a call that waits for the loop
         return once;
     }
+
+    /// <summary>Hides a task's value from a handler that returns the task: see <see cref="Nothing"/>.</summary>
+    public static async Task WithoutValue(this Task task) => await task.ConfigureAwait(Loop.IsCurrent);
 
     /// <summary>Waits for a task, whose failure is somebody else's or nobody's concern.</summary>
     public static async Task Quietly(this Task task)

@@ -124,7 +124,9 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
                 throw Failures.Invalid("the broker lifetime of a fence must be 32 lower-case hex digits");
             }
         }
-        return new() { Parts = [.. parts.Select(part => part.Part!)], Fence = fence, Wait = Writing.Wait(engine) };
+        CommitPart[] valid = Array.ConvertAll(parts, part => part.Part!);
+        if (OwnKey.IndexIn(engine, valid) is >= 0 and var own) throw OfPart(own, OwnKey.Error());
+        return new() { Parts = valid, Fence = fence, Wait = Writing.Wait(engine) };
     }
 
     private IReadOnlyList<ulong> Results(Session session, CommitApplyReply reply) => reply.Verdict switch

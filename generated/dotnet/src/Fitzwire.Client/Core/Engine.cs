@@ -576,7 +576,7 @@ internal sealed class Engine
         OperationAsync(operation, route, async () =>
         {
             await run();
-            return true;
+            return default(Nothing);
         });
 
     /// <summary>The same for one that runs code of the program, and so not on the loop.</summary>

@@ -46,7 +46,7 @@ internal sealed class Coverage(Engine engine) : Service
     }
 
     /// <summary>Sends SYNC, which changes nothing and so is retried like a read.</summary>
-    public async Task<bool> SyncAsync(Level level, CancellationToken cancellationToken)
+    public async Task<Nothing> SyncAsync(Level level, CancellationToken cancellationToken)
     {
         long written = _written;
         try
@@ -57,9 +57,9 @@ internal sealed class Coverage(Engine engine) : Service
         {
             throw error.With(info => info with { Operation = FitzTelemetry.SyncOperation });
         }
-        if (level == Level.Accepted) return true;
+        if (level == Level.Accepted) return default;
         _covered = Math.Max(_covered, written);
-        if (!_lost) return true;
+        if (!_lost) return default;
         _lost = false;
         const string Text = "the broker has restarted, and writes that no sync had covered may be lost";
         throw Failures.Of(ErrorCodes.ConnLost, Text).Unknown();

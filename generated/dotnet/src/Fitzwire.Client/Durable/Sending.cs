@@ -16,6 +16,7 @@ internal static class Sending
         CancellationToken cancellationToken) =>
         engine.SendingAsync(operation.Name, operation.Subject(request), MessagesOf(request), async () =>
         {
+            OwnKey.Check(engine, request);
             if (request is QueueEnqueueBatchRequest { Route: var route })
             {
                 object? traced = Propagation.Traced(request);

@@ -44,6 +44,6 @@ public partial class QueueMessage
         : FlowAsync(async flow =>
         {
             await body(flow);
-            return true;
+            return default(Nothing);
         });
 }

@@ -66,10 +66,10 @@ public partial class KvClient
         CancellationToken cancellationToken = default) =>
         UpdateAsync(route, WithResult(body), options, cancellationToken);
 
-    private static Func<KvTransaction, Task<bool>> WithResult(Func<KvTransaction, Task> body) => async transaction =>
+    private static Func<KvTransaction, Task<Nothing>> WithResult(Func<KvTransaction, Task> body) => async transaction =>
     {
         await body(transaction).ConfigureAwait(Loop.IsCurrent);
-        return true;
+        return default;
     };
 
     /// <summary>Without options for writing it is a view.</summary>

@@ -123,7 +123,7 @@ public partial class KvClient
         string route, KvKey key, WriteOptions? options = null, CancellationToken cancellationToken = default) =>
         _engine is null
             ? UpdateAsync(route, tx => tx.DeleteAsync(key, cancellationToken), options, cancellationToken)
-            : WriteAsync(KvVerb.Remove, route, key, [], Plain(options), cancellationToken);
+            : WriteAsync(KvVerb.Remove, route, key, [], Plain(options), cancellationToken).WithoutValue();
 
     /// <summary>Removes a key that has a version, and otherwise fails with <c>kv.version_conflict</c>.</summary>
     public virtual Task DeleteIfAsync(
@@ -132,7 +132,8 @@ public partial class KvClient
         ulong version,
         WriteOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        WriteAsync(KvVerb.Remove, route, key, [], Plain(options) with { IfVersion = version }, cancellationToken);
+        WriteAsync(KvVerb.Remove, route, key, [], Plain(options) with { IfVersion = version }, cancellationToken)
+            .WithoutValue();
 
     private static SetOptions Plain(WriteOptions? options) =>
         new() { Buffered = options?.Buffered == true, Attachment = options?.Attachment };

@@ -180,7 +180,7 @@ public partial class LeaseClient
             async (lease, working) =>
             {
                 await body(lease, working).ConfigureAwait(Loop.IsCurrent);
-                return true;
+                return default(Nothing);
             },
             options,
             cancellationToken);

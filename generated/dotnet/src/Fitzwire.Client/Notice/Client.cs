@@ -62,7 +62,7 @@ public partial class NoticeClient
         Engine.SendingAsync(Operations.NoticePublish.Name, route, messages: 1, () => Engine.Loop.Do(async () =>
         {
             await Publisher.PublishAsync(new() { Route = route, Body = body.ToArray() }, cancellationToken);
-            return true;
+            return default(Nothing);
         }));
 
     /// <summary>Publishes a text as UTF-8. Half of a surrogate pair becomes U+FFFD.</summary>

@@ -165,6 +165,17 @@ public partial class QueueClient
             new Consumer(Engine, selector, handler, options ?? new()).StartAsync(cancellationToken));
 
     /// <summary>
+    /// Consumes with a handler that returns a value. A string or bytes are the job's result. Any other value is
+    /// ignored, and the consumer logs the first.
+    /// </summary>
+    public Task<QueueConsumer> ConsumeAsync<TResult>(
+        string selector,
+        Func<QueueMessage, CancellationToken, Task<TResult>> handler,
+        ConsumeOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        ConsumeAsync(selector, handler is null ? null! : new QueueHandler(handler), options, cancellationToken);
+
+    /// <summary>
     /// Returns a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern. The
     /// subscription is restored and has gaps, like one to notices. A consumer does not need it.
     /// </summary>

@@ -64,6 +64,9 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>Whether the job has not run, because its large body is not here.</summary>
     private bool IsUnfetched => reservation.LargeBody is not null;
 
+    /// <summary>Whether a return of the handler may mean that it has stopped early.</summary>
+    private bool IsUnconfirmed => _working.IsCancellationRequested && !consumer.Options.CompleteOnReturn;
+
     /// <summary>The release of this job, which is unstarted while its handler has not seen it.</summary>
     private Verdict Released => _awaitsKeep || IsUnfetched ? Verdict.Unstarted : Verdict.Release;
 
@@ -110,8 +113,11 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
                 await reservation.FetchLargeBodyAsync(_working.Token);
                 message = reservation.ToMessage(this);
             }
-            await consumer.Handler(message, _working.Token);
-            if (_working.IsCancellationRequested && !consumer.Options.CompleteOnReturn)
+            if (message.Unique != "") OwnKey.Enter(Engine, message.Route, message.Id, message.Unique, IsOver);
+            Task handled = consumer.Handler(message, _working.Token);
+            await handled;
+            Returned(message, handled);
+            if (IsUnconfirmed)
             {
                 finish = Unconfirmed;
                 failure = TimeoutOr(null);
@@ -155,6 +161,29 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
             consumer.Finished(this);
         });
     }
+
+    private bool IsOver() => _settled || _decided;
+
+    /// <summary>Makes the value of a handler's finished task the result, or reports that it is none .</summary>
+    public void Returned(QueueMessage message, Task handled)
+    {
+        if (_decided || reservation.HasResult || IsUnconfirmed) return;
+        (ReadOnlyMemory<byte>? result, Type? ignored) = ReturnedValue.Of(handled);
+        try
+        {
+            if (result is { } bytes) message.SetResult(bytes);
+        }
+        catch (FitzException error) when (error.Code == ErrorCodes.HandleStale)
+        {
+            // An outcome that the handler has not awaited came first.
+        }
+        if (ignored is not null) ReportIgnored(ignored);
+    }
+
+    private void ReportIgnored(Type value) => Engine.Loop.Do(() => consumer.Reporter.AddOnce(
+        new(FitzTelemetry.QueueResultIgnoredEvent, reservation.Route),
+        $"queue handler returned a {value.Name}, which is not the job's result: "
+        + "return a string or bytes, or use a typed queue with a result"));
 
     /// <summary>Returns the timeout or stall that fails the attempt, if any, and else the handler's error.</summary>
     private Exception? TimeoutOr(Exception? error) =>

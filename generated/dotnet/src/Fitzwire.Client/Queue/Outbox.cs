@@ -76,7 +76,8 @@ public sealed record OutboxCounts
 /// <summary>
 /// Sends messages to one queue in the background and in order, also across lost connections and broker restarts. Only a
 /// long outage can duplicate them: see <see cref="OutboxOptions.InDoubt"/>. It holds them in memory until they reach
-/// its level. Closing the client or exiting the process sends them within the close timeout, and logs what remains.
+/// its level. Closing the client or exiting the process sends them within the close timeout. If any remain, the close
+/// fails with <c>outbox.abandoned</c>, and a process that exits without a close gets the exit code 1.
 /// </summary>
 public class Outbox
 {
@@ -120,7 +121,7 @@ public class Outbox
 
     /// <summary>
     /// Rejects further puts, waits until every message has reached the outbox's level, and returns the counts since
-    /// the outbox was made.
+    /// the outbox was made. Check their unknown and unsent messages: the client's close does not fail for those.
     /// </summary>
     /// <param name="timeout">After this time the remaining messages count as unknown or unsent. Null: never.</param>
     /// <param name="cancellationToken">Has the effect of the timeout, so that the counts are still returned.</param>

@@ -22,6 +22,7 @@ internal sealed class OutboxSender
     private readonly Life _life = new();
     private readonly int _overhead; // the encoded size of a batch without its entries
     private int _failures; // of rounds, since a message last reached its level
+    private int _abandoned; // messages for which the client's close fails, unless a drain counts them
     private bool _draining;
 
     public OutboxSender(Engine engine, string route, OutboxOptions options)
@@ -51,6 +52,7 @@ internal sealed class OutboxSender
         _engine.SendingAsync(FitzTelemetry.QueueOutboxOperation, _route, messages: 1, () =>
         {
             Wire.QueueEntry copy = Conversions.Encode(entry, FitzTelemetry.QueueOutboxOperation);
+            OwnKey.Check(_engine, _route, copy);
             var traced = Propagation.Traced(copy) as Wire.QueueEntry;
             return _engine.Loop.Do(() => AddAsync(copy, traced, cancellationToken));
         });
@@ -117,13 +119,15 @@ internal sealed class OutboxSender
                 throw Failures.Invalid($"the level {level} is above the outbox's, {_options.Level}");
             }
             while (!_batches.HasReached(number, level)) await _changed.WaitAsync(cancellationToken);
-            return true;
+            return default(Nothing);
         });
 
     public Task<OutboxCounts> DrainAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
         _engine.Loop.Do(async () =>
         {
             _draining = true;
+            _engine.State<Outboxes>().Counted(_abandoned);
+            _abandoned = 0;
             _changed.Ring();
             using IDisposable? late = timeout is { } time && time != Timeout.InfiniteTimeSpan
                 ? _engine.Clock.After(Units.Min(time, Clock.Longest), () => End(Drained()))
@@ -142,7 +146,13 @@ internal sealed class OutboxSender
     public void End(FitzException error)
     {
         _reporter.Flush();
-        LogAbandoned(_batches.End(error), error);
+        int count = _batches.End(error);
+        LogAbandoned(count, error);
+        if (count > 0 && !_draining)
+        {
+            _abandoned = count;
+            _engine.State<Outboxes>().Abandoned(count, error);
+        }
         _engine.State<Outboxes>().Remove(this);
         _life.End();
         _changed.Ring();

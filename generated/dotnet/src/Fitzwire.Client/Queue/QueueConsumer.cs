@@ -8,6 +8,9 @@ namespace Fitzwire;
 /// with the methods of the message.
 /// </summary>
 /// <remarks>
+/// If its task has a string or bytes as its value, that is the job's result, unless the handler has set one. Any other
+/// value is ignored, and the consumer logs the first. A send of a job with the handler's own queue and unique key fails
+/// with <c>job.own_key</c>, because it would store nothing: send the successor in the commit that completes the job.
 /// The token is cancelled when the consumer is closed, at <see cref="ConsumeOptions.Timeout"/>, when the job is
 /// cancelled or purged, and before the reservation can have expired. A lost connection cancels it only until the broker
 /// has stored the reservation, about a second after the start. A cancelled handler occupies its slot until it returns.
@@ -29,6 +32,10 @@ public class QueueConsumer : IAsyncDisposable
     }
 
     internal QueueConsumer(Consumer consumer) => _consumer = consumer;
+
+    /// <summary>Reports in the background for as long as no stream consumer feeds the queue.</summary>
+    internal void CheckStreamConsumer(string queue) =>
+        _ = _consumer?.Engine.Loop.Do(() => StreamConsumerCheck.RunAsync(_consumer, queue));
 
     /// <summary>
     /// Waits until the consumer and its handlers have ended. It throws the error that has ended the consumer, or

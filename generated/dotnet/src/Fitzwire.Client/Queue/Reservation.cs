@@ -64,6 +64,8 @@ internal sealed class Reservation(
     /// <summary>Whether a received message has an outcome. A handler's job keeps track of its own.</summary>
     public bool HasOutcome => _settled || _completed;
 
+    public bool HasResult => _result is not null;
+
     /// <summary>Whether its result must be uploaded before its completion.</summary>
     public bool HasLargeResult => LargeValues.IsLarge(_result);
 

@@ -95,6 +95,18 @@ public partial class StreamClient
         return started;
     }
 
+    /// <summary>
+    /// Consumes with a handler that returns a value. A string or bytes are the job's result. Any other value is
+    /// ignored, and the consumer logs the first.
+    /// </summary>
+    public Task<QueueConsumer> ConsumeAsync<TResult>(
+        string selector,
+        string queue,
+        Func<QueueMessage, CancellationToken, Task<TResult>> handler,
+        StreamConsumeOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        ConsumeAsync(selector, queue, handler is null ? null! : new QueueHandler(handler), options, cancellationToken);
+
     /// <summary>Returns a handler that leaves jobs of other types to a replica that declares them (S-101).</summary>
     private static QueueHandler OnlyDeclared(IReadOnlyList<string> types, QueueHandler handler)
     {

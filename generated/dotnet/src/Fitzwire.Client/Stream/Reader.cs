@@ -28,8 +28,21 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
     /// <summary>Among all logs. Null unless the realm of the selector is a wildcard.</summary>
     public ulong? GlobalOffset { get; init; }
 
-    /// <summary>From which a read of the same selector goes on behind this record.</summary>
+    /// <summary>The position after this record. Store <see cref="Cursor"/>, which also detects a restore.</summary>
     public ulong Position { get; init; }
+
+    /// <summary>
+    /// The string to store, with which <see cref="ReadOptions.Cursor"/> continues after this record. For the record of
+    /// <see cref="StreamClient.LastAsync"/> it is only the position.
+    /// </summary>
+    public string Cursor
+    {
+        get => field ?? new StreamCursor(Origin.DataId, Position, Origin.Horizon).Text(Origin.Selector);
+        init;
+    }
+
+    /// <summary>The other parts of the cursor, whose string is only made when it is asked for.</summary>
+    internal (ulong DataId, ulong Horizon, string Selector) Origin { get; private init; }
 
     /// <summary>What was stored beside the content.</summary>
     public ReadOnlyMemory<byte> Metadata { get; init; }
@@ -56,9 +69,10 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
             CreatedAt = Conversions.Instant(entry.CreatedAt),
         };
 
-    internal static StreamRecord Of(StreamFetchedRecord record, Axis axis) =>
+    internal static StreamRecord Of(StreamFetchedRecord record, Axis axis, (ulong, ulong, string) origin) =>
         new(record.ConcreteRoute, record.ResourceOffset, record.Body)
         {
+            Origin = origin,
             AreaOffset = record.AreaOffset,
             RealmOffset = record.RealmOffset,
             GlobalOffset = record.GlobalOffset,
@@ -79,7 +93,17 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
 /// <summary>Which records to read. Every condition on the type must hold.</summary>
 public sealed record ReadOptions
 {
-    /// <summary>A position of the same selector; for one log, the offset of the first record.</summary>
+    /// <summary>
+    /// Continues at the stored cursor of a record or a reader of the same selector. Reading then returns every later
+    /// record, or fails: with <c>stream.log_replaced</c> after a restore, and with <c>stream.records_removed</c> at
+    /// records that are gone. Null and the empty string are no position. It excludes the other starts.
+    /// </summary>
+    public string? Cursor { get; init; }
+
+    /// <summary>
+    /// A position of the same selector; for one log, the offset of the first record. One beyond the end fails with
+    /// <c>stream.log_replaced</c>. A number cannot detect a restore once the log has grown past it, so store a cursor.
+    /// </summary>
     public ulong From { get; init; }
 
     /// <summary>Starts after the last record that exists when reading begins. It excludes the other starts.</summary>
@@ -98,10 +122,16 @@ public sealed record ReadOptions
     public ulong? DataId { get; init; }
 
     /// <summary>
-    /// Fails with <c>stream.records_removed</c> at records that retention or a deletion has removed. By default the
-    /// reader logs a warning and continues after them.
+    /// Makes even a reader without a position fail with <c>stream.records_removed</c> if retention or a deletion has
+    /// removed records. By default such a reader begins with the records that exist.
     /// </summary>
     public bool FailOnRemoved { get; init; }
+
+    /// <summary>
+    /// Logs a warning and continues after records that were removed before the reader reached them. By default it fails
+    /// there with <c>stream.records_removed</c>.
+    /// </summary>
+    public bool SkipRemoved { get; init; }
 
     /// <summary>The type is one of these, unless there are none.</summary>
     public IReadOnlyList<string> Types { get; init; } = [];
@@ -139,7 +169,10 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
     private readonly ReadOptions _options = new();
     private readonly bool _follows;
     private readonly Removals? _removed;
+    private readonly string? _cursorProblem; // it is reported when reading starts
     private ulong _position;
+    private ulong _horizon; // removed records below it are skipped (S-65)
+    private bool _needsHorizon; // the reader has no position, so its first reply sets the horizon
     private ulong _dataId; // 0: not known yet
     private ulong _knownEnd;
     private bool _located;
@@ -151,10 +184,13 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
 
     internal FitzStreamReader(Engine engine, string selector, ReadOptions options, bool follows)
     {
-        (_engine, _selector, _options, _follows, _position) = (engine, selector, options, follows, options.From);
+        (_engine, _selector, _options, _follows) = (engine, selector, options, follows);
         _removed = new(engine, selector);
-        _dataId = options.DataId ?? 0;
-        _knownEnd = _dataId == 0 ? 0 : options.From;
+        var start = new StreamCursor(options.DataId ?? 0, options.From, 0);
+        if (options.Cursor is { Length: > 0 } cursor) _cursorProblem = StreamCursor.Parse(cursor, selector, out start);
+        (_dataId, _position, _knownEnd) = (start.DataId, start.Position, start.Position);
+        _horizon = options.FailOnRemoved ? 0 : start.Horizon;
+        _needsHorizon = start == default && !options.FromEnd && !options.FailOnRemoved;
     }
 
     /// <summary>The records of one reply, the position after them, and the end of the selector's scope.</summary>
@@ -163,13 +199,21 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
     private static readonly Telemetry.Received<Batch> Page = new(batch => batch.Records.Length);
 
     /// <summary>
+    /// The string to store, with which <see cref="ReadOptions.Cursor"/> continues where this reader is. It holds the
+    /// position, the identity of the broker's data and the selector.
+    /// </summary>
+    public virtual string Cursor => DataId is null && _options.Cursor is { } given && given != ""
+        ? given
+        : new StreamCursor(DataId ?? 0, Position, Volatile.Read(ref _horizon)).Text(_selector);
+
+    /// <summary>
     /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
     /// It is valid as <see cref="ReadOptions.From"/> of the same selector for as long as <see cref="DataId"/> is.
     /// </summary>
     public virtual ulong Position => Volatile.Read(ref _position);
 
     /// <summary>
-    /// The identity of the broker's data, which a restore changes. Store it with the position. It is null until known.
+    /// The identity of the broker's data, which a restore changes. The cursor includes it. It is null until known.
     /// </summary>
     public virtual ulong? DataId => Conversions.UnlessZero(Volatile.Read(ref _dataId));
 
@@ -187,9 +231,9 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
             _located = await AskAsync(() => LocateAsync(cancellationToken), received: null, cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
         }
-        for (; ; )
+        for (ulong? until = null; ;)
         {
-            request = request with { Position = Position, DataId = DataId, KnownEnd = _knownEnd };
+            request = Next(request, until);
             Batch batch = await AskAsync(() => FetchAsync(request, cancellationToken), Page, cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
             int yielded = 0;
@@ -201,14 +245,33 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
                     : await WithFilesAsync(batch, yielded, cancellationToken).ConfigureAwait(Loop.IsCurrent);
                 if (record is null) break;
                 Volatile.Write(ref _position, record.Position);
+                Volatile.Write(ref _horizon, record.Origin.Horizon);
                 yield return record;
             }
             if (yielded < batch.Records.Length) continue;
             Volatile.Write(ref _position, batch.Next);
             if (_follows) continue;
-            if (batch.Next >= batch.End) yield break;
-            if (Axis == Axis.Global) request = request with { Until = batch.End };
+            if (Axis == Axis.Global) until ??= batch.End;
+            if (batch.Next >= Math.Min(batch.End, until ?? batch.End)) yield break;
         }
+    }
+
+    /// <summary>
+    /// Returns the request for the page at the reader's position. One that may pass over removed records stops at the
+    /// horizon, because those beyond it are an error.
+    /// </summary>
+    private StreamFetchRequest Next(StreamFetchRequest request, ulong? until)
+    {
+        bool skipsAll = _options.SkipRemoved || _needsHorizon;
+        bool isBelowHorizon = !skipsAll && Position < _horizon;
+        return request with
+        {
+            Position = Position,
+            DataId = DataId,
+            KnownEnd = _knownEnd,
+            FailOnRemoved = !skipsAll && !isBelowHorizon,
+            Until = isBelowHorizon ? Math.Min(_horizon, until ?? _horizon) : until,
+        };
     }
 
     /// <summary>
@@ -237,8 +300,7 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
     private StreamFetchRequest First()
     {
         int size = Check.Number("PageSize", _options.PageSize, 0, Bounds.StreamReadItemsMax);
-        bool[] starts = [_options.From > 0, _options.FromEnd, _options.Since is not null];
-        if (starts.Count(given => given) > 1) throw Failures.Invalid("From, FromEnd and Since exclude each other");
+        CheckStart();
         var request = new StreamFetchRequest
         {
             Selector = Check.Subject(Operations.StreamFetch, _selector),
@@ -247,10 +309,26 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
             Filter = _options.Filter(),
             Wait = _follows ? (uint)Bounds.StreamFetchWaitMsMax : 0,
             KnownEnd = 0,
-            FailOnRemoved = _options.FailOnRemoved,
+            FailOnRemoved = false,
         };
         Engine.ThrowIfClosed();
         return request;
+    }
+
+    private void CheckStart()
+    {
+        bool hasCursor = !string.IsNullOrEmpty(_options.Cursor);
+        bool[] starts = [hasCursor, _options.From > 0, _options.FromEnd, _options.Since is not null];
+        if (starts.Count(given => given) > 1)
+        {
+            throw Failures.Invalid("Cursor, From, FromEnd and Since exclude each other");
+        }
+        if (hasCursor && _options.DataId > 0) throw Failures.Invalid("Cursor and DataId exclude each other");
+        if (_options is { FailOnRemoved: true, SkipRemoved: true })
+        {
+            throw Failures.Invalid("FailOnRemoved and SkipRemoved exclude each other");
+        }
+        if (_cursorProblem is not null) throw Failures.Invalid($"Cursor: {_cursorProblem}");
     }
 
     /// <summary>Runs a request on the loop. A follower repeats it after transient errors.</summary>
@@ -280,8 +358,9 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
         ulong? since = _options.Since is { } time ? ulong.CreateSaturating(time.ToUnixTimeMilliseconds()) : null;
         StreamLocateReply reply = await Engine.ExchangeAsync(
             Operations.StreamLocate, new() { Selector = _selector, Since = since }, cancellationToken);
-        Interlocked.CompareExchange(ref _dataId, reply.DataId, 0);
+        _knownEnd = reply.Position;
         Volatile.Write(ref _position, reply.Position);
+        Interlocked.CompareExchange(ref _dataId, reply.DataId, 0);
         return true;
     }
 
@@ -294,7 +373,10 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
             cancellationToken,
             sent => sent with { Wait = TimeSpan.FromMilliseconds(request.Wait) });
         Axis axis = Axis;
-        StreamRecord[] records = [.. page.Records.Select(record => StreamRecord.Of(record, axis))];
+        ulong horizon = _needsHorizon ? page.End : _horizon;
+        // One stream loses only its oldest records, so after its first record every removed one is a loss.
+        var origin = (DataId ?? page.DataId, axis == Axis.Resource ? 0 : horizon, _selector);
+        StreamRecord[] records = [.. page.Records.Select(record => StreamRecord.Of(record, axis, origin))];
         ulong at = request.Position;
         bool ordered = true;
         foreach (StreamRecord record in records)
@@ -305,9 +387,11 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
         ulong end = Math.Min(page.End, request.Until ?? page.End);
         bool stalled = page.Next == request.Position && page.Next < end;
         if (!ordered || page.Next < at || stalled) throw Failures.Violation("the page cursor does not advance");
+        Volatile.Write(ref _horizon, horizon);
+        _needsHorizon = false;
         Interlocked.CompareExchange(ref _dataId, page.DataId, 0);
         _knownEnd = Math.Max(_knownEnd, page.End);
         _removed!.Add(page.Removed);
-        return new(records, page.Files, page.Next, end);
+        return new(records, page.Files, page.Next, page.End);
     }
 }

@@ -132,10 +132,10 @@ public sealed class FlowRunner
     /// <summary>Moves a job and its children forward. It returns a job that waits for until.</summary>
     private async Task<QueueJobRecord?> DriveAsync(string route, ulong id, string until = "")
     {
-        QueueJobRecord job = await _queue.GetAsync(route, id, null, _cancellationToken);
-        _seen.Add(Describe(route, id, job));
         try
         {
+            QueueJobRecord job = await _queue.GetAsync(route, id, null, _cancellationToken);
+            _seen.Add(Describe(route, id, job));
             if (job.State == QueueJobState.Delayed && IsWorthSkipping(job.ReadyAt))
             {
                 await _queue.RescheduleAsync(route, id, null, _cancellationToken);
@@ -153,10 +153,10 @@ public sealed class FlowRunner
                 await _queue.RescheduleAsync(route, id, new() { EndWait = true }, _cancellationToken);
             }
         }
-        catch (FitzException error) when (
-            error.Code is ErrorCodes.QueueMessageNotFound or ErrorCodes.QueueMessageNotWaiting)
+        catch (FitzException error) when (error.Code
+            is ErrorCodes.QueueMessageNotFound or ErrorCodes.QueueMessageNotWaiting or ErrorCodes.QueueResultDropped)
         {
-            // The job has moved on since its record was read.
+            // The job has moved on or finished meanwhile.
         }
         return null;
     }

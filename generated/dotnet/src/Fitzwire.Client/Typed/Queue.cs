@@ -28,6 +28,12 @@ public abstract class TypedSender<TJob>
     /// </summary>
     public bool RejectUndecodable { get; init; }
 
+    /// <summary>
+    /// Says that a stream consumer feeds the queue, as a contract's generated handle does. While there is none, a
+    /// worker logs <c>fitz.stream.consumer_missing</c> every 30 seconds. The default is false.
+    /// </summary>
+    public bool ExpectsStreamConsumer { get; init; }
+
     private protected QueueClient Client { get; }
 
     private protected Coding<TJob> Jobs { get; }
@@ -145,6 +151,16 @@ public abstract class TypedSender<TJob>
             .ConfigureAwait(Loop.IsCurrent);
     }
 
+    /// <summary>Starts a worker, and the check for its stream consumer if it expects one.</summary>
+    private protected async Task<QueueConsumer> StartAsync(
+        QueueHandler handler, ConsumeOptions? options, CancellationToken cancellationToken)
+    {
+        QueueConsumer worker =
+            await Client.ConsumeAsync(Route, handler, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        if (ExpectsStreamConsumer) worker.CheckStreamConsumer(Route);
+        return worker;
+    }
+
     /// <summary>Returns a job's <c>DefaultKeepFinished</c>: the handle's time, unless the job has its own.</summary>
     private TimeSpan DefaultKeep(TimeSpan? own, TimeSpan byDefault) =>
         own is null && byDefault == TimeSpan.Zero ? _keepFinished ?? byDefault : byDefault;
@@ -177,7 +193,17 @@ public sealed class TypedQueue<TJob> : TypedSender<TJob>
         Func<TJob, QueueMessage, CancellationToken, Task> handler,
         ConsumeOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        Client.ConsumeAsync(Route, Handlers.Of(Jobs, RejectUndecodable, handler), options, cancellationToken);
+        StartAsync(Handlers.Of(Jobs, RejectUndecodable, handler), options, cancellationToken);
+
+    /// <summary>
+    /// Consumes with a handler that returns a value. A string or bytes are the job's result. Any other value is
+    /// ignored, and the consumer logs the first.
+    /// </summary>
+    public Task<QueueConsumer> ConsumeAsync<TResult>(
+        Func<TJob, QueueMessage, CancellationToken, Task<TResult>> handler,
+        ConsumeOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        ConsumeAsync((Func<TJob, QueueMessage, CancellationToken, Task>)handler, options, cancellationToken);
 
     /// <summary>Returns the record of a job, as <see cref="QueueClient.GetAsync"/> does.</summary>
     public Task<QueueJobRecord> GetAsync(
@@ -200,8 +226,8 @@ public sealed class TypedQueue<TJob> : TypedSender<TJob>
 
 /// <summary>
 /// A queue whose jobs have one type and whose results have another. Making the handle sends nothing. A job that it
-/// sends keeps its record and result for a day, unless the job or the queue's policy has <c>KeepFinished</c>. For the
-/// same in a commit or an outbox, set <c>DefaultKeepFinished</c>.
+/// sends keeps its record and result for a day, unless the job or the queue's policy has <c>KeepFinished</c>. Reading a
+/// result that the broker has not kept fails with <c>queue.result_dropped</c>.
 /// </summary>
 public sealed class TypedQueue<TJob, TResult> : TypedSender<TJob>
 {
@@ -234,7 +260,7 @@ public sealed class TypedQueue<TJob, TResult> : TypedSender<TJob>
         Func<TJob, QueueMessage, CancellationToken, Task<TResult>> handler,
         ConsumeOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        Client.ConsumeAsync(Route, Handlers.Of(Jobs, _results, RejectUndecodable, handler), options, cancellationToken);
+        StartAsync(Handlers.Of(Jobs, _results, RejectUndecodable, handler), options, cancellationToken);
 
     /// <summary>Returns the record of a job with its result, as <see cref="QueueClient.GetAsync"/> does.</summary>
     public async Task<TypedJobRecord<TResult>> GetAsync(
@@ -276,7 +302,7 @@ public sealed class TypedQueue<TJob, TResult> : TypedSender<TJob>
 
 /// <summary>The record of a job with its decoded result.</summary>
 /// <param name="Raw">The untyped record, with the result's bytes.</param>
-/// <param name="HasResult">Whether the job has completed with a result that the broker has kept.</param>
+/// <param name="HasResult">Whether the job has completed with a result.</param>
 /// <param name="Result">The result. Without one it is null, or the default of a value type.</param>
 public sealed record TypedJobRecord<TResult>(QueueJobRecord Raw, bool HasResult, TResult? Result)
 {

@@ -77,6 +77,17 @@ public sealed class TypedStream<T>
         CancellationToken cancellationToken = default) =>
         _client.ConsumeAsync(
             Route, queue, Handlers.Of(_records, RejectUndecodable, handler), options, cancellationToken);
+
+    /// <summary>
+    /// Consumes with a handler that returns a value. A string or bytes are the job's result. Any other value is
+    /// ignored, and the consumer logs the first.
+    /// </summary>
+    public Task<QueueConsumer> ConsumeAsync<TResult>(
+        string queue,
+        Func<T, QueueMessage, CancellationToken, Task<TResult>> handler,
+        StreamConsumeOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        ConsumeAsync(queue, (Func<T, QueueMessage, CancellationToken, Task>)handler, options, cancellationToken);
 }
 
 /// <summary>A <see cref="FitzStreamReader"/> that decodes each record.</summary>
@@ -86,6 +97,11 @@ public sealed class TypedReader<T> : IAsyncEnumerable<Decoded<T, StreamRecord>>
     private readonly Coding<T> _records;
 
     internal TypedReader(FitzStreamReader reader, Coding<T> records) => (_reader, _records) = (reader, records);
+
+    /// <summary>
+    /// The string to store: see <see cref="FitzStreamReader.Cursor"/>. A record's own is <c>Raw.Cursor</c>.
+    /// </summary>
+    public string Cursor => _reader.Cursor;
 
     /// <summary>Where the reader continues: see <see cref="FitzStreamReader.Position"/>.</summary>
     public ulong Position => _reader.Position;
