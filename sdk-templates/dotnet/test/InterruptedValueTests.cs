@@ -132,11 +132,13 @@ public sealed partial class InterruptedStepTests
     }
 
     [Fact]
-    public async Task AResultWithoutRoomIsDropped()
+    public async Task AResultWithoutRoomIsAnErrorForItsReader()
     {
         RejectNext(Operations.AttachmentCreate, ErrorCodes.AttachmentFull);
-        QueueJobRecord record = await DeliverAsync(SetLargeResult);
-        Assert.Equal((QueueJobState.Completed, true, 0), (record.State, record.ResultDropped, record.Result.Length));
+        ulong id = await SendAsync();
+        Assert.Equal(ErrorCodes.QueueResultDropped, (await ErrorAsync(() => DeliverAsync(SetLargeResult, id)))?.Code);
+        var typed = new Typed.TypedQueue<string, string>(_sender, Jobs);
+        Assert.Equal(ErrorCodes.QueueResultDropped, (await ErrorAsync(() => typed.WaitAsync(id, Hour)))?.Code);
     }
 
     [Theory]

@@ -41,11 +41,14 @@ public sealed class MissingConsumerTests
         await time.Delay(Defaults.StreamConsumerCheckInterval);
         peer.Refuse(Operations.StreamConsumerInfo, ErrorCodes.StreamConsumerNotFound);
         await time.Delay(Defaults.StreamConsumerCheckInterval);
+        int asked = Asked();
         if (stops) worker.Close();
         else peer.Refuse(Operations.StreamConsumerInfo, ErrorCodes.StreamUnauthorized);
         await time.Delay(Defaults.StreamConsumerCheckInterval);
         peer.Refuse(Operations.StreamConsumerInfo, ErrorCodes.StreamConsumerNotFound);
         await time.Delay(Defaults.StreamConsumerCheckInterval);
-        Assert.Equal(stops ? 3 : 4, peer.Sent.Count(type => type == Operations.StreamConsumerInfo.Type));
+        Assert.Equal(stops ? asked : asked + 1, Asked());
+
+        int Asked() => peer.Sent.Count(type => type == Operations.StreamConsumerInfo.Type);
     }
 }
