@@ -140,19 +140,22 @@ static void CheckWebOptions()
 {
     JsonSerializerOptions web = JsonSerializerOptions.Web;
     const string Rest = """
-        "move":{"type":"down","by":0.12345678901234567890123},"z":[18446744073709551617,null],"y":null}
+        "z":[18446744073709551617,0.12345678901234567890123,null],"y":null}
         """;
-    All read = JsonSerializer.Deserialize<All>($$"""{"from":"a","tags":[],"id":"x","data":"AP8=",{{Rest}}""", web)!;
-    All changed = read with { From = "b", Id = null };
-    string written = System.Text.Encoding.UTF8.GetString(ProbeContract.Codec<All>().Encode(changed));
-    Expect(written == $$"""{"from":"b","tags":[],"data":"AP8=",{{Rest}}""" && read.Data is [0x00, 0xff], written);
-    Expect(JsonSerializer.Serialize(changed, web).Contains("18446744073709551617", StringComparison.Ordinal), "a response");
+    Mail read = JsonSerializer.Deserialize<Mail>($$"""{"from":"a","to":[],"attachment":"AP8=",{{Rest}}""", web)!;
+    Mail changed = read with { From = "b", Attachment = null };
+    string written = System.Text.Encoding.UTF8.GetString(ShopContract.Codec<Mail>().Encode(changed));
+    Expect(written == $$"""{"from":"b","to":[],{{Rest}}""" && read.Attachment is [0x00, 0xff], written);
+    Expect(JsonSerializer.Serialize(changed, web).EndsWith(Rest, StringComparison.Ordinal), "a response");
+
+    const string Down = """{"type":"down","by":1.10}""";
+    Expect(JsonSerializer.Serialize(JsonSerializer.Deserialize<Move>(Down, web), web) == Down, Down);
 
     Card card = JsonSerializer.Deserialize<Card>("""{"kind":"card","last4":"1","z":1}""", web)!;
     var built = new Card { Last4 = "1" };
     Expect(card == built && card.GetHashCode() == built.GetHashCode() && $"{card}" == $"{built}", $"{card}");
 
-    Rejects<All>("""{"from":"a","tags":[],"data":"plain text!"}""");
+    Rejects<Mail>("""{"from":"a","to":[],"attachment":"plain text!"}""");
     Rejects<Pay>("""{"last4":"1"}""");
     Rejects<Move>("""{"by":1}""");
     Rejects<Cash>("{}");
