@@ -102,8 +102,6 @@ func (r *reader) syntaxError(text []byte, err error) {
 		problem = err.Error()
 	case strings.Contains(err.Error(), "unknown anchor") && utf8.Valid(lines[line-1]):
 		problem, fix = "an alias has no anchor", "define &NAME above it, or quote a value that starts with *"
-	case bytes.HasPrefix(lines[line-1], []byte("```")):
-		problem, fix = "this is a Markdown code fence", "remove the lines with ```"
 	case comment >= 0:
 		line = near + comment + 1
 		problem, fix = "// starts no comment in YAML or JSON", "remove the comment, or start it with #"

@@ -159,6 +159,10 @@ func TestSyntaxErrorsGiveTheirPlace(t *testing.T) {
 		{"a:\u00a01\nb: 1\n", 1, "no-break space"},
 		{"a: 1\nb:\u00a01\nc: 1\n", 2, "no-break space"},
 		{"a: 1\nb: *hush\nc: 1\n", 2, "aliases"},
+		{"```yaml\na: 1\n```\n", 1, "Markdown code fence"},
+		{"# pasted\r\n  ```\r\na: 1\r\n", 2, "Markdown code fence"},
+		{"a: 1\nb:\n  - c\n```\n", 4, "Markdown code fence"},
+		{"a: |\n  ```\n", 0, ""},
 		{"a: \"C:\\data\"\n", 1, "single quotes"},
 	} {
 		if line, cause := input.YAMLSyntax([]byte(c.text)); line != c.line || !strings.Contains(cause, c.cause) {

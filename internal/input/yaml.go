@@ -47,6 +47,8 @@ func YAMLSyntax(text []byte) (line int, cause string) {
 	switch content := lines[at]; {
 	case !utf8.Valid(content):
 		cause = "the text is not UTF-8: save it as UTF-8"
+	case bytes.HasPrefix(bytes.TrimLeft(content, " "), []byte("```")):
+		cause = "this is a Markdown code fence: remove the lines with ```"
 	case strings.HasPrefix(cause, "unknown anchor"):
 		cause = "anchors and aliases are not supported: quote a text that begins with *" // it could be a secret
 	case bytes.HasPrefix(bytes.TrimLeft(content, " "), []byte("\t")):
