@@ -75,6 +75,10 @@ func (d *Domain) parentOfSend(
 // textUniqueInFlow rejects a job that could be a duplicate, which would leave half a flow.
 const textUniqueInFlow = "unique cannot be combined with parent or after"
 
+// textGuardKey is what a commit can do instead of a unique key.
+const textGuardKey = "; to start the jobs only once, add an insert of a KV key to the commit: " +
+	"while that guard key exists, the whole commit fails with kv.key_exists"
+
 func (j *Job) hasUniqueKey() bool { return j.options.Extras().Unique != "" }
 
 // check finds the parent, and rejects a step that it cannot have after planned others of the same request.

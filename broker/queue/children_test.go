@@ -248,15 +248,15 @@ func TestCommitWithAnInvalidStepStoresNothing(t *testing.T) {
 	_, s, order := startFlow(t, nil)
 	id, a, keyed := order.MessageID, partAfter("a"), sendPart(unique("u", "k"))
 	for want, parts := range map[string][]wire.CommitPart{
-		"part 1, which is not an earlier send": {a, partAfter("b", 1)},
-		"part 0, which is not an earlier send": {completePart(order, true), partAfter("b", 0)},
-		"twice":                                {a, partAfter("b", 0, 0)},
-		"has a unique key":                     {keyed, partAfter("b", 0)},
-		"unique cannot":                        {a, partUnder(id, "pack", keyed)},
-		"same parent":                          {a, partUnder(id, "pack", partAfter("b", 0))},
-		"must agree":                           {partUnder(id, "pack", a), partUnder(id, "pack", partAllowingFailure(a))},
-		"needs parent or after":                {a, partAllowingFailure(a)},
-		"the parent job":                       {a, partUnder(id+99, "pack", a)},
+		"part 1, which is not an earlier send":          {a, partAfter("b", 1)},
+		"part 0, which is not an earlier send":          {completePart(order, true), partAfter("b", 0)},
+		"twice":                                         {a, partAfter("b", 0, 0)},
+		"has a unique key; to start the jobs only once": {keyed, partAfter("b", 0)},
+		"unique cannot":                                 {a, partUnder(id, "pack", keyed)},
+		"same parent":                                   {a, partUnder(id, "pack", partAfter("b", 0))},
+		"must agree":                                    {partUnder(id, "pack", a), partUnder(id, "pack", partAllowingFailure(a))},
+		"needs parent or after":                         {a, partAllowingFailure(a)},
+		"the parent job":                                {a, partUnder(id+99, "pack", a)},
 	} {
 		if got := s.commit(parts...).Rejected; got.Part != 1 || !strings.Contains(got.Message, want) {
 			t.Errorf("got %+v, want %q", got, want)

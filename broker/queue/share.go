@@ -231,8 +231,10 @@ func (s *Share) LinkSend(from peer.Session, part *wire.CommitPartSendView) (reje
 	switch linked := part.HasParent || part.After.Len() > 0; {
 	case !linked && part.AllowFailure:
 		rejection = badRequest("allow_failure needs parent or after")
-	case linked && p.job.hasUniqueKey():
+	case part.HasParent && p.job.hasUniqueKey():
 		rejection = badRequest(textUniqueInFlow)
+	case linked && p.job.hasUniqueKey():
+		rejection = badRequest(textUniqueInFlow + textGuardKey)
 	case part.HasParent:
 		rejection = s.linkParent(p, from, part)
 	}
@@ -277,7 +279,7 @@ func (s *Share) linkAfter(p *sendPart, part *wire.CommitPartSendView) *domain.Re
 		case slices.Contains(after.sends, at):
 			return badRequest("after names part %d twice", index)
 		case earlier[at].job.hasUniqueKey():
-			return badRequest("after names part %d, which has a unique key", index)
+			return badRequest("after names part %d, which has a unique key"+textGuardKey, index)
 		case earlier[at].siblings != p.siblings:
 			return badRequest("after names part %d, which does not have the same parent", index)
 		}
