@@ -27,7 +27,7 @@ type commands struct {
 	Healthcheck struct{}          `cmd:"" help:"Check the health of the broker that runs with this configuration. Exits with 0 if it answers, and 1 if not."`
 	Check       checkCommand      `cmd:"" help:"Verify every checksum and invariant of a data directory that is not in use."`
 	Restore     restoreCommand    `cmd:"" help:"Create a data directory from a backup, and check it."`
-	Salvage     salvageCommand    `cmd:"" help:"Copy what is intact in a corrupt data directory to a new one, and list what is lost."`
+	Salvage     salvageCommand    `cmd:"" help:"Copy what is intact in a corrupt data directory to a new one, and list what is lost. Exits with 4 if the copy is usable but has losses."`
 	Cluster     clusterCommand    `cmd:"" help:"Prepare a cluster of three or five nodes."`
 	Kubernetes  kubernetesCommand `cmd:"" help:"Support the Helm chart."`
 	Key         keyCommand        `cmd:"" help:"Make or show a key that clients pin, or that identifies a client."`
@@ -155,7 +155,8 @@ func manual(program *kong.Application, section string) cliref.Page {
 			{Term: "1", Text: "The command failed. For healthcheck, the broker does not answer; for check and restore, the data is corrupt; for salvage, no usable copy was made."},
 			{Term: "2", Text: "The command line or configuration is invalid, an address is taken or forbidden, or the data directory " +
 				"is corrupt, in use or not writable, or the other nodes of the cluster reject this one. Each problem is reported on one line."},
-			{Term: "3", Text: "A write to the data directory has failed, or a read for another reason than corruption. The next start recovers from what is on disk."}}})
+			{Term: "3", Text: "A write to the data directory has failed, or a read for another reason than corruption. The next start recovers from what is on disk."},
+			{Term: "4", Text: "Salvage has made a usable copy, which lacks the data that it lists as lost."}}})
 	return page
 }
 

@@ -86,7 +86,7 @@ func TestKilledBetweenUploadAndRead(t *testing.T) {
 		t.Errorf("fitzd check of a corrupt file: exit %d\n%s", code, stderr)
 	}
 	code, losses, stderr := command(t, "salvage", dir, dir+".new")
-	if code != program.ExitDone || !strings.Contains(losses, "its large body or attachment is corrupt") || !strings.Contains(losses, fileQueue) {
+	if code != program.ExitLosses || !strings.Contains(losses, "its large body or attachment is corrupt") || !strings.Contains(losses, fileQueue) {
 		t.Errorf("fitzd salvage: exit %d\n%s%s", code, losses, stderr)
 	}
 	if strings.Contains(losses, "is intact") || !strings.HasSuffix(losses, "is usable, with the losses listed above\n") {

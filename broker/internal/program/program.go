@@ -38,6 +38,7 @@ const (
 	ExitFailed  = 1
 	ExitConfig  = 2 // a mistake in the configuration, an address that is taken or forbidden, or data that cannot be opened (ST-07)
 	ExitStorage = 3 // ST-05
+	ExitLosses  = 4 // a salvage has made a usable copy that lacks data
 )
 
 // Program is a broker program.
@@ -152,6 +153,9 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 		err = initCluster(p.directory(c, log, stderr), action == config.RecoverCluster, stdout)
 	default:
 		return p.serve(c, log, stdout, stderr, signals, env(notifySocket))
+	}
+	if errors.Is(err, errLosses) {
+		return p.Fail(stderr, ExitLosses, err)
 	}
 	if err != nil {
 		return p.Fail(stderr, ExitFailed, err)

@@ -105,6 +105,9 @@ func restore(c *config.Config, dir disk.Options, stdout io.Writer) error {
 	return checkData(c, dir, stdout)
 }
 
+// errLosses ends a salvage whose copy is usable, so that no script takes the copy for complete.
+var errLosses = errors.New("the copy is usable, but lacks the data that standard output lists")
+
 // salvage is fitzd salvage. The list of losses is the only record of them, so it fails if that cannot be written.
 func salvage(c *config.Config, dir disk.Options, stdout io.Writer) error {
 	out, losses := bufio.NewWriter(stdout), 0
@@ -127,5 +130,5 @@ func salvage(c *config.Config, dir disk.Options, stdout io.Writer) error {
 		return err
 	}
 	_, err = fmt.Fprintf(stdout, "%s is usable, with the losses listed above\n", dir.Dir)
-	return err
+	return cmp.Or(err, errLosses)
 }
