@@ -64,12 +64,12 @@ var (
 // fewer are sent at a time. If the server names a time to wait, nothing is sent until it has passed.
 func Busy(err error, wait time.Duration) error { return marked{err, ErrBusy, wait} }
 
-// Unavailable marks an error that usually means a busy server, but that one message can also cause, such as HTTP's 502.
+// Unavailable marks an error that usually means a busy server, but that one message can also cause, such as a full subject.
 // It counts as Busy, until the same message has failed repeatedly while others passed. It then counts as Retry.
 func Unavailable(err error) error { return marked{err, ErrUnavailable, 0} }
 
-// Overdue marks a send without an answer in time. The server may be overloaded, so the first of a delivery counts as
-// Busy. The second counts as Retry, because the server may be working on each.
+// Overdue marks a send without the server's own answer, as after a timeout or a gateway's error. The server may be
+// overloaded, so the first of a delivery counts as Busy. The second counts as Retry, because the server may work on each.
 func Overdue(err error) error { return Retry(marked{err, ErrOverdue, 0}) }
 
 // Retry marks the error of a message that may be sent later. The message uses an attempt and waits for the queue's

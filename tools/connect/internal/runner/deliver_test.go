@@ -73,6 +73,24 @@ func TestUnavailableMessageMakesRoomIfNothingPasses(t *testing.T) {
 	})
 }
 
+func TestMessageThatAloneIsUnavailableUsesAnAttempt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var p *sinkPump
+		sends := 0
+		p = newTestPump(t, func(id string) error {
+			if id == "good" {
+				return nil
+			}
+			sends++
+			p.deliverNow(8, kind.Message{ID: "good"})
+			return kind.Unavailable(errServer)
+		})
+		if got := p.deliverNow(7, kind.Message{}); got != failed || sends != strikesMax {
+			t.Errorf("the result is %d after %d sends", got, sends)
+		}
+	})
+}
+
 func TestTimeoutsShrinkTheWindowBeforeTheyUseAttempts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex

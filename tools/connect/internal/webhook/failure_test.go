@@ -59,7 +59,7 @@ func numbered(format string, count int) (bodies []string) {
 
 func TestWebhookSinkInTrouble(t *testing.T) {
 	t.Parallel()
-	for _, statuses := range [][2]int32{{429, 410}, {503, 400}, {502, 500}} {
+	for _, statuses := range [][2]int32{{429, 410}, {429, 400}, {429, 500}} {
 		t.Run(fmt.Sprint(statuses[0], " and ", statuses[1]), func(t *testing.T) {
 			t.Parallel()
 			var status atomic.Int32
@@ -124,27 +124,21 @@ func TestSinkHoldsNothingDuringALongWait(t *testing.T) {
 	}
 }
 
-func TestMessageThatIsAlwaysUnavailableUsesItsAttempts(t *testing.T) {
+func TestOutageOfAGatewayStopsTheSink(t *testing.T) {
 	t.Parallel()
-	j := newJudge(t, func(body string) int {
-		if body == "poison" {
-			return http.StatusBadGateway
-		}
-		return http.StatusOK
-	})
+	var status atomic.Int32
+	status.Store(http.StatusBadGateway)
+	j := newJudge(t, func(string) int { return int(status.Load()) })
 	rig := connecttest.NewRig(t, j.endpoint(""), "--limit", "queue_attempts_max=1")
-	rig.Apply(sinkOfE)
-	rig.Send("poison")
+	rig.Apply(sinkOfE + "limits: {in_flight: 2, failures: 1}")
+	rig.Send(numbered("%d", 20)...)
 	rig.StartRunner()
-	var dead fitz.QueueMessageInfo
-	rig.Await("a dead letter among messages that pass", func() bool {
-		rig.Send("good")
-		dead = rig.Messages(connecttest.Queue)[0]
-		return dead.State == fitz.QueueMessageStateDead
-	})
-	if string(dead.Body) != "poison" || !strings.Contains(dead.LastError, "502") {
-		t.Errorf("%+v", dead)
+	if s := rig.AwaitState(connectors.Stopped); !strings.Contains(s.Reason, "(limits.failures): the receiver answered 502") {
+		t.Errorf("%+v", s)
 	}
+	status.Store(http.StatusOK)
+	rig.Await("all messages but one", func() bool { return len(j.bodies()) == 19 })
+	rig.AwaitMessages(connecttest.Queue, fitz.QueueMessageStateDead, 1)
 }
 
 func TestMessageThatAloneIsDeniedUsesItsAttempts(t *testing.T) {

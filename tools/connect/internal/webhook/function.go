@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -30,15 +29,6 @@ func (spec sinkSpec) Patience() time.Duration {
 
 // isFunction reports whether the receiver does a job's work before it answers, and does not merely accept a message.
 func (spec sinkSpec) isFunction() bool { return spec.result || spec.Patience() > 0 }
-
-// blameFunction makes a function's gateway error or broken connection count like the sink's timeout. A platform reports
-// a function's own timeout or crash as it would an outage, which uses no attempts, so that the job would run for ever.
-func (spec sinkSpec) blameFunction(err error) error {
-	if spec.isFunction() && errors.Is(err, kind.ErrUnavailable) {
-		return kind.Overdue(errors.New(err.Error())) // without its earlier mark
-	}
-	return err
-}
 
 const (
 	routeHeader   = "Fitz-Route"

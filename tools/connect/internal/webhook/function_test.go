@@ -3,7 +3,6 @@
 package webhook
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -100,7 +99,7 @@ func TestAnswerStaysPrivateUnlessBothFilesAsk(t *testing.T) {
 
 func TestFunctionThatCrashesUsesAttempts(t *testing.T) {
 	t.Parallel()
-	for _, definition := range []string{functionOfE, "sink: {kind: webhook, endpoint: e, timeout: 15m}\n"} {
+	for _, definition := range []string{functionOfE, "sink: {kind: webhook, endpoint: e, timeout: 15m}\n", sinkOfE} {
 		r := newReceiver(t, func(w http.ResponseWriter, body string) {
 			switch body {
 			case "connection broke":
@@ -117,6 +116,9 @@ func TestFunctionThatCrashesUsesAttempts(t *testing.T) {
 		rig.StartRunner()
 		queues := rig.Client.Queue()
 		for _, crash := range []string{"connection broke", "unexpected EOF", "502", "503", "504"} {
+			if definition == sinkOfE && crash == "unexpected EOF" { // a receiver that only accepts messages has answered with 200
+				continue
+			}
 			before := len(r.received())
 			id, err := queues.Send(t.Context(), connecttest.Queue, []byte(crash), &fitz.SendOptions{MaxAttempts: 1})
 			kindtest.Check(t, err)
@@ -125,22 +127,6 @@ func TestFunctionThatCrashesUsesAttempts(t *testing.T) {
 			if err != nil || job.State != fitz.QueueJobStateDead || !strings.Contains(job.LastError, crash) || requests != 2 {
 				t.Fatalf("%s%s, after %d requests: %+v, %v", definition, crash, requests, job, err)
 			}
-		}
-	}
-}
-
-func TestOnlyAFunctionIsBlamedForAGatewayError(t *testing.T) {
-	for _, c := range []struct {
-		spec   sinkSpec
-		blamed bool
-	}{
-		{sinkSpec{timeout: time.Minute}, true},
-		{sinkSpec{timeout: time.Second, result: true}, true},
-		{sinkSpec{timeout: usualTimeoutMax}, false},
-	} {
-		err := c.spec.blameFunction(kind.Unavailable(io.EOF))
-		if errors.Is(err, kind.ErrOverdue) != c.blamed || errors.Is(err, kind.ErrUnavailable) == c.blamed {
-			t.Errorf("%+v: %#v", c, err)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func unanswered(ctx context.Context, failed *url.Error, connected bool) error {
 	case failed.Timeout():
 		return kind.Overdue(failed.Err)
 	}
-	return kind.Unavailable(fmt.Errorf("the connection broke before the answer: %w", failed.Err))
+	return kind.Overdue(fmt.Errorf("the connection broke before the answer: %w", failed.Err))
 }
 
 // outcome returns what an answer means for its message. Only a status that blames the message makes a dead letter,
@@ -46,7 +46,8 @@ func outcome(answer *http.Response, body func() string, now time.Time) error {
 	}
 	switch status {
 	case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		return kind.Unavailable(err)
+		// A gateway reports the receiver's crash or timeout as it does an outage, so the work may have been done.
+		return kind.Overdue(err)
 	case http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusMethodNotAllowed, http.StatusProxyAuthRequired, http.StatusGone:
 		return kind.Deny(err)
 	case http.StatusForbidden, http.StatusNotFound, http.StatusRequestTimeout, http.StatusConflict, http.StatusTooEarly:

@@ -114,10 +114,6 @@ func (s *sink) Close() error {
 }
 
 func (s *sink) Send(ctx context.Context, m kind.Message) error {
-	return s.blameFunction(s.post(ctx, m))
-}
-
-func (s *sink) post(ctx context.Context, m kind.Message) error {
 	e, client := s.latest()
 	var connected atomic.Bool
 	request, err := s.request(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
