@@ -22,6 +22,10 @@ const (
 	Statuses    = "kv://" + Realm + "/connectors/status"      // adminapi.Connector as JSON
 )
 
+// IdentityKey is the key in Statuses of a random string that tells the tenant from all others, on any broker. It is no
+// valid name, so listings pass over it.
+const IdentityKey = ".identity"
+
 // Lease returns the route of the lease that a connector's runner holds.
 func Lease(name string) string { return "lease://" + Realm + "/runners/" + name }
 

@@ -7,6 +7,7 @@ func TestRoutesKeepTheirReleasedNames(t *testing.T) {
 	for want, got := range map[string]string{
 		"kv://fitz-connect/connectors/definitions": Definitions,
 		"kv://fitz-connect/connectors/status":      Statuses,
+		".identity":                                IdentityKey,
 		"lease://fitz-connect/runners/NAME":        Lease("NAME"),
 		"queue://fitz-connect/dead/NAME":           DeadLetters("NAME"),
 	} {

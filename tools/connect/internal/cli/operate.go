@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,7 @@ func (*lsCmd) Run(a *app) error {
 	}
 	defer client.Close()
 	rows, listed := [][]string{connectors.Columns}, 0
+	var cut error
 	for pair, err := range client.KV().Scan(a.ctx, connectors.Statuses, nil) {
 		if err != nil {
 			return err
@@ -40,7 +42,7 @@ func (*lsCmd) Run(a *app) error {
 			continue
 		}
 		if listed == runner.ConnectorsMax {
-			a.note(fmt.Sprintf("only the first %d are listed", listed))
+			cut = fmt.Errorf("only the first %d are listed", listed)
 			break
 		}
 		listed++
@@ -55,9 +57,9 @@ func (*lsCmd) Run(a *app) error {
 		}
 	}
 	if a.json {
-		return nil
+		return cut
 	}
-	return a.print(nil, display.Table(rows)...)
+	return cmp.Or(a.print(nil, display.Table(rows)...), cut)
 }
 
 type rmCmd struct {

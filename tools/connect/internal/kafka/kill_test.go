@@ -26,6 +26,7 @@ func TestKafka(t *testing.T) {
 		run  func(*testing.T, *server)
 	}{
 		{"redelivery", testRedelivery},
+		{"two tenants", testTwoTenants},
 		{"recreated topic", testRecreatedTopic},
 		{"new partition", testNewPartition},
 		{"deleted records", testDeletedRecords},

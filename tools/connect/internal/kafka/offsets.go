@@ -12,12 +12,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/kind"
 )
 
 const (
 	// stampPrefix and the topic's id are the metadata of a committed offset. A commit can arrive after the topic was
 	// created again, and must not skip the new topic's records.
 	stampPrefix = "fitz-connect "
+	// ownerPrefix, the identity of the tenant and a space precede that stamp.
+	ownerPrefix = "owner="
 	// renewInterval is how often unchanged offsets are committed again. Kafka expires those of a group without members.
 	renewInterval = time.Hour
 )
@@ -37,6 +41,8 @@ type offsets struct {
 	layout
 	client       *kgo.Client
 	group, topic string
+	owner        kind.Owner
+	marks        []string // the owners that load has found, one for each offset that has any
 
 	mu        sync.Mutex // held during a commit, so that commits arrive in order
 	committed positions
@@ -44,6 +50,34 @@ type offsets struct {
 }
 
 func (o *offsets) stamp() string { return stampPrefix + hex.EncodeToString(o.id[:]) }
+
+// splitMetadata returns the parts of an offset's metadata. An operator's offset has neither.
+func splitMetadata(metadata *string) (owner, stamp string) {
+	if metadata == nil {
+		return "", ""
+	}
+	if rest, marked := strings.CutPrefix(*metadata, ownerPrefix); marked {
+		owner, stamp, _ = strings.Cut(rest, " ")
+		return owner, stamp
+	}
+	return "", *metadata
+}
+
+// claim marks the offsets as the owner's, unless they are another tenant's. A partition without an offset gets -1, which
+// means none and still carries the mark.
+func (o *offsets) claim(ctx context.Context) error {
+	for _, mark := range o.marks {
+		if err := o.owner.Check(mark); err != nil {
+			return fmt.Errorf("group %s: %w", o.group, err)
+		}
+	}
+	all := positions{}
+	for partition := range o.partitions {
+		all[partition] = kgo.EpochOffset{Epoch: -1, Offset: -1}
+	}
+	maps.Copy(all, o.committed)
+	return o.store(ctx, all)
+}
 
 func (o *offsets) load(ctx context.Context) error {
 	topic := kmsg.OffsetFetchRequestTopic{Topic: o.topic}
@@ -65,8 +99,14 @@ func (o *offsets) load(ctx context.Context) error {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return fmt.Errorf("group %s: %w", o.group, err)
 			}
-			stale := p.Metadata != nil && strings.HasPrefix(*p.Metadata, stampPrefix) && *p.Metadata != o.stamp()
-			if p.Offset >= 0 && !stale {
+			owner, stamp := splitMetadata(p.Metadata)
+			if strings.HasPrefix(stamp, stampPrefix) && stamp != o.stamp() { // of an earlier topic with this name
+				continue
+			}
+			if owner != "" {
+				o.marks = append(o.marks, owner)
+			}
+			if p.Offset >= 0 {
 				o.committed[p.Partition] = kgo.EpochOffset{Epoch: p.LeaderEpoch, Offset: p.Offset}
 			}
 		}
@@ -85,10 +125,16 @@ func (o *offsets) commit(ctx context.Context, changed positions) error {
 	if len(changed) == 0 {
 		return nil
 	}
+	return o.store(ctx, changed)
+}
+
+// store sends positions to the group's coordinator.
+func (o *offsets) store(ctx context.Context, changed positions) error {
+	metadata := ownerPrefix + o.owner.Identity + " " + o.stamp()
 	topic := kmsg.OffsetCommitRequestTopic{Topic: o.topic, TopicID: o.id}
 	for partition, at := range changed {
 		p := kmsg.NewOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = partition, at.Offset, at.Epoch, kmsg.StringPtr(o.stamp())
+		p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = partition, at.Offset, at.Epoch, &metadata
 		topic.Partitions = append(topic.Partitions, p)
 	}
 	request := kmsg.NewPtrOffsetCommitRequest()

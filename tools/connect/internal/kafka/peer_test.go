@@ -22,6 +22,13 @@ import (
 	"github.com/fitzwire/fitz/tools/connect/internal/kindtest"
 )
 
+func testTwoTenants(t *testing.T, s *server) {
+	s.create(t, "shared", 2)
+	s.direct().TwoTenants(t, "topic: shared", func(body string) {
+		kindtest.Check(t, s.client.ProduceSync(t.Context(), &kgo.Record{Topic: "shared", Value: []byte(body)}).FirstErr())
+	})
+}
+
 func testMarkers(t *testing.T, s *server) {
 	s.create(t, "markers", 1)
 	write, ctx := s.transactions(t, "markers"), kindtest.Context(t)

@@ -13,6 +13,9 @@ func TestOffsetsAndMessagesKeepTheirReleasedForm(t *testing.T) {
 	if got := o.stamp(); got != "fitz-connect "+topic {
 		t.Errorf("the metadata of an offset is %s", got)
 	}
+	if owner, stamp := splitMetadata(new("fitz-connect " + topic)); owner != "" || stamp != o.stamp() {
+		t.Errorf("metadata without an owner is read as %q and %q", owner, stamp)
+	}
 	if idHeader != "fitz-id" {
 		t.Errorf("a sink's ID header is %s", idHeader)
 	}

@@ -13,9 +13,20 @@ import (
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
 )
 
-type sourceSpec struct{ topicSpec }
+type sourceSpec struct {
+	topicSpec
+	owner kind.Owner
+}
 
-func readSource(f *fields.Map, o kind.Options) kind.SourceSpec { return sourceSpec{readTopic(f, o)} }
+func readSource(f *fields.Map, o kind.Options) kind.SourceSpec {
+	return sourceSpec{readTopic(f, o), kind.ReadOwner(f)}
+}
+
+// For implements kind.Positioned.
+func (spec sourceSpec) For(identity string) kind.SourceSpec {
+	spec.owner.Identity = identity
+	return spec
+}
 
 func (s sourceSpec) Claim() kind.Proof {
 	proof := kind.Proof{Delivery: kind.AtLeastOnce, Duplicates: kind.Suppressed}
@@ -58,9 +69,12 @@ func (spec sourceSpec) Open(ctx context.Context, e *kind.Endpoint) (kind.Source,
 	if err != nil {
 		return nil, err
 	}
-	o := &offsets{client: client, group: spec.group(), topic: spec.topic}
+	o := &offsets{client: client, group: spec.group(), topic: spec.topic, owner: spec.owner}
 	if o.layout, err = spec.describe(ctx, client); err == nil {
 		err = o.load(ctx)
+	}
+	if err == nil {
+		err = o.claim(ctx)
 	}
 	if err != nil {
 		client.Close()

@@ -4,6 +4,7 @@
 package kindtest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,6 +69,7 @@ type Direct struct {
 	Kind     kind.Kind
 	Endpoint string
 	Envelope bool
+	Tenant   string // the identity of a source that is kind.Positioned; by default "tenant"
 }
 
 // MessageBytes is the limit on the messages of a Direct.
@@ -111,6 +113,9 @@ func (d Direct) OpenSource(t testing.TB, settings string) (kind.Source, error) {
 	e, err := d.read(t, settings, func(f *fields.Map, o kind.Options) { spec = d.Kind.Source(f, o) })
 	if err != nil {
 		return nil, err
+	}
+	if positioned, ok := spec.(kind.Positioned); ok {
+		spec = positioned.For(cmp.Or(d.Tenant, "tenant"))
 	}
 	ctx, cancel := context.WithCancel(Context(t))
 	defer cancel()

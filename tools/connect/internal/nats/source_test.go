@@ -38,6 +38,17 @@ func expectGap(t *testing.T, source kind.Source, want string) {
 	kindtest.Check(t, source.Ack(kindtest.Context(t), report))
 }
 
+func TestSecondTenantCannotShareAConsumer(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, "")
+	js := s.client(t)
+	create(t, js, jetstream.StreamConfig{Name: "s"})
+	s.direct(JetStream).TwoTenants(t, "stream: s", func(body string) {
+		_, err := js.Publish(t.Context(), "s.a", []byte(body))
+		kindtest.Check(t, err)
+	})
+}
+
 func TestOperatorsConsumerIsNeverChanged(t *testing.T) {
 	t.Parallel()
 	s, ctx := startServer(t, ""), kindtest.Context(t)

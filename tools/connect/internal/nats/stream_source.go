@@ -49,10 +49,17 @@ func (c *connection) stream(ctx context.Context, name string) (jetstream.Stream,
 type streamSourceSpec struct {
 	kind.Options
 	streamName, filter string
+	owner              kind.Owner
 }
 
 func readStreamSource(f *fields.Map, o kind.Options) kind.SourceSpec {
-	return streamSourceSpec{o, readStream(f), readSubject(f, false, checkFilter)}
+	return streamSourceSpec{o, readStream(f), readSubject(f, false, checkFilter), kind.ReadOwner(f)}
+}
+
+// For implements kind.Positioned.
+func (spec streamSourceSpec) For(identity string) kind.SourceSpec {
+	spec.owner.Identity = identity
+	return spec
 }
 
 func (streamSourceSpec) Claim() kind.Proof {

@@ -13,6 +13,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/internal/connectors"
 	"github.com/fitzwire/fitz/tools/connect/internal/connecttest"
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
 	"github.com/fitzwire/fitz/tools/connect/internal/kindtest"
@@ -163,6 +165,33 @@ func TestRemovalOfAcknowledgedEntriesIsNoGap(t *testing.T) {
 	}
 }
 
+func TestSecondTenantCannotShareAGroup(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	s.direct().TwoTenants(t, "stream: s", func(body string) { s.do(t, "xadd", "s", "*", "body", body) })
+}
+
+func TestOnlyTheFirstBrokerResumesAConnectorOfOneName(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	const definition = "source: {kind: redis, endpoint: e, stream: s}"
+	start := func() *connecttest.Rig {
+		rig := connecttest.NewRig(t, "{kind: redis, "+s.url()+"}")
+		rig.Apply(definition)
+		rig.StartRunner()
+		return rig
+	}
+	first := start()
+	first.AwaitState(connectors.Running)
+	first.CLI("rm", connecttest.Name)
+	if status := start().AwaitState(connectors.Stopped); !strings.HasSuffix(status.Reason, `" to the source`) {
+		t.Errorf("%+v", status)
+	}
+	s.fill(t, 1, 3)
+	first.Apply(definition)
+	first.AwaitMessages(connecttest.Queue, fitz.QueueMessageStateReady, 3)
+}
+
 func TestSourceDrainsAFullServer(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -182,7 +211,8 @@ func TestSourceSaysWhenItCannotFindGaps(t *testing.T) {
 	s.fill(t, 1, 1)
 	s.do(t, "acl", "setuser", "default", "-xgroup|createconsumer")
 	source := s.direct().Source(t, "stream: s")
-	if proof := source.Proof(); !strings.Contains(proof.Assumes, "not reported, because the user lacks") {
+	if proof := source.Proof(); !strings.Contains(proof.Assumes, "not reported, because the user lacks") ||
+		!strings.Contains(proof.Assumes, "cannot be marked") {
 		t.Errorf("%+v", proof)
 	}
 	kindtest.Check(t, source.Ack(t.Context(), kindtest.Expect(t, source, "1")))

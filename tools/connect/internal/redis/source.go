@@ -28,9 +28,20 @@ const (
 	idHeader = "redis-id"
 )
 
-type sourceSpec struct{ streamSpec }
+type sourceSpec struct {
+	streamSpec
+	owner kind.Owner
+}
 
-func readSource(f *fields.Map, o kind.Options) kind.SourceSpec { return sourceSpec{readStream(f, o)} }
+func readSource(f *fields.Map, o kind.Options) kind.SourceSpec {
+	return sourceSpec{readStream(f, o), kind.ReadOwner(f)}
+}
+
+// For implements kind.Positioned.
+func (spec sourceSpec) For(identity string) kind.SourceSpec {
+	spec.owner.Identity = identity
+	return spec
+}
 
 func (sourceSpec) Claim() kind.Proof {
 	return kind.Proof{
@@ -47,6 +58,7 @@ type source struct {
 	held              remote.Held
 	budget            *remote.Budget
 	ledger            ledger
+	unmarked          bool // the server has not let the source read or write the mark of its group
 
 	cursor     string // newEntries, or the id after which a sweep continues
 	nextSweep  time.Time
@@ -77,6 +89,9 @@ func (spec sourceSpec) Open(ctx context.Context, e *kind.Endpoint) (_ kind.Sourc
 	}
 	s.replies = newReplyReader(s.reads.socket)
 	defer remote.Interrupt(ctx, s.reads.socket)()
+	if err := s.claim(); err != nil {
+		return nil, fmt.Errorf("stream %q: %w", s.stream, cmp.Or(ctx.Err(), err))
+	}
 	if err := s.openLedger(); err != nil {
 		return nil, fmt.Errorf("stream %q: %w", s.stream, cmp.Or(ctx.Err(), err))
 	}
@@ -113,6 +128,9 @@ func (s *source) Proof() kind.Proof {
 	proof := s.Claim()
 	if s.ledger.whyClosed != "" {
 		proof.Assumes += "; such a gap is not reported, because " + s.ledger.whyClosed
+	}
+	if s.unmarked {
+		proof.Assumes += "; no other tenant reads the stream under this name, because the group cannot be marked"
 	}
 	return proof
 }

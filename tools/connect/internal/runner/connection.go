@@ -114,7 +114,15 @@ func (c *connector) openSource(ctx context.Context) (kind.Source, error) {
 	if c.kept != nil {
 		return c.kept, nil
 	}
-	source, err := c.def.Source.Open(ctx, c.endpoint.Latest())
+	spec := c.def.Source
+	if positioned, ok := spec.(kind.Positioned); ok {
+		identity, err := tenantIdentity(ctx, c.client)
+		if err != nil {
+			return nil, err
+		}
+		spec = positioned.For(identity)
+	}
+	source, err := spec.Open(ctx, c.endpoint.Latest())
 	if finisher, ok := source.(kind.Finisher); ok && err == nil {
 		c.kept = &keptSource{Finisher: finisher}
 	}
