@@ -197,7 +197,7 @@ const milliTime = "2006-01-02T15:04:05.000Z07:00"
 func (p *printer) record(r fitz.StreamRecord, dataID uint64) error {
 	object := map[string]any{"route": r.Route, "offset": r.Offset, "position": r.Position, "created_at": r.CreatedAt.Format(milliTime)}
 	if dataID != 0 {
-		object["data_id"] = dataID
+		object["data_id"], object["cursor"] = dataID, r.Cursor()
 	}
 	if r.Type != "" {
 		object["type"] = r.Type

@@ -18,10 +18,12 @@ import (
 
 type readCmd struct {
 	Selector      string   `arg:"" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
+	Cursor        string   `xor:"start,identity" placeholder:"CURSOR" help:"Begin after the record for which --json printed this cursor, with the same selector. An empty one begins at the first record."`
 	From          startArg `xor:"start" placeholder:"N|end" help:"Begin at this position: an offset for one stream, or else a position that --json printed for the same selector. With end, begin after the last record."`
 	Since         *string  `xor:"start" placeholder:"TIME" help:"Begin at a time such as 2026-01-02T15:04:05Z, or a duration such as 10m before the present."`
-	DataID        uint64   `name:"data-id" placeholder:"N" help:"The data_id that --json printed with the position. Fail if the broker's data was restored or replaced since."`
-	FailOnRemoved bool     `name:"fail-on-removed" help:"Fail at records that were removed before they were read, instead of skipping them."`
+	DataID        uint64   `name:"data-id" xor:"identity" placeholder:"N" help:"The data_id that --json printed with the position. Fail if the broker's data was restored or replaced since."`
+	FailOnRemoved bool     `name:"fail-on-removed" xor:"removed" help:"Without a position too, fail if the first records were removed."`
+	SkipRemoved   bool     `name:"skip-removed" xor:"removed" help:"Skip records that were removed before they were read, instead of failing."`
 	Limit         uint     `placeholder:"N" help:"At most N records (default 0: no limit)."`
 	Types         []string `name:"type" sep:"none" placeholder:"T" help:"Only records of this type; may be given several times."`
 	Follow        bool     `help:"Wait for further records. None is missed or repeated, even across broker restarts."`
@@ -31,10 +33,13 @@ type readCmd struct {
 // Help is the long help text.
 func (*readCmd) Help() string {
 	return `Each body is printed unchanged, followed by a newline. Control characters are escaped only on a terminal. --json adds the route, offset,
-time, type, headers, metadata, and the position and data_id from which to resume after the record.
+time, type, headers, metadata, and the cursor from which to resume after the record. The cursor contains the position and data_id, which
+are printed too.
 
-Records that retention or a delete has removed are skipped, with a line on standard error. The exit code is 1 if the broker's data is
-restored or replaced, because positions then mean other records.`
+Without a position, the command begins with the records that exist. Otherwise it prints every record after its position, or
+exits with 1: when retention or a delete has removed one, when the position is beyond the end, and when the broker's data is
+restored or replaced. A number in --from cannot show a restore once the stream has grown past it, so store the cursor.
+Standard error counts the removed records that are skipped.`
 }
 
 // startArg is a position, or the word "end".
@@ -58,7 +63,10 @@ func (c *readCmd) options() (*fitz.ReadOptions, error) {
 	if err := checkSelector(&route.Stream, c.Selector); err != nil {
 		return nil, err
 	}
-	o := &fitz.ReadOptions{From: c.From.position, DataID: c.DataID, Types: c.Types, FailOnRemoved: c.FailOnRemoved}
+	o := &fitz.ReadOptions{
+		Cursor: c.Cursor, From: c.From.position, DataID: c.DataID, Types: c.Types,
+		FailOnRemoved: c.FailOnRemoved, SkipRemoved: c.SkipRemoved,
+	}
 	if c.Since == nil {
 		return o, nil
 	}
@@ -114,6 +122,9 @@ func (c *readCmd) show(ctx context.Context, a *app, streams *fitz.StreamClient, 
 		return fmt.Errorf("position %d is not valid in the broker's current data, so choose a new start with --from: %w",
 			reader.Position(), err)
 	}
+	if errors.Is(err, fitz.ErrStreamRecordsRemoved) {
+		return fmt.Errorf("%w (--skip-removed continues with the records that exist)", err)
+	}
 	return err
 }
 
@@ -132,7 +143,7 @@ func (n removalNotes) Handle(ctx context.Context, r slog.Record) error {
 	}
 	for attr := range r.Attrs {
 		if attr.Key == "count" {
-			n.app.note("skipped %s of %s that retention or a delete had removed (see --fail-on-removed)",
+			n.app.note("skipped %s of %s that retention or a delete had removed",
 				counted(attr.Value.Uint64(), "record"), n.selector)
 		}
 	}

@@ -31,7 +31,11 @@ func TestRemovedRecordsAreReported(t *testing.T) {
 		step{line: "stream append stream://r/a/k --lines", input: numbers(0, 2)},
 		step{line: "stream drop stream://r/a/k @ --before 2 --yes", out: "removed 2 records of stream://r/a/k in tenant 1\n"},
 		step{line: "stream read stream://r/a/k", out: "2\n", message: "skipped 2 records of stream://r/a/k"},
-		step{line: "stream read stream://r/a/* --from 1 --follow --limit 1", out: "2\n", message: "skipped 1 record of"},
+		step{line: "stream read stream://r/a/k --from 1", code: exitFailure, message: "--skip-removed continues"},
+		step{line: "stream read stream://r/a/* --from 1 --follow", code: exitFailure, message: "stream.records_removed"},
+		step{line: "stream read stream://r/a/k --from 4", code: exitFailure, message: "stream.log_replaced"},
+		step{line: "stream read stream://r/a/k --skip-removed --fail-on-removed", code: exitUsage, message: "can't be used together"},
+		step{line: "stream read stream://r/a/* --from 1 --skip-removed --follow --limit 1", out: "2\n", message: "skipped 1 record of"},
 		step{line: "stream read stream://r/a/k --fail-on-removed", code: exitFailure, message: "stream.records_removed"},
 		step{line: "stream read stream://r/a/k --fail-on-removed --from 2", out: "2\n"},
 
@@ -39,7 +43,7 @@ func TestRemovedRecordsAreReported(t *testing.T) {
 		step{line: "stream last stream://r/a/k", out: "2\n"},
 		step{line: "stream delete stream://r/a/k --yes", out: "deleted stream://r/a/k in tenant 1\n"},
 		step{line: "stream append stream://r/a/k 3 --expect 3"},
-		step{line: "stream read stream://r/a/k --from 2", out: "3\n", message: "skipped 1 record of"},
+		step{line: "stream read stream://r/a/k --from 2 --skip-removed", out: "3\n", message: "skipped 1 record of"},
 	)
 }
 
@@ -49,14 +53,23 @@ func TestPositionOfOtherDataIsRejected(t *testing.T) {
 	other.ok("stream append stream://r/a/k --lines", numbers(1, 5))
 	s.ok("stream append stream://r/a/k a", "")
 	var record struct {
+		Cursor   string
 		Position uint64
 		DataID   uint64 `json:"data_id"`
 	}
 	s.object("stream read stream://r/a/k", &record)
 	s.ok("stream append stream://r/a/k b", "")
-	resume := fmt.Sprintf("stream read stream://r/a/k --from %d --data-id %d", record.Position, record.DataID)
-	s.steps(step{line: resume, out: "b\n"})
-	other.steps(step{line: resume, code: exitFailure, message: "stream.log_replaced"})
+	const read = "stream read stream://r/a/k "
+	for _, start := range []string{"--cursor " + record.Cursor, fmt.Sprintf("--from %d --data-id %d", record.Position, record.DataID)} {
+		s.steps(step{line: read + start, out: "b\n"})
+		other.steps(step{line: read + start, code: exitFailure, message: "stream.log_replaced"})
+	}
+	s.steps(
+		step{line: read + "--cursor=", out: "a\nb\n"},
+		step{line: read + "--cursor soon", code: exitUsage, message: "cursor"},
+		step{line: read + "--from 1 --cursor " + record.Cursor, code: exitUsage, message: "can't be used together"},
+		step{line: "stream read stream://r/** --cursor " + record.Cursor, code: exitUsage, message: "selector"},
+	)
 
 	follower := s.start("stream read stream://r/a/k --follow")
 	follower.next("a", "b")
