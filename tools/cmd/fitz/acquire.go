@@ -33,6 +33,7 @@ func (*acquireCmd) Help() string {
 	return `The lease is renewed while the command runs, and released when it has finished. The command's environment has FITZ_ROUTE, FITZ_FENCING_TOKEN,
 FITZ_BROKER_LIFETIME and FITZ_OWNER_ID. "fitz commit --fence" uses these
 variables to write only while the lease is held.
+` + commandConnectionHelp + `
 
 ` + holdingGroupHelp + `
 

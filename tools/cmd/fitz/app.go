@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -299,7 +300,7 @@ type jsonError struct {
 
 // report prints an error in one line, with --json also as an object, and returns the exit code.
 func (a *app) report(err error) int {
-	if err == nil || osfile.IsBrokenPipe(err) { // the reader is gone: that is an end, not a failure
+	if err == nil || readerLeft(err) { // that is an end, not a failure
 		return exitOK
 	}
 	err = explainExpiry(err)
@@ -316,6 +317,21 @@ func (a *app) report(err error) int {
 		_ = a.printJSON(a.events(), map[string]any{"error": object}) // the exit code reports it, too
 	}
 	return code
+}
+
+// readerLeft reports whether a write has failed because nobody reads the output. A broken connection has the same
+// error number, but it has a code or is not the error of a file.
+func readerLeft(err error) bool {
+	write, isOfFile := errors.AsType[*fs.PathError](err)
+	return isOfFile && osfile.IsBrokenPipe(write) && fitz.CodeOf(err) == ""
+}
+
+// mustBeRead makes a closed output a failure, for a command that would otherwise leave a copy or a change incomplete.
+func mustBeRead(err error) error {
+	if readerLeft(err) {
+		return errors.New("the output was closed before the end")
+	}
+	return err
 }
 
 // note writes a line for people to standard error.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,7 +21,7 @@ func TestReport(t *testing.T) {
 		line string
 	}{
 		{nil, exitOK, ""},
-		{fmt.Errorf("write: %w", syscall.EPIPE), exitOK, ""},
+		{&os.PathError{Op: "write", Path: "/dev/stdout", Err: syscall.EPIPE}, exitOK, ""},
 		{ended(7), 7, ""},
 		{usage("--x is %d", 1), exitUsage, "fitz: --x is 1\n"},
 		{&failure{code: exitNotFound, err: refusal(fitz.CodeConnLost)}, exitNotFound, `fitz: conn.lost: say\u000aso\u001b[2J` + "\n"},

@@ -65,11 +65,8 @@ func (c *backupCmd) save(a *app, path string, query url.Values) error {
 			err = replaceFile(c.File, write)
 		}
 		p.stop()
-		if osfile.IsBrokenPipe(err) { // which other commands take for a success
-			return errors.New("the output was closed before the end")
-		}
 		if err != nil {
-			return err
+			return mustBeRead(err)
 		}
 		return a.done(map[string]any{"file": c.File, "bytes": file.bytes})
 	})

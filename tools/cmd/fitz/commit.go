@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -66,6 +68,9 @@ func (c *commitCmd) Run(a *app) error {
 			return err
 		}
 		owners := findOwners(ctx, client.Queue(), parts)
+		if err := owners.rejectOwnKey(a, parts); err != nil {
+			return err
+		}
 		results, err := client.Commit(ctx, &commit)
 		if e := (*fitz.Error)(nil); errors.As(err, &e) {
 			if part, ok := e.Part(); ok {
@@ -180,7 +185,7 @@ var partOperands = map[string][]string{
 func (c *commitCmd) parse(number int, text string) (p part, err error) {
 	words, singleQuoted, err := splitWords(text)
 	if err != nil || len(words) == 0 {
-		return p, err
+		return p, cmp.Or(unquotedBody(text), err)
 	}
 	name := strings.ToLower(strings.Join(words[:min(len(words), 2)], " "))
 	wanted, known := partOperands[name]
@@ -205,7 +210,8 @@ func (c *commitCmd) parse(number int, text string) (p part, err error) {
 		return p, err
 	}
 	if len(words) != 2+len(wanted) {
-		return p, fmt.Errorf("%s takes %s; a word with spaces needs double quotes", name, strings.Join(wanted, ", "))
+		return p, cmp.Or(unquotedBody(text),
+			fmt.Errorf("%s takes %s; a word with spaces needs double quotes", name, strings.Join(wanted, ", ")))
 	}
 	var key string
 	var data []byte
@@ -250,4 +256,30 @@ func (c *commitCmd) parse(number int, text string) (p part, err error) {
 		}
 	}
 	return p, nil
+}
+
+// bodyOfLine matches a line that ends in a body or value, and perhaps in flags. Its groups are the name of a part
+// with a body, that of a part with a value, and the data.
+var bodyOfLine = regexp.MustCompile(`(?i)^\s*(?:(queue\s+send|stream\s+append)|(kv\s+(?:put|insert))\s+[^\s"]+)\s+[^\s"]+` +
+	`\s+([^\s"-].*?)(?:\s+--[a-z].*)?\s*$`)
+
+// unquotedBody returns the error of a line whose body or value has spaces but no quotes, with the word to write instead.
+// It returns nil for any other line.
+func unquotedBody(text string) error {
+	const shownBytes = 200
+	match := bodyOfLine.FindStringSubmatch(text)
+	if match == nil || !strings.ContainsAny(match[3], blanks) {
+		return nil
+	}
+	what, data := "body", match[3]
+	if match[2] != "" {
+		what = "value"
+	}
+	if len(data) > 1 && data[0] == '\'' && data[len(data)-1] == '\'' { // as for a shell
+		data = data[1 : len(data)-1]
+	}
+	if len(data) > shownBytes {
+		data = string(startOf([]byte(data), shownBytes)) + "..."
+	}
+	return fmt.Errorf("%s takes one word as its %s, so one with spaces needs double quotes: write %q", match[1]+match[2], what, data)
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
@@ -32,6 +33,16 @@ func findOwners(ctx context.Context, queue *fitz.QueueClient, parts []part) keyO
 		owners[p.unique] = keyOwner{record.ID, failed[p.unique.queue]}
 	}
 	return owners
+}
+
+// rejectOwnKey fails if a send would be a duplicate of the job whose command makes the commit.
+func (owners keyOwners) rejectOwnKey(a *app, parts []part) error {
+	for _, p := range parts {
+		if err := a.checkOwnKey(p.unique, owners[p.unique]); err != nil && !p.replaces {
+			return fmt.Errorf("line %d: %w", p.line, err)
+		}
+	}
+	return nil
 }
 
 // noteDuplicates reports the sends that have stored nothing.

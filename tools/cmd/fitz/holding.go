@@ -23,6 +23,7 @@ type holding struct {
 	*app
 	terms   terms
 	command []string
+	env     []string // of the command, without the variables of the grant
 	taker   taker
 
 	grant   grant // once it is held
@@ -70,6 +71,9 @@ func (a *app) hold(t terms, taker taker, argv []string) error {
 		return err
 	}
 	h := &holding{app: a, terms: t, command: command, taker: taker}
+	if h.env, err = a.commandEnviron(); err != nil {
+		return err
+	}
 	return h.run()
 }
 
@@ -296,7 +300,7 @@ func (h *holding) heldAgain(lost <-chan struct{}) bool {
 // commandEnv is the environment of the command.
 func (h *holding) commandEnv() []string {
 	common := []string{"FITZ_ROUTE=" + h.terms.route, "FITZ_FENCING_TOKEN=" + strconv.FormatUint(h.grant.token, 10)}
-	return slices.Concat(h.environ, common, h.grant.env)
+	return slices.Concat(h.env, common, h.grant.env)
 }
 
 // supervise passes signals on until the command's group has ended. False: the lease is lost, or too near to its deadline. A command whose end is

@@ -26,8 +26,9 @@ const (
 )
 
 type kvExportCmd struct {
-	Route         string `arg:"" help:"kv://realm/area/resource"`
-	AttachmentDir string `name:"attachment-dir" placeholder:"DIR" completes:"files" help:"Write the attachments to files in this directory, which is created if necessary."`
+	Route           string `arg:"" help:"kv://realm/area/resource"`
+	AttachmentDir   string `name:"attachment-dir" xor:"attachments" placeholder:"DIR" completes:"files" help:"Write the attachments to files in this directory, which is created if necessary."`
+	SkipAttachments bool   `name:"skip-attachments" xor:"attachments" help:"Export the keys without their attachments."`
 }
 
 // Help is the long help text.
@@ -37,8 +38,8 @@ versions. It must be read within kv_tx_age_ms, and is complete only if the exit 
 snapshot, and standard error counts the keys that have changed in between. A held key is exported as one that expires when its hold
 would end.
 
-With --attachment-dir, attachment_file names each key's file, and the output begins when all files are complete. Without it, standard
-error counts the attachments that are left out.`
+With --attachment-dir, attachment_file names each key's file, and the output begins when all files are complete. If a key has an
+attachment, the exit code is 1 without that flag or --skip-attachments.`
 }
 
 // Run prints all pairs.
@@ -55,14 +56,18 @@ func (c *kvExportCmd) Run(a *app) error {
 		run = x.printAfterFiles
 	}
 	if err := a.read(run); err != nil {
-		return err
+		return mustBeRead(err)
 	}
 	if x.changed > 0 {
 		a.note("%s changed during the export: the value is that of the snapshot, but the expiry time is the later one, or none "+
 			"after a delete", counted(x.changed, "key"))
 	}
+	// The failure follows all lines, so that an import at the other end of a pipe sees the attachments and fails too.
+	if x.leftOut > 0 && !c.SkipAttachments {
+		return fmt.Errorf("the export lacks %s: give --attachment-dir DIR, or --skip-attachments", counted(x.leftOut, "attachment"))
+	}
 	if x.leftOut > 0 {
-		a.note("left out %s; --attachment-dir DIR exports them", counted(x.leftOut, "attachment"))
+		a.note("left out %s", counted(x.leftOut, "attachment"))
 	}
 	return nil
 }

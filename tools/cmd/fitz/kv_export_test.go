@@ -100,15 +100,19 @@ func TestExportAndImportCarryOrCountAttachments(t *testing.T) {
 	s.ok("kv put kv://r/a/k empty --attach -", "")
 	s.ok("kv put kv://r/a/k name tea", "")
 	code, without, told := s.run("kv export kv://r/a/k", "")
-	if code != exitOK || !strings.Contains(told, "left out 2 attachments") {
+	if code != exitFailure || !strings.Contains(told, "the export lacks 2 attachments") {
 		t.Errorf("exit code %d: %s", code, told)
 	}
+	s.steps(step{line: "kv export kv://r/a/k --skip-attachments", out: without, message: "left out 2 attachments"})
 	with, began := s.ok("kv export kv://r/a/k --attachment-dir "+dir, ""), time.Now()
 	wantFiles(t, dir, 2)
 	const carry = "kv import kv://r/a/copy --attachment-dir "
 	s.steps(
-		step{line: "kv import kv://r/a/copy", input: with, message: "left out 2 attachments"},
-		step{line: carry + dir, input: without, message: "left out 2 attachments"},
+		step{line: "kv import kv://r/a/copy", input: with, code: exitUsage, message: "line 1: the key has an attachment"},
+		step{line: carry + dir, input: without, code: exitUsage, message: "line 1: the key has an attachment"},
+		step{line: "kv export kv://r/a/copy"},
+		step{line: "kv import kv://r/a/copy --skip-attachments", input: with, message: "left out 2 attachments"},
+		step{line: carry + dir + " --skip-attachments", input: without, message: "left out 2 attachments"},
 		step{line: carry + dir, input: `{"key":"film","value":"earlier"}` + "\n" + with, message: "an attachment is stored on its own: stored up to line 4"},
 		step{line: "kv get kv://r/a/copy film --attachment-to -", out: threeBlocks, message: "holiday"},
 		step{line: "kv ls kv://r/a/copy --json", out: strings.ReplaceAll(s.ok("kv ls kv://r/a/k --json", ""), "r/a/k", "r/a/copy")},

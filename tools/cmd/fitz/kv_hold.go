@@ -29,6 +29,7 @@ the key outlasts reconnects, restarts and failovers that are shorter than its re
 
 The command's environment has FITZ_ROUTE, FITZ_KEY and FITZ_FENCING_TOKEN. The token is the key's version, which rises with every holder, also
 over restarts. With the line "kv check ROUTE KEY TOKEN", "fitz commit" writes only while the key is held.
+` + commandConnectionHelp + `
 
 ` + holdingGroupHelp + `
 

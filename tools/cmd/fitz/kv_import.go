@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -20,13 +21,16 @@ type kvImportCmd struct {
 	Route         string `arg:"" help:"kv://realm/area/resource"`
 	File          string `arg:"" optional:"" default:"-" type:"file" completes:"files" help:"File written by export, or - for standard input."`
 	AttachmentDir string `name:"attachment-dir" placeholder:"DIR" completes:"files" help:"Read the attachments from this directory, to which export has written them."`
+
+	SkipAttachments bool `name:"skip-attachments" help:"Store a key without its attachment if export or import had no --attachment-dir."`
+	SkipUnknown     bool `name:"skip-unknown" help:"Ignore the members of a line that the command does not know."`
 }
 
 // Help is the long help text.
 func (*kvImportCmd) Help() string {
 	return `Each line is an object with "key" or "key_base64", and "value" or "value_base64". Keys that are not in the input stay as they are.
-Standard error names the members that it does not know, and counts the keys that have already expired and the attachments that are
-left out.
+A line with an unknown member, or with an attachment that cannot be stored, is an error, unless a flag says to skip that.
+Standard error reports what is skipped, and counts the keys that have already expired.
 
 A key with "expires_at" expires at that time, by this machine's clock: a date and time with a zone, or Unix time in seconds or
 milliseconds. Without that, "ttl" is its time to live, in seconds or as a duration such as "90m", and "ttl_ms" the same in
@@ -50,7 +54,7 @@ func (c *kvImportCmd) Run(a *app) error {
 	defer func() { _ = source.Close() }() // it was only read
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
 		m := &importing{app: a, client: client, route: c.Route, dir: c.AttachmentDir, uploaded: map[string]*fitz.Attachment{}}
-		err := readLines(ctx, source, documentLines, parseExported, func(pairs []exported) error {
+		err := readLines(ctx, source, documentLines, c.parse, func(pairs []exported) error {
 			for _, pair := range pairs {
 				if err := m.add(ctx, pair); err != nil {
 					return err
@@ -58,11 +62,24 @@ func (c *kvImportCmd) Run(a *app) error {
 			}
 			return nil
 		})
-		if err != nil {
-			return err
+		if err == nil {
+			err = m.finish(ctx)
 		}
-		return m.finish(ctx)
+		return mustBeRead(err)
 	})
+}
+
+// parse reads a line, and rejects one that cannot be stored whole unless a flag allows that.
+func (c *kvImportCmd) parse(number int, text string) (exported, error) {
+	pair, err := parseExported(number, text)
+	switch {
+	case err != nil:
+	case len(pair.unknown) > 0 && !c.SkipUnknown:
+		err = fmt.Errorf("the member %.60q is unknown: correct it, or give --skip-unknown", pair.unknown[0])
+	case pair.attached && (pair.file == "" || c.AttachmentDir == "") && !c.SkipAttachments:
+		err = errors.New("the key has an attachment: give --attachment-dir DIR to both export and import, or --skip-attachments")
+	}
+	return pair, err
 }
 
 // importing is one run of kvImportCmd.
@@ -260,7 +277,7 @@ func (m *importing) finish(ctx context.Context) error {
 		m.note("left out %s whose expiry time has passed", counted(m.expired, "key"))
 	}
 	if m.leftOut > 0 {
-		m.note("left out %s; give --attachment-dir DIR to both export and import", counted(m.leftOut, "attachment"))
+		m.note("left out %s", counted(m.leftOut, "attachment"))
 	}
 	return nil
 }

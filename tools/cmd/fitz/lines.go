@@ -299,7 +299,7 @@ func (a *app) storeLines(ctx context.Context, e encoding, store lineStore) error
 	if ctx.Err() != nil {
 		a.note("interrupted (%s)", progress)
 	}
-	if err = fmt.Errorf("%w (%s)", err, progress); s.unsure {
+	if err = fmt.Errorf("%w (%s)", mustBeRead(err), progress); s.unsure {
 		return &failure{code: exitLost, err: err}
 	}
 	return err

@@ -14,7 +14,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
@@ -42,8 +44,10 @@ type receiveCmd struct {
 
 // Help is the long help text.
 func (*receiveCmd) Help() string {
-	return `Each body is printed unchanged, followed by a newline; --json adds its route, ID, attempt, headers, group, unique key and priority. A message is completed as soon as it is
-printed, even if the output is then lost. Use "fitz queue work" to complete a message only after its work is done.
+	return `Each body is printed unchanged, followed by a newline; --json adds its route, ID, attempt, headers, group, unique key and priority. A message is completed once it is
+printed. On Linux, one that is printed into a pipe is completed only when the pipe's reader has read it, and the next is received
+after that. So "| head -1" takes one message, and the command does not exit before its output is read. On other systems, and
+behind a program that reads ahead, give --count. Use "fitz queue work" to complete a message only after its work is done.
 The exit code is 1 if no message was ready.
 
 A message with an attachment is received only with --attachment-to, and is completed after the attachment is written. For a
@@ -86,7 +90,9 @@ func (c *receiveCmd) receive(ctx context.Context, a *app, p *printer, client *fi
 		}
 		m := messages[0]
 		if err := c.write(ctx, a, p, client, m); err != nil {
-			abandon(ctx, m)
+			if !readerLeft(err) && ctx.Err() == nil || release(ctx, client, m) != nil {
+				abandon(ctx, m)
+			}
 			return err
 		}
 		if err := complete(ctx, m); err != nil {
@@ -97,14 +103,40 @@ func (c *receiveCmd) receive(ctx context.Context, a *app, p *printer, client *fi
 	return nil
 }
 
-// write saves the attachment of a message if that is asked for, and prints the message.
+// write saves the attachment of a message if that is asked for, and prints the message. It returns when the
+// output is read, and keeps the message reserved meanwhile.
 func (c *receiveCmd) write(ctx context.Context, a *app, p *printer, client *fitz.Client, m *fitz.QueueMessage) error {
+	writing, stop := context.WithCancel(ctx)
+	var keeping sync.WaitGroup
+	defer keeping.Wait()
+	defer stop()
+	keeping.Go(func() {
+		// If the reservation is lost, another consumer may get the message too, as after any lost connection.
+		_ = each(writing, fitz.DefaultQueueReservation/fitz.DefaultRenewFraction, func() error {
+			return m.Extend(writing, fitz.DefaultQueueReservation)
+		})
+	})
 	if c.Target.given() {
 		if err := c.save(ctx, a, client, m); err != nil {
 			return err
 		}
 	}
-	return p.show(deliveryObject(m), "body", "", m.Body)
+	if err := p.show(deliveryObject(m), "body", "", m.Body); err != nil {
+		return err
+	}
+	return awaitReader(ctx, a.stdout)
+}
+
+// release returns a message that nobody has read to its place, without using an attempt. The SDK has no method for that
+// outside a consumer.
+func release(ctx context.Context, client *fitz.Client, m *fitz.QueueMessage) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	request := &wire.QueueSettleRequest{Route: m.Route, Settlements: []wire.QueueSettlement{{
+		MessageID: m.ID, Token: m.ReservationToken(), SentAt: uint64(m.SentAt.UnixMilli()), Outcome: wire.QueueOutcomeRelease,
+	}}}
+	settle := sdk.PlainOperation{Operation: &sdk.QueueSettleOperation, Request: request, Reply: new(wire.QueueSettleReply)}
+	return client.Request(ctx, settle, m.Route, 0)
 }
 
 // abandon shortens the reservation of a message that was not written. On a broker without orderly_close, one with a
@@ -116,22 +148,12 @@ func abandon(ctx context.Context, m *fitz.QueueMessage) {
 	_ = m.Extend(ctx, time.Second) // otherwise the reservation expires at its usual time
 }
 
-// save writes the attachment of a message, and keeps the message reserved meanwhile.
+// save writes the attachment of a message.
 func (c *receiveCmd) save(ctx context.Context, a *app, client *fitz.Client, m *fitz.QueueMessage) error {
 	if m.Attachment == nil {
 		a.note("message %d has no attachment", m.ID)
 		return nil
 	}
-	saving, stop := context.WithCancel(ctx)
-	var keeping sync.WaitGroup
-	defer keeping.Wait()
-	defer stop()
-	keeping.Go(func() {
-		// If the reservation is lost, another consumer may get the message too, as after any lost connection.
-		_ = each(saving, fitz.DefaultQueueReservation/fitz.DefaultRenewFraction, func() error {
-			return m.Extend(saving, fitz.DefaultQueueReservation)
-		})
-	})
 	return c.Target.save(ctx, a, client, *m.Attachment)
 }
 

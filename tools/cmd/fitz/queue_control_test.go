@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -256,22 +255,20 @@ func TestHeldSlotsAreShownAndFreed(t *testing.T) {
 	s.hold()
 }
 
-func TestWorkStoresOutputAndMarksWhatIsCut(t *testing.T) {
+func TestWorkStoresItsWholeOutput(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	fits, long := strings.Repeat("x", bounds.QueueResultBytesMax), strings.Repeat("€", bounds.QueueResultBytesMax)
 	s.ok("queue configure queue://r/a/k --keep-finished 1h --max-attempts 3", "")
 	worker := s.start(`queue work queue://r/a/k --result -- sh -c cat;test~$FITZ_MAX_ATTEMPTS~=~3`)
-	for i, body := range []string{"short", fits, long, "x" + long} {
+	for i, body := range []string{"short", fits, long} {
 		s.ok("queue send queue://r/a/k -", body)
 		worker.next(body)
 		result := s.ok(fmt.Sprint("queue wait queue://r/a/k --raw ", i+1), "")
-		kept, cut := strings.CutSuffix(result, fmt.Sprintf("\n[fitz: cut from %d bytes to fit queue_result_bytes_max]\n", len(body)))
-		if cut != (len(body) > len(fits)) || !cut && kept != body || !strings.HasPrefix(body, kept) || !utf8.ValidString(kept) {
+		if result != body {
 			t.Errorf("a body of %d bytes has the result %.20q of %d bytes", len(body), result, len(result))
 		}
 	}
-	worker.messages.line("fitz: queue://r/a/k: the result of message 3 is cut")
 	if r := s.record("wait", "1", exitOK, "completed"); r.Result != "short" {
 		t.Errorf("%+v", r)
 	}
@@ -308,12 +305,4 @@ func TestPurgeOfFinishedJobsKeepsTheOthers(t *testing.T) {
 		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 0 records of queue://r/a/k in tenant 1\n"},
 		step{line: "queue peek queue://r/a/k", out: "2 ready b\n"},
 	)
-}
-
-func TestWorkWarnsThatNoResultIsKept(t *testing.T) {
-	t.Parallel()
-	worker := newSite(t).start(`queue work queue://r/a/k --result -- cat`)
-	worker.messages.line("fitz: queue://r/a/k has no --keep-finished")
-	worker.signal(os.Interrupt)
-	worker.end(exitOK)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"time"
 
@@ -27,8 +28,9 @@ type jobArgs struct {
 }
 
 const recordHelp = `The state is ready, delayed, blocked, running, dead, completed, cancelled or unknown. A job that has finished is known
-for its own or its queue's --keep-finished, and while it is among the tenant's latest endings. --raw prints only the result,
-and exits with 1 if that is gone.
+for its own or its queue's --keep-finished, otherwise for a day if it has a result, and while it is among the tenant's latest
+endings. --raw prints only the result. If the job had a result that is not kept, the command fails with queue.result_dropped and
+exit code 1.
 A waiting job has a line "waiting for" for each cause, with its end if that is known. A dead letter is superseded if
 ` + supersededMeans + `.
 A job in a flow also shows its parent, its steps and the first job that it waits for; see "fitz queue steps".
@@ -38,12 +40,6 @@ The command needs await or write permission on the queue, and shows steps and fa
 
 // show prints a record.
 func (j *jobArgs) show(ctx context.Context, a *app, queue *fitz.QueueClient, r fitz.QueueJobRecord) error {
-	if r.ResultDropped {
-		a.note("the result of job %d is gone: storage was full, or the job has no record (see --keep-finished)", j.ID)
-	}
-	if j.Output.Raw && r.ResultDropped { // a script would take it for an empty one
-		return ended(exitFailure)
-	}
 	if j.Output.Raw {
 		return a.printer(j.Output).show(nil, "result", "", r.Result)
 	}
@@ -68,7 +64,6 @@ func (j *jobArgs) show(ctx context.Context, a *app, queue *fitz.QueueClient, r f
 	addIfSet(&f, "finished_at", timeText(r.FinishedAt))
 	addIfSet(&f, "last_error", r.LastError)
 	addIfSet(&f, "progress", r.Progress)
-	addIfSet(&f, "result_dropped", r.ResultDropped)
 	addIfSet(&f, "history_kept", r.HistoryKept)
 	addIfSet(&f, "history_dropped", r.HistoryDropped)
 	if len(r.Result) > 0 {
@@ -106,6 +101,14 @@ func (j *jobArgs) unknown(a *app) error {
 	return ended(exitFailure)
 }
 
+// explainDroppedResult adds the remedy to the error of a result that is gone.
+func explainDroppedResult(err error) error {
+	if errors.Is(err, fitz.ErrQueueResultDropped) {
+		return fmt.Errorf("%w (the result is gone; --keep-finished of the send or the queue says how long results last)", err)
+	}
+	return err
+}
+
 type queueGetCmd struct {
 	Route    string   `arg:"" help:"queue://realm/area/resource"`
 	ID       *uint64  `arg:"" optional:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
@@ -133,10 +136,13 @@ func (c *queueGetCmd) Run(a *app) error {
 			return c.getUnique(ctx, a, client.Queue(), unique)
 		}
 		r, err := client.Queue().Wait(ctx, c.Route, *c.ID, 0, nil) // unlike Get, it knows the latest endings
-		if err != nil {
-			return err
-		}
 		job := jobArgs{c.Route, *c.ID, c.Output}
+		if c.Body && errors.Is(err, fitz.ErrQueueResultDropped) {
+			return c.showBody(ctx, a, client.Queue(), job.ID, true)
+		}
+		if err != nil {
+			return explainDroppedResult(err)
+		}
 		if err := c.show(ctx, a, client.Queue(), job, r); err != nil || r.State != fitz.QueueJobStateUnknown {
 			return err
 		}
@@ -149,17 +155,21 @@ func (c *queueGetCmd) show(ctx context.Context, a *app, queue *fitz.QueueClient,
 	if !c.Body {
 		return job.show(ctx, a, queue, r)
 	}
-	body, err := queue.ReadBody(ctx, c.Route, job.ID, &fitz.QueueReadBodyOptions{Finished: r.HistoryKept || r.HistoryDropped})
+	return c.showBody(ctx, a, queue, job.ID, r.HistoryKept || r.HistoryDropped)
+}
+
+func (c *queueGetCmd) showBody(ctx context.Context, a *app, queue *fitz.QueueClient, id uint64, finished bool) error {
+	body, err := queue.ReadBody(ctx, c.Route, id, &fitz.QueueReadBodyOptions{Finished: finished})
 	if err != nil {
 		return withHistoryHint(err, c.Route)
 	}
-	return a.printer(c.Output).show(messageObject(c.Route, job.ID), "body", "", body)
+	return a.printer(c.Output).show(messageObject(c.Route, id), "body", "", body)
 }
 
 func (c *queueGetCmd) getUnique(ctx context.Context, a *app, queue *fitz.QueueClient, key string) error {
 	r, err := queue.GetUnique(ctx, c.Route, key, &fitz.QueueGetUniqueOptions{Finished: c.Finished})
 	if err != nil {
-		return err
+		return explainDroppedResult(err)
 	}
 	if r.State != fitz.QueueJobStateUnknown {
 		return c.show(ctx, a, queue, jobArgs{c.Route, r.ID, c.Output}, r)
@@ -180,8 +190,8 @@ type queueWaitCmd struct {
 
 // Help is the long help text.
 func (*queueWaitCmd) Help() string {
-	return `Exit codes: 0 the job is completed, 1 it is unknown or the request was rejected, 3 it is a dead letter, 4 it was cancelled,
-124 --timeout has passed. The record is printed as by "fitz queue get". The wait outlasts restarts and failovers of the broker.
+	return `Exit codes: 0 the job is completed, 1 it is unknown, its result is gone or the request was rejected, 3 it is a dead letter,
+4 it was cancelled, 124 --timeout has passed. The record is printed as by "fitz queue get". The wait outlasts restarts and failovers of the broker.
 
 ` + recordHelp
 }
@@ -198,7 +208,7 @@ func (c *queueWaitCmd) Run(a *app) error {
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
 		r, err := c.wait(ctx, client.Queue(), timeout)
 		if err != nil {
-			return err
+			return explainDroppedResult(err)
 		}
 		if err := c.Job.show(ctx, a, client.Queue(), r); err != nil {
 			return err

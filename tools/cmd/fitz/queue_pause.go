@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -140,6 +141,7 @@ type groupsCmd struct {
 func (*groupsCmd) Help() string {
 	return `The groups that are paused or held by a dead letter come first. A second table has the ten groups with the most waiting
 jobs, which are those that are neither running nor dead. With --json, those are listed only with --largest.
+The exit code is 1 if more groups are stopped than the broker lists.
 
 "fitz queue resume --group" ends a pause, and "fitz queue dead retry" or "drop" the hold of a dead letter.
 "fitz queue peek --group" lists the jobs of any group. The command needs read permission on the queue.`
@@ -174,11 +176,10 @@ func (c *groupsCmd) listStopped(ctx context.Context, a *app, queue *fitz.QueueCl
 			return err
 		}
 	}
-	err = t.end(nil)
-	if stopped.Truncated {
-		a.note(`more than these %d groups are stopped; "fitz queue info" counts them`, len(stopped.Groups))
+	if err := t.end(nil); err != nil || !stopped.Truncated {
+		return err
 	}
-	return err
+	return fmt.Errorf(`more than these %d groups are stopped; "fitz queue info" counts them`, len(stopped.Groups))
 }
 
 // listLargest prints the largest groups. As the second table, they are left out if there are none.

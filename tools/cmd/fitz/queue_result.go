@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
 // resultBuffer counts a command's output, and keeps its beginning up to a limit.
@@ -21,14 +22,13 @@ func (b *resultBuffer) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// result returns the output. If that is too long, it returns its beginning and a last line that
-// says so.
-func (b *resultBuffer) result() (result []byte, cut bool) {
-	if b.total == int64(len(b.kept)) {
-		return b.kept, false
+// storeIn makes the output the result of a message. It fails with config.invalid if the output is too long.
+func (b *resultBuffer) storeIn(m *fitz.QueueMessage) error {
+	if b.total > int64(b.limit) {
+		return &fitz.Error{Code: fitz.CodeConfigInvalid, Text: fmt.Sprintf(
+			"the command succeeded, but its output of %d bytes exceeds the %d of a result (%s)", b.total, b.limit, b.limitName())}
 	}
-	mark := fmt.Sprintf("\n[fitz: cut from %d bytes to fit %s]\n", b.total, b.limitName())
-	return append(startOf(b.kept, len(b.kept)-len(mark)), mark...), true
+	return m.SetResult(b.kept)
 }
 
 // startOf returns at most end bytes of longer data. Text stays valid UTF-8.
@@ -40,8 +40,8 @@ func startOf(data []byte, end int) []byte {
 }
 
 func (b *resultBuffer) limitName() string {
-	if b.limit == bounds.QueueResultBytesMax {
-		return "queue_result_bytes_max"
+	if b.limit == bounds.QueueValueBytesMax {
+		return "queue_value_bytes_max"
 	}
 	return "--result-max"
 }

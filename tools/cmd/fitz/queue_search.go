@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 
@@ -24,12 +25,13 @@ type queueSearchCmd struct {
 // Help is the long help text.
 func (*queueSearchCmd) Help() string {
 	return `It searches a job's body, headers, group, unique key, awaited step, and last error with its causes. Large bodies are not
-searched, and standard error says how many there were. Unfinished jobs and dead letters come first, oldest first, and then
+searched. Unfinished jobs and dead letters come first, oldest first, and then
 finished jobs that have a record, newest first. A job that finishes meanwhile may be listed twice.
 A finished job has a body, headers and causes only if its queue has the setting keep_history.
 
 A job is shown as failing while it waits for its next attempt after a failure. --state and --json call it delayed.
---json adds times, headers and the first 200 bytes of the body. The exit code is 1 if no job matches.
+--json adds times, headers and the first 200 bytes of the body. The exit code is 1 if no job matches, or if a large
+body may hide a match and --count was not reached.
 ` + needsToken
 }
 
@@ -53,13 +55,13 @@ func (c *queueSearchCmd) Run(a *app) error {
 			return err
 		})
 		if errors.Is(err, errEnough) {
-			err = nil
+			err, unsearched = nil, 0
 		}
 		if err := t.end(err); err != nil {
 			return err
 		}
 		if unsearched > 0 {
-			a.note("the bodies of %s were too large to search", counted(unsearched, "job"))
+			return fmt.Errorf("matches may be missing: the bodies of %s were too large to search", counted(unsearched, "job"))
 		}
 		if found == 0 {
 			a.note("no match among %s", counted(examined, "job"))

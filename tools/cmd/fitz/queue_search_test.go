@@ -27,4 +27,10 @@ func TestSearchFindsJobsInAnyStateBeyondTheFirstPage(t *testing.T) {
 	if code, _, note := s.run(onQueue("search absent @"), ""); code != exitFailure || !strings.Contains(note, "no match among 1103 jobs") {
 		t.Errorf("%d, %s", code, note)
 	}
+	s.ok(onQueue("send -"), threeBlocks+"5217")
+	code, out, note := s.run(onQueue("search 5217 --json @"), "")
+	if code != exitFailure || !strings.Contains(out, `"id":"1103"`) || !strings.Contains(note, "the bodies of 1 job were too large") {
+		t.Errorf("%d, %s, %s", code, out, note)
+	}
+	s.ok(onQueue("search --state ready @"), "")
 }

@@ -38,7 +38,8 @@ func (*sendCmd) Help() string {
 
 If --key was already used, or an unfinished job has the key of --unique, the exit code is 0 too. Standard error reports
 the duplicate, and --json prints the original's ID with "duplicate": true. The original may be this command's own send
-before a lost connection. Delays and expiries are rounded up to milliseconds.
+before a lost connection. In a command of "fitz queue work", a duplicate of the command's own job fails with job.own_key:
+send a successor with --replace. Delays and expiries are rounded up to milliseconds.
 
 ` + linesHelp + ` Every line gets the same options, and messages keep the order of the lines. Lines that arrive
 together are stored together, unless --key is given. A line that was in flight when the connection dropped is not stored
@@ -301,11 +302,17 @@ func (s *sender) report(receipt fitz.QueueBatchSubmission, count int) (int, erro
 	}
 	for i := range uint64(count) {
 		id, taken := originals[i]
+		if !taken {
+			id = receipt.FirstID + i
+		}
+		if taken || receipt.Duplicate {
+			if err := s.checkOwnKey(uniqueKey{s.route, s.template.Unique}, keyOwner{id: id}); err != nil {
+				return int(i), err
+			}
+		}
 		if taken {
 			s.note("duplicate: job %d has the unique key %q and is unfinished, so nothing new is stored", id,
 				s.template.Unique)
-		} else {
-			id = receipt.FirstID + i
 		}
 		object := messageObject(s.route, id)
 		if taken || receipt.Duplicate {

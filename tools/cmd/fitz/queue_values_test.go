@@ -22,22 +22,25 @@ func TestLargeSignalIsShortInTablesAndWholeOnRequest(t *testing.T) {
 	}
 }
 
-func TestRawOutputFailsForAResultThatIsGone(t *testing.T) {
+func TestResultThatIsGoneIsAFailure(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	worker := s.start(onQueue("work --result -- cat"))
 	body := strings.Repeat("x", bounds.QueueResultBytesMax)
-	last := bounds.QueueEndingsBytesMax/len(body) + 1
-	s.ok(onQueue("send --lines"), strings.Repeat(body+"\n", last))
+	last := bounds.QueueEndingsBytesMax/len(body) + 2
+	s.ok(onQueue("send -"), body)
+	s.ok(onQueue("send --lines --keep-finished 0"), strings.Repeat(body+"\n", last-1))
 	for range last {
 		worker.next(body)
 	}
 	s.ok(onQueue(fmt.Sprint("wait ", last, " --raw")), "")
-	s.prints(onQueue("wait 1"), "result dropped")
-	s.steps(
-		step{line: onQueue("wait 1 --raw"), code: exitFailure, message: "is gone"},
-		step{line: onQueue("get 1 --raw"), code: exitFailure, message: "is gone"},
-	)
+	s.steps(step{line: onQueue("get 1 --raw"), out: body})
+	for _, line := range []string{"wait 2", "wait 2 --raw", "get 2", "get 2 --raw"} {
+		s.steps(step{line: onQueue(line), code: exitFailure, message: "the result is gone"})
+	}
+	if code, out, _ := s.run(onQueue("wait 2 --json"), ""); code != exitFailure || !strings.Contains(out, `"code":"queue.result_dropped"`) {
+		t.Errorf("exit code %d: %s", code, out)
+	}
 }
 
 func TestWorkStoresOutputUpToResultMax(t *testing.T) {
@@ -58,7 +61,9 @@ func TestWorkStoresOutputUpToResultMax(t *testing.T) {
 		t.Errorf("the result has %d bytes", len(got))
 	}
 	s.prints(onQueue("get 1"), "x... (20480 bytes; --raw prints all)")
-	s.prints(onQueue("wait 2 --raw"), "[fitz: cut from 20481 bytes to fit --result-max]")
+	worker.messages.line("fitz: queue://r/a/k: message 2 is rejected")
+	s.record("wait", "2", exitDead, "dead")
+	s.prints(onQueue("get 2"), "its output of 20481 bytes exceeds the 20480 of a result (--result-max)")
 	worker.signal(os.Interrupt)
 	worker.end(exitOK)
 }

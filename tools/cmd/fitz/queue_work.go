@@ -27,7 +27,7 @@ type workCmd struct {
 	PauseOn       []int           `name:"pause-on" placeholder:"STATUS" help:"These statuses mean that another service asks for a pause, as with a 429. The job uses no attempt, and its group, or the queue if it has none, is paused."`
 	PauseFor      time.Duration   `name:"pause-for" default:"10s" placeholder:"DURATION" help:"The length of that pause, from 1ms to 1d (default 10s)."`
 	Result        bool            `help:"Store the standard output of a command that succeeds as the job's result."`
-	ResultMax     string          `name:"result-max" placeholder:"SIZE" help:"With --result, cut the output at this size, from 16KiB (the default) to 16MiB."`
+	ResultMax     string          `name:"result-max" placeholder:"SIZE" help:"With --result, make a job a dead letter if its output is longer than this (default 16MiB, which is also the most)."`
 	NoTraces      bool            `name:"no-traces" help:"Do not store a failed command's standard error as the failure's trace. The reason still has its end."`
 	Attachments   attachmentsFlag `embed:""`
 
@@ -50,9 +50,14 @@ A command that has run for a second survives lost connections and broker restart
 the reservation expires, or if fitz is killed, the command and its children are killed. The message is then redelivered
 with the same ID, so the work may be done twice.
 
-"fitz queue get" and "fitz queue wait" print the result of --result, which lasts for the job's or the queue's
---keep-finished. Output above 16 KiB (queue_result_bytes_max), or above --result-max, is cut, and the job still
-completes. The result's last line and standard error then say so.
+"fitz queue get" and "fitz queue wait" print the result of --result, which lasts for a day, or for the job's or the queue's
+--keep-finished. Output above 16 MiB (queue_value_bytes_max), or above --result-max, makes the job a dead letter, because a
+retry would repeat the work and fail again.
+
+To send the job's successor with its own unique key, give "fitz queue send" or the line of "fitz commit" the flag --replace.
+Without it the send would be a duplicate of the running job, so it fails.
+
+` + commandConnectionHelp + `
 
 ` + attachmentsHelp + "\n\n" + workerHelp
 }
@@ -87,9 +92,9 @@ func (c *workCmd) Run(a *app) error {
 	return a.work(c.Command, c.consume)
 }
 
-// checkResultMax sets the size at which output is cut.
+// checkResultMax sets the size of the longest result.
 func (c *workCmd) checkResultMax() error {
-	c.resultBytes = bounds.QueueResultBytesMax
+	c.resultBytes = bounds.QueueValueBytesMax
 	if c.ResultMax == "" {
 		return nil
 	}
@@ -98,8 +103,8 @@ func (c *workCmd) checkResultMax() error {
 		return usage("--result-max needs --result")
 	case err != nil:
 		return usage("--result-max: %v", err)
-	case size < bounds.QueueResultBytesMax || size > bounds.QueueValueBytesMax:
-		return usage("--result-max must be from 16KiB to 16MiB (queue_value_bytes_max)")
+	case size < 1 || size > bounds.QueueValueBytesMax:
+		return usage("--result-max must be from 1 byte to 16MiB (queue_value_bytes_max)")
 	default:
 		c.resultBytes = int(size)
 		return nil
@@ -132,21 +137,10 @@ func (c *workCmd) consume(w *worker) error {
 		return err
 	}
 	w.log.serving(c.Selector)
-	if c.Result {
-		c.warnOfLostResults(w)
-	}
 	if err := consumer.Wait(w.taking); !errors.Is(err, context.Canceled) {
 		return err
 	}
 	return consumer.Drain(w.life)
-}
-
-// warnOfLostResults says so if the queue keeps no records. It stays silent for a wildcard, and without read permission.
-func (c *workCmd) warnOfLostResults(w *worker) {
-	if info, err := w.client.Queue().Info(w.taking, c.Selector, nil); err == nil && info.Policy.KeepFinished == 0 {
-		w.log.note(c.Selector+" has no --keep-finished, so only jobs that are sent with it keep their results",
-			map[string]any{"route": c.Selector, "results_not_kept": true})
-	}
 }
 
 // reasonTailBytes is how much of standard error goes into a reason. The rest is left for how the command ended.
@@ -171,11 +165,13 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 		fmt.Sprint("FITZ_ATTEMPT=", m.Attempt), fmt.Sprint("FITZ_MAX_ATTEMPTS=", m.MaxAttempts))
 	variables = append(variables, optionVariables(w.log, m)...)
 	err := w.runAttached(limited, m.Body, m.Attachment, pass, variables...)
-	if err == nil && c.Result {
-		setResult(w.log, m, &output)
-	}
 	object := messageObject(m.Route, m.ID)
 	object["attempt"] = m.Attempt
+	if err == nil && c.Result {
+		if err = output.storeIn(m); errors.Is(err, fitz.ErrConfigInvalid) { // a retry would repeat the work and fail again
+			return w.reject(ctx, m, object, err, err.Error())
+		}
+	}
 	what := fmt.Sprintf("%s: message %d failed at attempt %d", m.Route, m.ID, m.Attempt)
 	var failed *commandError
 	if !errors.As(err, &failed) {
@@ -186,9 +182,7 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 		failed.text = fmt.Sprint("timed out after ", c.Timeout)
 	}
 	if !failed.cancelled && slices.Contains(c.RejectOn, failed.status) {
-		object["rejected"] = true
-		w.log.result(fmt.Sprintf("%s: message %d is rejected", m.Route, m.ID), "", failed, object)
-		return m.Reject(sdk.WithFailure(ctx, jobError{failed}), failed.reason())
+		return w.reject(sdk.WithFailure(ctx, jobError{failed}), m, object, failed, failed.reason())
 	}
 	if !failed.cancelled && slices.Contains(c.PauseOn, failed.status) {
 		object["pause_ms"] = c.PauseFor.Milliseconds()
@@ -202,16 +196,9 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 	return jobError{failed}
 }
 
-// setResult makes a command's output the result of its message. It only reports what goes wrong,
-// because the work is done and must not run again.
-func setResult(log *workerLog, m *fitz.QueueMessage, output *resultBuffer) {
-	result, cut := output.result()
-	object, what := messageObject(m.Route, m.ID), fmt.Sprintf("%s: the result of message %d", m.Route, m.ID)
-	if err := m.SetResult(result); err != nil {
-		object["result_not_stored"] = err.Error()
-		log.note(fmt.Sprintf("%s is not stored: %v", what, err), object)
-	} else if cut {
-		object["result_cut_from"] = output.total
-		log.note(fmt.Sprintf("%s is cut from %d bytes to fit %s", what, output.total, output.limitName()), object)
-	}
+// reject makes a message a dead letter with a reason, and reports the cause.
+func (w *worker) reject(ctx context.Context, m *fitz.QueueMessage, object map[string]any, cause error, reason string) error {
+	object["rejected"] = true
+	w.log.result(fmt.Sprintf("%s: message %d is rejected", m.Route, m.ID), "", cause, object)
+	return m.Reject(ctx, reason)
 }

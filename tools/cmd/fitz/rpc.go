@@ -56,7 +56,7 @@ func (c *callCmd) Run(a *app) error {
 		return err
 	}
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		call := func(sink io.Writer) error { return c.call(ctx, p, client, body, headers, source, sink) }
+		call := func(sink io.Writer) error { return mustBeRead(c.call(ctx, p, client, body, headers, source, sink)) }
 		if c.Target.given() {
 			return c.Target.write(a, call)
 		}
@@ -107,6 +107,7 @@ func (*serveCmd) Help() string {
 	return `The command gets the body on standard input and the route in FITZ_ROUTE. Its standard output is streamed as the response, and a nonzero
 exit status fails the call. If the call is cancelled, the command and its children are killed. It shares fitz's standard
 error.
+` + commandConnectionHelp + `
 
 ` + workerGroupHelp + "\n\n" + attachmentsHelp + `
 

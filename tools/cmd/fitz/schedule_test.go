@@ -122,6 +122,9 @@ func TestSlowScheduleDelaysOnlyItself(t *testing.T) {
 		expect(fmt.Sprint("slow", i+1))
 	}
 	l.running.Wait()
+	if err := l.loss(); err == nil || !strings.Contains(err.Error(), "for 1 occurrence;") {
+		t.Errorf("the dropped occurrence is reported as %v", err)
+	}
 	if len(l.byRoute) > 0 || l.bytes != 0 {
 		t.Errorf("%d lanes and %d bytes are left", len(l.byRoute), l.bytes)
 	}

@@ -1,10 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -25,7 +28,9 @@ are reported as for notices. The watch survives broker restarts, but occurrences
 nothing here: use queue work.
 
 A command gets the payload on standard input, the route in FITZ_ROUTE and the due time in FITZ_DUE (RFC 3339, UTC). The commands of one
-schedule run one at a time, and those of up to 64 schedules side by side. A failed one is not retried. ` + workerHelp
+schedule run one at a time, and those of up to 64 schedules side by side. A failed one is not retried. The exit code is 1 if
+an occurrence was received and its command never ran, because too many waited or the watch was interrupted.
+` + commandConnectionHelp + "\n\n" + workerHelp
 }
 
 // Run prints occurrences, or runs a command for them.
@@ -69,13 +74,17 @@ func (c *scheduleWatchCmd) runEach(w *worker) error {
 		err := w.run(w.life, n.Body, w.printLines, "FITZ_ROUTE="+n.Route, "FITZ_DUE="+dueOf(n))
 		w.log.result(n.Route, "handled", err, occurrenceObject(n))
 	})
-	defer lanes.running.Wait()
-	return w.subscribe(w.taking, w.client.Schedule().Subscribe, c.Selector, c.Count, func(n fitz.Notice) error {
+	err := w.subscribe(w.taking, w.client.Schedule().Subscribe, c.Selector, c.Count, func(n fitz.Notice) error {
 		if err := lanes.add(n); err != nil {
 			w.log.result(n.Route, "", err, occurrenceObject(n))
 		}
 		return nil
 	})
+	lanes.running.Wait()
+	if errors.Is(err, context.Canceled) {
+		err = nil
+	}
+	return cmp.Or(err, lanes.loss())
 }
 
 // Limits of a watch that runs commands.
@@ -94,6 +103,7 @@ type lanes struct {
 	run     func(fitz.Notice)
 	slots   chan struct{}
 	running sync.WaitGroup
+	dropped atomic.Uint64 // occurrences whose command never ran
 
 	mu      sync.Mutex
 	byRoute map[string][]fitz.Notice // the first of each runs or waits for a slot
@@ -112,6 +122,7 @@ func (l *lanes) add(n fitz.Notice) error {
 	defer l.mu.Unlock()
 	lane := l.byRoute[n.Route]
 	if len(lane) > watchWaitingMax || l.bytes+occurrenceSize(n) > watchBytesMax {
+		l.dropped.Add(1)
 		return errBehind
 	}
 	l.byRoute[n.Route] = append(lane, n)
@@ -122,12 +133,22 @@ func (l *lanes) add(n fitz.Notice) error {
 	return nil
 }
 
+// loss returns an error if any occurrence was dropped or discarded.
+func (l *lanes) loss() error {
+	if count := l.dropped.Load(); count > 0 {
+		return fmt.Errorf("the command has not run for %s; a schedule with --queue keeps them", counted(count, "occurrence"))
+	}
+	return nil
+}
+
 // serve runs the occurrences of one schedule until none is left.
 func (l *lanes) serve(n fitz.Notice) {
 	for more := true; more; n, more = l.finish(n) {
 		l.slots <- struct{}{}
 		if l.taking.Err() == nil {
 			l.run(n)
+		} else {
+			l.dropped.Add(1)
 		}
 		<-l.slots
 	}

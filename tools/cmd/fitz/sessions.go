@@ -21,7 +21,8 @@ type sessionsCmd struct {
 // Help is the long help text.
 func (*sessionsCmd) Help() string {
 	return `NAME is the client's service name or the owner IDs of its leases, and IDENTITY its principal or its JWT's subject.
-An ID equals the holder_incarnation of the session's leases. The command uses the admin interface.`
+An ID equals the holder_incarnation of the session's leases. The command uses the admin interface.
+The exit code is 1 if a session holds more than the broker lists.`
 }
 
 // Run lists sessions, or the holdings of one.
@@ -53,10 +54,10 @@ func (c *sessionsCmd) showHoldings(ctx context.Context, a *app, k *asker) error 
 			return err
 		}
 	}
-	if answer.Truncated {
-		a.note("only the first %d are listed; the session has %s", len(answer.Holdings), holdsText(answer.Session.Holds))
+	if err := t.end(nil); err != nil || !answer.Truncated {
+		return err
 	}
-	return t.end(nil)
+	return fmt.Errorf("only the first %d are listed; the session has %s", len(answer.Holdings), holdsText(answer.Session.Holds))
 }
 
 // holdsText lists the counts that are not 0.

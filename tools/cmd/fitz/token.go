@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -115,7 +116,7 @@ func (a *app) secret(path string) ([]byte, error) {
 }
 
 type inspectCmd struct {
-	Token         string `arg:"" optional:"" default:"-" help:"The token, or - to read it from standard input."`
+	Token         string `arg:"" optional:"" help:"The token, or - to read it from standard input. By default that of --token-file, or else standard input. If that is a terminal, a JWT that the environment names comes first."`
 	tokenSettings `embed:""`
 }
 
@@ -174,7 +175,11 @@ type permission struct {
 
 // Run shows a token.
 func (c *inspectCmd) Run(a *app) error {
-	shown, err := c.inspect(a, c.Token)
+	text, err := c.token(a)
+	if err != nil {
+		return err
+	}
+	shown, err := c.inspect(a, text)
 	if err != nil {
 		return err
 	}
@@ -185,6 +190,16 @@ func (c *inspectCmd) Run(a *app) error {
 		return ended(exitFailure)
 	}
 	return nil
+}
+
+// token returns the JWT to inspect, or - for standard input. A JWT that is piped in wins over one of the environment.
+func (c *inspectCmd) token(a *app) (string, error) {
+	if c.Token == "" && !a.security.given["token-file"] {
+		if info, err := a.stdin.Stat(); err == nil && info.Mode()&os.ModeCharDevice == 0 {
+			return "-", nil
+		}
+	}
+	return a.chosenToken(c.Token)
 }
 
 // inspect reads the token of an argument, and verifies it if there is a secret.

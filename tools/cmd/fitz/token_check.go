@@ -55,7 +55,7 @@ func (c *checkTokenCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	text, err := c.token(a)
+	text, err := a.chosenToken(c.Token)
 	if err != nil {
 		return err
 	}
@@ -102,10 +102,10 @@ func (c *checkTokenCmd) Run(a *app) error {
 	return err
 }
 
-// token returns the argument, or else the JWT that other commands present, or else - for standard input.
-func (c *checkTokenCmd) token(a *app) (string, error) {
-	if c.Token != "" || a.security.TokenFile == "" {
-		return cmp.Or(c.Token, a.variable(fitz.EnvToken), "-"), nil
+// chosenToken returns the argument, or else the JWT that other commands present, or else - for standard input.
+func (a *app) chosenToken(argument string) (string, error) {
+	if argument != "" || a.security.TokenFile == "" {
+		return cmp.Or(argument, a.variable(fitz.EnvToken), "-"), nil
 	}
 	text, err := input.ReadText(a.security.TokenFile, pemFileMax)
 	if err != nil {

@@ -161,6 +161,8 @@ func TestInspect(t *testing.T) {
 	token := inspected(t, nil)
 	for name, got := range map[string]outcome{
 		"argument": tokens(t, nil, "", "inspect", token), "standard input": tokens(t, nil, token+"\n", "inspect"), "dash": tokens(t, nil, token, "inspect", "-"),
+		"file":                          tokens(t, nil, "", "inspect", "--token-file", secretFile(t, token+"\n")),
+		"standard input and a variable": tokens(t, []string{"FITZ_TOKEN=other"}, token, "inspect"),
 	} {
 		lines := strings.Split(got.stdout, "\n")
 		if got.code != exitOK || got.stderr != "" || !strings.HasPrefix(lines[0], "not verified") {

@@ -24,6 +24,7 @@ type worker struct {
 	*app
 	client  *fitz.Client
 	command []string
+	env     []string // that every command gets
 	log     *workerLog
 	// tailBytes is how much of a failed command's standard error is recorded. With 0, commands get the file itself.
 	tailBytes int
@@ -53,6 +54,9 @@ func (a *app) work(command []string, serve func(*worker) error) (err error) {
 	}
 	w := &worker{app: a}
 	if w.command, err = resolveCommand(command); err != nil {
+		return err
+	}
+	if w.env, err = a.commandEnviron(); err != nil {
 		return err
 	}
 	signals := make(chan os.Signal, 2)
@@ -180,7 +184,7 @@ func (w *worker) reportOpenOutput(j *job.Job, output *os.File, passed <-chan str
 
 // start starts the command, and returns the other ends of its standard input and output.
 func (w *worker) start(variables []string, stderr *os.File, files []*os.File) (j *job.Job, input, output *os.File, err error) {
-	o := job.Options{Argv: w.command, Env: slices.Concat(w.environ, variables), Stderr: stderr, ExtraFiles: files}
+	o := job.Options{Argv: w.command, Env: slices.Concat(w.env, variables), Stderr: stderr, ExtraFiles: files}
 	o.Waiting = func(group string) { w.log.waiting("the rest of " + group) }
 	if o.Stdin, input, err = os.Pipe(); err == nil {
 		output, o.Stdout, err = os.Pipe()
