@@ -1611,7 +1611,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x5f526e3d66bfada1n;
+var specFingerprint = 0xfbc0e1dab5165f6dn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -3671,28 +3671,59 @@ var Engine = class {
 };
 
 // ../../generated/typescript/src/core/unknown.ts
-var warningsMax = 256;
-var warned = /* @__PURE__ */ new Set();
-function checkOptions(options, known, engine) {
+var counterparts = [
+  [/^delay$/, "delayMs"],
+  [/^(attempts|retries)$/, "maxAttempts"],
+  [/^(ttl|ex|px|expire[sd]?(in)?)$/, "ttlMs", "expiresAfterMs"],
+  [/^version$/, "ifVersion", "expectedOffset"],
+  [/^(jobid|deduplication|debounce)$/, "unique"],
+  [/^removeoncomplete$/, "keepFinishedMs"],
+  [/^(data|payload)$/, "body"],
+  [/^lockduration$/, "reservationMs"],
+  [/^(timeout|block)$/, "timeoutMs", "waitMs", "requestTimeoutMs"],
+  [/^commandtimeout$/, "requestTimeoutMs"],
+  [/^password$/, "token"],
+  [/^connectionname$/, "serviceName"]
+];
+var advice = [
+  [/^backoff$/, "set the backoff in the queue's policy, or call the message's retry with delayMs"],
+  [/^removeonfail$/, "set keepDeadMs in the queue's policy"],
+  [/^limiter$/, "set the rate in the queue's policy"],
+  [/^repeat$/, "define a schedule"],
+  [/^(nx|xx)$/, "call insert, or set with ifVersion"],
+  [/^(host|port|connection)$/, "the address is the first argument of connect"],
+  [/^lazyconnect$/, "call lazyClient"]
+];
+function checkOptions(options, known) {
   const names6 = known;
-  for (const name in options) {
-    if (names6.includes(name) || options[name] === void 0) continue;
-    rejectMisplaced(name, options[name]);
-    const id = `${name} ${names6}`;
-    if (warned.has(id) || warned.size === warningsMax || (options.constructor ?? Object).name !== "Object") continue;
-    warned.add(id);
-    const [nearest] = [...names6].sort((a, b) => likeness(name, b) - likeness(name, a));
-    const text = `unknown option ${quote(name)} is ignored; did you mean "${nearest}"?`;
-    console.warn(`fitz: ${text}`);
-    engine?.event({ name: "fitz.unknown_option", error: new Error(text) });
+  if (options !== void 0 && (typeof options !== "object" || options instanceof AbortSignal)) {
+    throw invalid(`expected an object such as { ${names6[0]} }`);
   }
+  for (const name in options) {
+    if (names6.includes(name)) continue;
+    if (names6.includes("signal") && lendsSignal(options)) return;
+    if (options[name] === void 0) continue;
+    rejectMisplaced(name, options[name]);
+    throw invalid(`unknown option ${quote(name)}: ${hintFor(name, names6)} Valid options: ${names6.join(", ")}`);
+  }
+}
+function lendsSignal(options) {
+  return "signal" in options && !Object.hasOwn(options, "signal") && (options.constructor ?? Object).name !== "Object";
 }
 function rejectMisplaced(name, value) {
   if (name === "after" && Array.isArray(value)) throw invalid("after belongs in the options of a commit's send");
   if (name === "parent" && "step" in Object(value)) throw invalid("parent belongs in the options of a send");
 }
-function signalOf(options, engine) {
-  checkOptions(options, ["signal"], engine);
+function hintFor(name, known) {
+  const matches2 = ([tried]) => tried.test(name.toLowerCase());
+  const [, ...candidates] = counterparts.find(matches2) ?? [];
+  const other = advice.find(matches2);
+  if (other !== void 0) return `${other[1]}.`;
+  const [nearest] = [...known].sort((a, b) => likeness(name, b) - likeness(name, a));
+  return `did you mean "${candidates.find((option) => known.includes(option)) ?? nearest}"?`;
+}
+function signalOf(options) {
+  checkOptions(options, ["signal"]);
   return options.signal;
 }
 function likeness(name, known) {
@@ -4733,7 +4764,7 @@ var LeaseMethods = class {
    * route: The route asked for.
    */
   async query(route, options = {}) {
-    checkOptions(options, ["signal"], this.#engine);
+    checkOptions(options, ["signal"]);
     const $request = () => ({
       route
     });
@@ -5024,10 +5055,10 @@ var Lease = class {
    * Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not end the
    * lease unless the broker answers that it is gone.
    */
-  extend(ttlMs, options = {}) {
-    const signal = signalOf(options, this.#held.session.engine);
+  async extend(ttlMs, options = {}) {
+    const signal = signalOf(options);
     const { engine } = this.#held.session;
-    return engine.operation(leaseRenew, this.route, async () => {
+    return await engine.operation(leaseRenew, this.route, async () => {
       checkTtl(ttlMs);
       if (this.state === "released") throw failure("handle.stale", "the lease was released");
       const held = this.#held;
@@ -5044,9 +5075,9 @@ var Lease = class {
    * first, the release goes on. It does nothing for a lease that has ended already (L-107). A lease whose signal a
    * shutdown or a stopping broker has aborted has not ended: the client waits for this call.
    */
-  release(options = {}) {
-    const signal = signalOf(options, this.#held.session.engine);
-    return this.#held.session.engine.operation(leaseRelease, this.route, async () => {
+  async release(options = {}) {
+    const signal = signalOf(options);
+    return await this.#held.session.engine.operation(leaseRelease, this.route, async () => {
       this.#held.look();
       const released2 = this.#held.release();
       released2?.catch(() => {
@@ -5708,7 +5739,7 @@ var InventoryObserver = class {
    * closed, and rejects when the observer has ended by itself.
    */
   changes(options = {}) {
-    const signal = signalOf(options, this.#engine);
+    const signal = signalOf(options);
     return listen(
       this.#loops,
       this.#options.changeBuffer,
@@ -5747,7 +5778,7 @@ var InventoryObserver = class {
   }
   /** Yields the current status and then every change of state and reason, until the observer has ended. */
   statusChanges(options = {}) {
-    const signal = signalOf(options, this.#engine);
+    const signal = signalOf(options);
     return follow(
       this.#readers,
       this.#engine.limits.statusEvents,
@@ -5760,16 +5791,16 @@ var InventoryObserver = class {
    * Waits for the first complete inventory. Rejects with the reason for which the observer has ended; when the signal
    * aborts, the observer goes on.
    */
-  ready(options = {}) {
-    const signal = signalOf(options, this.#engine);
-    return this.#await(1, signal);
+  async ready(options = {}) {
+    const signal = signalOf(options);
+    return await this.#await(1, signal);
   }
   /** Asks for a complete listing, and waits until it has become the inventory. */
-  refresh(options = {}) {
-    const signal = signalOf(options, this.#engine);
+  async refresh(options = {}) {
+    const signal = signalOf(options);
     const next2 = this.#begun + 1;
     this.#wanted.resolve();
-    return this.#await(next2, signal);
+    return await this.#await(next2, signal);
   }
   /** Waits until a listing of that number or a later one is the view. */
   async #await(number, signal) {
@@ -5866,19 +5897,19 @@ var LeaseClient = class extends LeaseMethods {
    * is left behind.
    *
    * Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is released
-   * or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the tail of the line
+   * or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in the wait queue
    * (L-101).
    *
    * While the broker stops in order, it waits for the next session. In Node, it rejects with `conn.goaway` instead if
    * it is called from a function of `run` that the client is waiting for.
    */
-  acquire(route, options) {
-    checkOptions(options, acquireOptions, this.#engine);
-    return this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options, options?.signal);
+  async acquire(route, options) {
+    checkOptions(options, acquireOptions);
+    return await this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options, options?.signal);
   }
   /** Takes the lease unless it is held, by another owner or by this client. */
   async tryAcquire(route, options) {
-    checkOptions(options, ["ttlMs", "ownerId", "autoRenew", "allowThrottledRenewal", "signal"], this.#engine);
+    checkOptions(options, ["ttlMs", "ownerId", "autoRenew", "allowThrottledRenewal", "signal"]);
     try {
       return await this.#acquire(route, 0, options, options?.signal);
     } catch (error) {
@@ -5909,7 +5940,7 @@ var LeaseClient = class extends LeaseMethods {
     return running2;
   }
   async #run(route, options, fn) {
-    checkOptions(options, acquireOptions, this.#engine);
+    checkOptions(options, acquireOptions);
     const holders = this.#engine.service(Holders);
     const { signal: cancelling } = holders.cancelling;
     const waitMs = options?.waitMs ?? acquireDefaults.waitMs;
@@ -5939,7 +5970,7 @@ var LeaseClient = class extends LeaseMethods {
   }
   /** Lists the leases that match a selector. Nothing is sent before the first loop. */
   list(selector, options = {}) {
-    checkOptions(options, ["pageSize", "cursor", "signal"], this.#engine);
+    checkOptions(options, ["pageSize", "cursor", "signal"]);
     return new Pager(() => leasePages(this.#engine, this.#engine, String(selector), options));
   }
   /**
@@ -5949,11 +5980,11 @@ var LeaseClient = class extends LeaseMethods {
    * broker ends it, when the reader is too slow. It is not restored; subscribe and list again, or use an observer, which
    * does both.
    */
-  subscribe(selector, options = {}) {
-    checkOptions(options, ["buffer", "noEcho", "signal"], this.#engine);
+  async subscribe(selector, options = {}) {
+    checkOptions(options, ["buffer", "noEcho", "signal"]);
     const engine = this.#engine;
     const { signal } = options;
-    return engine.operation(leaseSubscribe, selector, async () => {
+    return await engine.operation(leaseSubscribe, selector, async () => {
       const buffer = bufferOf(options, "lease");
       for (; ; ) {
         const session = await engine.ready(signal);
@@ -5973,20 +6004,16 @@ var LeaseClient = class extends LeaseMethods {
    * selector that the broker refuses is reported by `ready`.
    */
   observe(selector, options = {}) {
-    checkOptions(
-      options,
-      [
-        "expectedTtlMs",
-        "reconcileMinMs",
-        "reconcileMaxMs",
-        "reconcileJitter",
-        "pageSize",
-        "changeBuffer",
-        "includeRenewals",
-        "maxItems"
-      ],
-      this.#engine
-    );
+    checkOptions(options, [
+      "expectedTtlMs",
+      "reconcileMinMs",
+      "reconcileMaxMs",
+      "reconcileJitter",
+      "pageSize",
+      "changeBuffer",
+      "includeRenewals",
+      "maxItems"
+    ]);
     return new InventoryObserver(this.#engine, selector, options);
   }
   async #acquire(route, waitMs, options, signal, began = this.#engine.clock.now(), callers = this.#engine.service(Holders).callers()) {
@@ -6094,6 +6121,9 @@ function close(engine) {
   engine.service(Holders).excuseCaller();
   engine.closing ??= closeOnce(engine);
   return engine.closing;
+}
+function throwIfAbandoned(engine) {
+  queuesOf(engine)?.throwIfAbandoned();
 }
 async function closeOnce(engine) {
   const released2 = refuse(engine);
@@ -6875,7 +6905,7 @@ var Client = class {
    * the outcome `unknown`, and after the reason of the signal, the commit may have been applied.
    */
   async commit(commit, options = {}) {
-    const signal = signalOf(options, this.engine);
+    const signal = signalOf(options);
     return await checkCommit(commit).applyIn(this.engine, signal);
   }
   /**
@@ -6886,7 +6916,7 @@ var Client = class {
    * `attachment.not_found` if the broker restarts.
    */
   async upload(route, source2, options = {}) {
-    const signal = signalOf(options, this.engine);
+    const signal = signalOf(options);
     if (this.engine.closed !== void 0) throw named("attachment.upload", route, this.engine.closed);
     return await upload(this.engine, route, source2, signal, "attachment");
   }
@@ -6897,7 +6927,7 @@ var Client = class {
    * Read it to the end or cancel it. The attachment of a call can be read once, and does not resume.
    */
   download(attachment, options = {}) {
-    const signal = signalOf(options, this.engine);
+    const signal = signalOf(options);
     return download(this.engine, attachment, signal);
   }
   /**
@@ -6905,9 +6935,9 @@ var Client = class {
    * `commit.level_unreachable` if this broker cannot reach the level. If the broker has restarted since writes that no
    * sync has covered, it rejects once with `conn.lost` and the outcome `unknown`.
    */
-  sync(level, options = {}) {
-    const signal = signalOf(options, this.engine);
-    return this.engine.service(Writes).sync(this.engine, level, signal);
+  async sync(level, options = {}) {
+    const signal = signalOf(options);
+    return await this.engine.service(Writes).sync(this.engine, level, signal);
   }
   /** The current state. */
   get status() {
@@ -6918,7 +6948,7 @@ var Client = class {
    * oldest changes and sees how many.
    */
   statusChanges(options = {}) {
-    return this.engine.statusChanges(signalOf(options, this.engine));
+    return this.engine.statusChanges(signalOf(options));
   }
   /** What the client is at work on. */
   stats() {
@@ -6954,6 +6984,7 @@ var Client = class {
   async runUntilSignal() {
     if (this.#runUntilSignal === void 0) throw invalid("a browser has no signals: call drain");
     await this.#runUntilSignal(this.engine);
+    throwIfAbandoned(this.engine);
   }
   /**
    * Closes the client in order: its workers and consumers are drained, then the holders are cancelled and awaited, and
@@ -6964,19 +6995,24 @@ var Client = class {
    * four times the close timeout to return, and a handle gets the close timeout to be released.
    */
   async drain(options = {}) {
-    await drain(this.engine, signalOf(options, this.engine));
+    await drain(this.engine, signalOf(options));
+    throwIfAbandoned(this.engine);
   }
   /**
    * Releases the client's leases, held keys and consumers' messages, flushes its outboxes if it is connected, and ends
-   * its subscriptions and its session, all within the close timeout. Messages that remain in an outbox are logged. It can
-   * be called again; calls that are running fail with `conn.closed`.
+   * its subscriptions and its session, all within the close timeout. It can be called again; calls that are running fail
+   * with `conn.closed`.
+   *
+   * If outboxes have abandoned messages that their `drain` has not counted, the first call rejects with
+   * `outbox.abandoned` once the client is closed. So do `drain`, `runUntilSignal` and the end of `await using`.
    *
    * It cancels the functions of `lease.run`, and releases each lease when its function has returned. A lease or held
    * key whose `signal` you have read is kept until you release it. Both waits end after half of the close timeout. In
    * Node it does not wait for a function that has called it, nor for a handle whose signal the calling flow has read.
    */
-  close() {
-    return close(this.engine);
+  async close() {
+    await close(this.engine);
+    throwIfAbandoned(this.engine);
   }
   [Symbol.asyncDispose]() {
     return this.close();
@@ -7054,8 +7090,8 @@ function crc32(data, initial) {
 
 // ../../generated/typescript/src/browser.ts
 async function connect2(url, options = {}) {
+  checkOptions(options, connectOptions);
   const client = new Client(platform, url, options);
-  checkOptions(options, connectOptions, client.engine);
   await client.engine.start();
   return client;
 }
@@ -10354,8 +10390,8 @@ function holds(queue2) {
   if (queue2.stall_message) found2.push({ tone: "bad", label: "stalled", text: queue2.stall_message });
   if (queue2.without_progress) {
     const { jobs: jobs2, id, seconds } = queue2.without_progress;
-    const advice = "If its handler hangs, restart the worker and give it a timeout. A long job can report progress.";
-    const text = `Job ${id} has run for ${duration(seconds)} without progress. ${advice}`;
+    const advice2 = "If its handler hangs, restart the worker and give it a timeout. A long job can report progress.";
+    const text = `Job ${id} has run for ${duration(seconds)} without progress. ${advice2}`;
     found2.push({ tone: "bad", label: `${count(jobs2)} without progress`, text });
   }
   if (queue2.suspended) found2.push(suspension(queue2.suspended));
@@ -11528,8 +11564,8 @@ var NoticeClient = class extends NoticeMethods {
    * `notice.unauthorized`, unless `flush` has returned the rejection. The one after it is sent again.
    */
   publish(route, body, options = {}) {
-    checkOptions(options, ["signal"], this.#engine);
     return this.#engine.operation(noticePublish, route, (info) => {
+      checkOptions(options, ["signal"]);
       this.#engine.count(info, 1);
       const value = encodeNotice(route, bytesOf(body));
       return this.#publisher.publish(route, encodeRecord(noticePublish.type, value), options.signal);
@@ -11539,10 +11575,10 @@ var NoticeClient = class extends NoticeMethods {
    * Waits until the broker has taken or refused every notice that was published before, and returns the refusals since
    * the last flush. It rejects once with `conn.lost` when a session has ended before that was known.
    */
-  flush(options = {}) {
-    checkOptions(options, ["signal"], this.#engine);
+  async flush(options = {}) {
+    checkOptions(options, ["signal"]);
     const name = "notice.flush";
-    return this.#engine.operation({ name, domain }, "", () => this.#publisher.flush(options.signal));
+    return await this.#engine.operation({ name, domain }, "", () => this.#publisher.flush(options.signal));
   }
   /**
    * Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
@@ -11550,9 +11586,9 @@ var NoticeClient = class extends NoticeMethods {
    * When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
    * itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
    */
-  subscribe(pattern, options = {}) {
-    checkOptions(options, ["buffer", "noEcho", "signal"], this.#engine);
-    return subscribe(this.#engine, options.noEcho ? noEchoSource : source, pattern, options);
+  async subscribe(pattern, options = {}) {
+    checkOptions(options, ["buffer", "noEcho", "signal"]);
+    return await subscribe(this.#engine, options.noEcho ? noEchoSource : source, pattern, options);
   }
 };
 

@@ -105,7 +105,7 @@ func (f *file) construct(e *contract.Entry, route string) {
 		call = "        new(\n            " + strings.Join(args, ",\n            ") + ")"
 	}
 	if e.Kind == contract.Consumer {
-		call += "\n        {\n            ExpectsStreamConsumer = true,\n        }"
+		call += "\n        {\n            ConsumerCheck = true,\n        }"
 	}
 	f.P("%s;", call)
 }

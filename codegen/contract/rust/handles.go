@@ -79,7 +79,7 @@ func (f *file) handle(e *contract.Entry) {
 	f.signature(methodName(e), parameters, result)
 	if e.Kind == contract.Consumer { // its route has no parameters
 		f.letRoute("", quote(e.Route.Text))
-		f.P("        let handle = %s;\n        handle.expect_stream_consumer()\n    }", returned)
+		f.P("        let handle = %s;\n        handle.with_consumer_check()\n    }", returned)
 		return
 	}
 	if len(parameters) == 0 {

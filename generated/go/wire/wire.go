@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0xb46d0d9d00764111
+	SpecFingerprint uint64 = 0xfbc0e1dab5165f6d
 	HelloVersion           = 1
 )
 

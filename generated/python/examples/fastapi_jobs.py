@@ -73,4 +73,5 @@ async def show(id: str, wait: int = 0) -> Status:
 @app.exception_handler(fitzwire.FitzError)
 async def failed(_: Request, error: fitzwire.FitzError) -> JSONResponse:
     logging.error("%s", error)
-    return JSONResponse({"error": error.code}, 422 if isinstance(error, fitzwire.ConfigError) else 503)
+    status = {"config.invalid": 422, "queue.result_dropped": 410}.get(error.code, 503)
+    return JSONResponse({"error": error.code}, status)

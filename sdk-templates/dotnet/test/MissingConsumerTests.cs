@@ -34,7 +34,7 @@ public sealed class MissingConsumerTests
         });
         peer.Refuse(Operations.StreamConsumerInfo, ErrorCodes.StreamConsumerNotFound);
         await using FitzClient client = await peer.ConnectAsync(new() { Logger = _log });
-        QueueConsumer worker = await new TypedQueue<int>(client, Jobs) { ExpectsStreamConsumer = true }
+        QueueConsumer worker = await new TypedQueue<int>(client, Jobs) { ConsumerCheck = true }
             .ConsumeAsync((_, _, _) => Task.CompletedTask);
         await time.Delay(TimeSpan.FromSeconds(1));
         peer.Refuse(Operations.StreamConsumerInfo, ErrorCodes.StreamBusy);

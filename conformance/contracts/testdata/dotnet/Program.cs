@@ -42,7 +42,7 @@ All[] invalid =
 
 CheckVariantAlone();
 CheckWebOptions();
-if (!shop.Invoices().ExpectsStreamConsumer || shop.AnyMail().ExpectsStreamConsumer)
+if (!shop.Invoices().ConsumerCheck || shop.AnyMail().ConsumerCheck)
 {
     throw new InvalidOperationException("only a consumer's handle expects a stream consumer");
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.6.0";
-pub const SPEC_FINGERPRINT: u64 = 0xb46d0d9d00764111;
+pub const SPEC_FINGERPRINT: u64 = 0xfbc0e1dab5165f6d;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

@@ -117,7 +117,7 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     /// Declares that a contract's stream consumer feeds the queue, as a generated handle does. While that consumer does
     /// not exist, [`consume`](Self::consume) logs a warning every 30 seconds (`stream_consumer_check_interval`).
     #[must_use]
-    pub fn expect_stream_consumer(self) -> Self {
+    pub fn with_consumer_check(self) -> Self {
         Self { expects_consumer: true, ..self }
     }
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0xb46d0d9d00764111n;
+export const specFingerprint = 0xfbc0e1dab5165f6dn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -137,7 +137,7 @@ async fn a_worker_reports_its_stream_consumer_until_that_exists() {
         }
         proxy.seen(CONSUMER_INFO)
     };
-    let orders = typed::Queue::<Order>::new(&client, JOBS).expect_stream_consumer();
+    let orders = typed::Queue::<Order>::new(&client, JOBS).with_consumer_check();
     let _consumer = orders.consume(async |_, _| Ok(()), ConsumeOptions::default()).await.unwrap();
     let id = orders.send(&order(1), SendOptions::default().keep_finished(HOUR)).await.unwrap();
     assert_eq!(finished(&orders, id).await.state, QueueJobState::Completed);

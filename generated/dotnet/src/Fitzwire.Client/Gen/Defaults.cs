@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0xb46d0d9d00764111;
+    public const ulong SpecFingerprint = 0xfbc0e1dab5165f6d;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

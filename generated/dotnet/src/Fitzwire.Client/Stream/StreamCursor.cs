@@ -13,7 +13,7 @@ namespace Fitzwire;
 /// </param>
 internal readonly record struct StreamCursor(ulong DataId, ulong Position, ulong Horizon)
 {
-    /// <summary>Reads a cursor of the selector or a position alone, and returns what is wrong with it, if any.</summary>
+    /// <summary>Reads a cursor of the selector or a position alone. It returns the problem, or null.</summary>
     public static string? Parse(string text, string selector, out StreamCursor cursor)
     {
         cursor = default;

@@ -32,7 +32,7 @@ public abstract class TypedSender<TJob>
     /// Says that a stream consumer feeds the queue, as a contract's generated handle does. While there is none, a
     /// worker logs <c>fitz.stream.consumer_missing</c> every 30 seconds. The default is false.
     /// </summary>
-    public bool ExpectsStreamConsumer { get; init; }
+    public bool ConsumerCheck { get; init; }
 
     private protected QueueClient Client { get; }
 
@@ -157,7 +157,7 @@ public abstract class TypedSender<TJob>
     {
         QueueConsumer worker =
             await Client.ConsumeAsync(Route, handler, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        if (ExpectsStreamConsumer) worker.CheckStreamConsumer(Route);
+        if (ConsumerCheck) worker.CheckStreamConsumer(Route);
         return worker;
     }
 

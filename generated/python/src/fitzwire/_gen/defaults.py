@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.6.0"
-SPEC_FINGERPRINT: Final = 0xB46D0D9D00764111
+SPEC_FINGERPRINT: Final = 0xFBC0E1DAB5165F6D
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
