@@ -72,6 +72,10 @@ func (m *endingsModel) begin() {
 			equal(m.t, e.text, m.seen[i].text)
 			continue
 		}
+		if e.ResultDropped {
+			equal(m.t, e.State+" "+m.read(e.ID), "completed dropped")
+			continue
+		}
 		job := m.get(e.ID)
 		equal(m.t, [3]any{e.State, e.Result, e.ResultDropped}, [3]any{job.State.String(), string(job.Result), job.ResultDropped})
 		if job.State == wire.QueueJobStateDead {

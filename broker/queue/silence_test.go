@@ -16,6 +16,7 @@ func TestJobWithoutProgressIsReported(t *testing.T) {
 	var log bytes.Buffer
 	w := world{storetest.New(t, storetest.Options{Memory: true, Limits: stallsSoon, Log: slog.New(slog.NewTextHandler(&log, nil))}), t}
 	s := w.stepper()
+	s.Wanted |= wire.CapWorkers
 	s.From = peer.Origin{Service: "billing", Address: "192.0.2.1:7"}
 	s.send(plain("a")...)
 	d := w.delivered(s.request(wire.TypeQueueTake, &wire.QueueTakeRequest{Selector: jobs, Reservation: 3600, Batch: 1, Settles: true}), "a").Deliveries[0]

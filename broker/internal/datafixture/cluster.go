@@ -84,9 +84,7 @@ func writeCluster(bin, work string, w *workload) map[string][]byte {
 	w.files = writeFiles(s, fileFamilies[0])
 	nodes[(leader+1)%len(nodes)].stop()
 	w.finish(s)
-	for _, f := range w.families {
-		f.acquireLease(f.inFlight)
-	}
+	w.acquireLeases()
 	for i := range nodes {
 		nodes[(leader+i)%len(nodes)].kill() // the leader first, before it can end a session
 	}

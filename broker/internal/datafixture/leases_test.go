@@ -1,14 +1,29 @@
 package main
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
+
+// startLifetime starts a broker in this process, as one lifetime of a cluster.
+func startLifetime(dir string, options ...broker.Option) *broker.Broker {
+	c, _, err := config.Load(brokerArgs(dir, attemptsMax), environment, io.Discard)
+	check(err)
+	open := broker.WithDisk(func() (store.Engine, error) {
+		return disk.Open(disk.Options{Dir: dir, Limits: &c.Limits, Fail: check})
+	})
+	return must(broker.Start(context.Background(), c, append(options, open, broker.WithFailover(0))...))
+}
 
 // readLeases acquires a lease in each family that wanted lists one for, as early as it is granted.
 // The wall clock is at 1970, so only the stored block can make the fencing tokens grow.

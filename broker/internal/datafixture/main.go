@@ -99,9 +99,9 @@ func startFilled(bin, dir string, w *workload) *process {
 	w.files = writeFiles(p.site, fileFamilies[0])
 	w.each(p.site, (*family).writeFirst)
 	p.stop() // the next start moves the log into table files
-	w.writeLeases(dir)
 	p = startProcess(bin, dir)
 	w.finish(p.site)
+	w.acquireLeases() // last, because a horizon goes with its holders. The next lifetime is too short to lower it
 	filled = true
 	return p
 }
