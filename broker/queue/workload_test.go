@@ -651,5 +651,8 @@ func (w *workload) randomOutcome(h *handling) settlement {
 		x.Unstarted, x.HasUnstarted = n < 30, true
 		return x
 	}
+	if w.keepFinished == 0 { // which keeps no result on a job, but is no setting in a policy
+		return outcome(h.delivery, complete, "")
+	}
 	return withResult(h.delivery, "result of "+string(h.Body))
 }
