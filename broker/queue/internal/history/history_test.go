@@ -43,7 +43,7 @@ func newFixture(t *testing.T, recordsMax int64) *fixture {
 	t.Cleanup(func() { data.Close() })
 	shared := &domain.Shared{Env: domain.NewEnv(&limits, x.clock, data, data.Log)}
 	family := &domain.Base{Shared: shared, Turns: x.lock, Number: 1, Store: data.For(1)}
-	x.Sweeper = NewSweeper(family, NewIndex(), &timer.Wheel{}, metrics.NewQueue(nil))
+	x.Sweeper = NewSweeper(family, NewIndex(), &timer.Wheel{}, metrics.NewQueue(nil), func() bool { return true })
 	return x
 }
 
