@@ -69,3 +69,6 @@
 
 - step: "`TestBroker` is gone"
   rust: [ConnectOptions.broker]
+
+- step: "Rust's `Client::close` and `drain` return a `Result`"
+  rust: [Client.close, Client.drain]

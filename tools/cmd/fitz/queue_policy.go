@@ -56,7 +56,7 @@ type configureCmd struct {
 	MaxAttempts      uint32        `name:"max-attempts" placeholder:"N" help:"A job without a limit of its own becomes a dead letter after N failed attempts (0: queue_attempts_max)."`
 	FirstBackoff     time.Duration `name:"first-backoff" placeholder:"DURATION" help:"The backoff after a job's first failed attempt (0: queue_backoff_first_ms)."`
 	LongestBackoff   time.Duration `name:"longest-backoff" placeholder:"DURATION" help:"The backoff at which the doubling ends (0: queue_backoff_max_ms)."`
-	KeepFinished     time.Duration `name:"keep-finished" placeholder:"DURATION" help:"Keep the record of a completed or cancelled job this long (0: no record)."`
+	KeepFinished     time.Duration `name:"keep-finished" placeholder:"DURATION" help:"Keep the record of a completed or cancelled job this long (0: only that of a job with a result, for a day)."`
 	KeepHistory      bool          `name:"keep-history" help:"The record of a finished job keeps its body, failures and steps, for \"queue steps\" and \"queue rerun\". Without any --keep-finished, it stays for a day. --keep-history=false ends that."`
 	KeepDead         time.Duration `name:"keep-dead" placeholder:"DURATION" help:"Delete dead letters after this time, including those that exist (0: never)."`
 }
