@@ -5502,9 +5502,9 @@
   edits:
   - file: generated/go/fitz/stream_place.go
     find: |-
-      = p.at.Horizon, true
+      = p.horizon, true
     put: |-
-      = p.at.Horizon, request.HasUntil || !fault("sdk.stream-gap-spans-horizon")
+      = p.horizon, request.HasUntil || !fault("sdk.stream-gap-spans-horizon")
 
 - id: sdk.stream-cursor-lacks-identity
   side: sdk

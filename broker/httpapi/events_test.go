@@ -178,17 +178,16 @@ func TestReaderGetsEveryRecordAfterItsPositionOrAnError(t *testing.T) {
 		c.call("stream.append", fmt.Sprintf(`"route":"stream://a/b/%s","records":[{"body":%[1]q}]`, name))
 	}
 	const read = `"selector":"stream://a/b/*","page_size":1,`
-	var page struct{ Cursor string }
-	next := func(want string) {
-		t.Helper()
-		r.must(json.Unmarshal([]byte(c.call("stream.read", read+fmt.Sprintf(`"cursor":%q`, page.Cursor), want)), &page))
-	}
 	for _, name := range []string{"one", "gone", "two"} {
 		add(name)
 	}
 	c.call("stream.delete", `"route":"stream://a/b/gone"`)
-	next(`"one"`)
-	next(`"two"`) // that record was removed before the reader began
+	var page struct{ Cursor string }
+	r.must(json.Unmarshal([]byte(c.call("stream.read", `"selector":"stream://a/b/*"`, `"one"`, `"two"`)), &page))
+	byRecord := r.follow("stream.follow?selector=stream://a/b/*&inline=true") // each record has a page of its own
+	byRecord.next(`"one"`)
+	byRecord.next("event: removed")
+	id := strings.Fields(byRecord.next(`"two"`))[1]
 	add("lost")
 	add("three")
 	c.call("stream.delete", `"route":"stream://a/b/lost"`)
@@ -198,6 +197,8 @@ func TestReaderGetsEveryRecordAfterItsPositionOrAnError(t *testing.T) {
 	c.call("stream.read", read+stored+`,"skip_removed":true`, `"three"`, `"removed":"1"`)
 	path := "stream.follow?selector=stream://a/b/*&cursor=" + page.Cursor
 	c.send("GET "+path, "").expect(410, "records_removed")
+	c.send("GET stream.follow?selector=stream://a/b/*&last_event_id="+id, "").expect(200, "event: error", "records_removed")
+	c = r.dial()
 	r.follow(path+"&skip_removed=true").next("event: removed", `"count":"1"`)
 
 	c.send("POST stream.read", "{"+read+`"cursor":"7-1@stream://a/b/*"}`).expect(409, "log_replaced")

@@ -1,9 +1,13 @@
 package httpapi
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"hash/crc32"
+	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,6 +19,8 @@ import (
 // streamPage is the reply of stream.read.
 type streamPage struct {
 	Cursor  string            `json:"cursor"`
+	Next    uint64            `json:"next,string"`
+	End     uint64            `json:"end,string"`
 	Removed uint64            `json:"removed,string"`
 	Records []json.RawMessage `json:"records"`
 }
@@ -35,12 +41,18 @@ func followStream(x *exchange) error {
 	if err != nil {
 		return err
 	}
+	// A follower without a position skips what was removed below its horizon, which is the first end that it sees.
+	selector, horizon := x.query["selector"], uint64(0)
+	skips := members["skip_removed"] == true
+	at, _ := members["cursor"].(string)
+	from, _ := members["from"].(string)
+	needsHorizon := !skips && strings.Trim(at+from, "0") == ""
 	for wait := time.Duration(0); ; wait = bounds.StreamFetchWaitMsMax * time.Millisecond {
 		var page streamPage
 		if _, err := x.poll("stream.read", members, wait, &page); err != nil {
-			return err
+			return showToScript(x, err)
 		}
-		events, err := page.events(x.query["selector"])
+		events, err := page.events(selector)
 		if err != nil {
 			return err
 		}
@@ -48,7 +60,29 @@ func followStream(x *exchange) error {
 			return err
 		}
 		continueAt(members, page.Cursor)
+		if len(page.Records) > 0 && !strings.Contains(selector, "*") { // one stream loses only its oldest records
+			horizon = 0
+		} else if needsHorizon {
+			horizon = page.End
+		}
+		needsHorizon = false
+		members["skip_removed"] = skips || page.Next < horizon
+		delete(members, "until")
+		if page.Next < horizon {
+			members["until"] = strconv.FormatUint(horizon, 10)
+		}
 	}
+}
+
+// showToScript returns the error of a read. If a script has resumed at a place that is lost, it first begins the event
+// stream, because an EventSource shows an event to its script but hides a status.
+func showToScript(x *exchange, err error) error {
+	problem, _ := errors.AsType[*endpoint.Problem](err)
+	isLost := problem != nil && (problem.Status == http.StatusConflict || problem.Status == http.StatusGone)
+	if isLost && x.query["last_event_id"] != "" {
+		return cmp.Or(x.sendEvents(nil), err)
+	}
+	return err
 }
 
 // continueAt makes the members of a stream.read name a cursor.

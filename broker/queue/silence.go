@@ -8,7 +8,6 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
-	"github.com/fitzwire/fitz/broker/queue/internal/view"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
@@ -58,6 +57,6 @@ func (f *family) reportSilence(j *backlog.Job) {
 	route, id, worker := j.Queue.Route.Text(), j.ID, f.workerOf(j)
 	f.Then(func() {
 		f.Log.Warn("a job runs without progress", "family", f.Number, "route", route, "id", id, "service", worker.Service,
-			"remote", worker.Address, "seconds", f.Limits.QueueStallMs/1000, "remedy", view.SilenceRemedy)
+			"remote", worker.Address, "seconds", f.Limits.QueueStallMs/1000, "remedy", SilenceRemedy)
 	})
 }

@@ -20,7 +20,7 @@ const namingRules = "CA1707, CA1711, CA1712, CA1716, CA1720"
 var usedByClient = strings.Fields(`CheckTransfer Clock CommitAsync ConnectAsync Dispose DisposeAsync Download DownloadAsync
 	DrainAsync Engine Failures FitzClient FitzTelemetry GC GeneratedClients GetStats KvClient LeaseClient Loop NewEngine
 	NoticeClient Publisher QueueClient RpcSession RunUntilSignalAsync ScheduleClient ServicesOf Shutdown Signals Status
-	StatusChangesAsync StopWithHostAsync StreamClient SyncAsync Upload UploadAsync`)
+	StatusChangesAsync StopWithHostAsync StreamClient SyncAsync ThrowIfAbandoned Upload UploadAsync`)
 
 // member returns the name of a property or constant. Taken is the name of its type, and of any fixed members.
 func member(name string, taken ...string) string {

@@ -62,9 +62,8 @@ func readStream(ctx context.Context, x *exchange) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	hasPosition := at != cursor.Cursor{} || request.FailOnRemoved
 	request.Position, request.DataID, request.HasDataID = at.Position, at.DataID, at.DataID != 0
-	request.FailOnRemoved = request.FailOnRemoved || hasPosition && at.Position >= at.Horizon && !request.SkipRemoved
+	request.FailOnRemoved = request.FailOnRemoved || at != cursor.Cursor{} && !request.SkipRemoved
 	checksPosition := request.KnownEnd == absent
 	if checksPosition {
 		request.KnownEnd = request.Position
@@ -74,14 +73,7 @@ func readStream(ctx context.Context, x *exchange) (any, error) {
 	if p, ok := err.(*Problem); ok && checksPosition && !request.HasDataID && p.Code == beyondEnd().Code {
 		return nil, beyondEnd()
 	}
-	switch {
-	case len(reply.Records) > 0 && !strings.Contains(request.Selector, "*"): // one stream loses only its oldest records
-		at.Horizon = 0
-	case !hasPosition:
-		at.Horizon = reply.End
-	}
-	at.DataID, at.Position = reply.DataID, reply.Next
-	reply.Cursor = at.Text(request.Selector)
+	reply.Cursor = cursor.Cursor{DataID: reply.DataID, Position: reply.Next}.Text(request.Selector)
 	return reply, err
 }
 

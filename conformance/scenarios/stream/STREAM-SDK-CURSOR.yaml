@@ -19,8 +19,8 @@ steps:
         - {selector: $R, cursor: "${id}-1@$R", items: [{bytes: "01", cursor: "${id}-2@$R"}]}
         - {selector: $R, cursor: "1", items: [{bytes: "01", cursor: "${id}-2@$R"}]}
         - {selector: $R, cursor: "${id}-3@$R", items: []}
-        - {selector: $A, cursor: "0", items: [{cursor: "${id}-1-3@$A"}, {cursor: "${id}-2-3@$A"}]}
-        - {selector: $A, cursor: "${id}-0-2@$A", items: [{cursor: "${id}-1-2@$A"}, {cursor: "${id}-2@$A"}]}
+        - {selector: $A, cursor: "0", items: [{cursor: "${id}-1@$A"}, {cursor: "${id}-2@$A"}]}
+        - {selector: $A, cursor: "${id}-0@$A", items: [{cursor: "${id}-1@$A"}, {cursor: "${id}-2@$A"}]}
       var: row
       steps:
         - {do: stream.read, on: c1, as: s2, args: {selector: $row.selector, cursor: $row.cursor, except_types: [noise]}}
@@ -32,7 +32,7 @@ steps:
       in:
         - {args: {selector: $R}, cursor: ""}
         - {args: {selector: $R, from: 2}, cursor: "2"}
-        - {args: {selector: $R, cursor: "18446744073709551615-1-2@$R"}, cursor: "18446744073709551615-1-2@$R"}
+        - {args: {selector: $R, cursor: "18446744073709551615-1@$R"}, cursor: "18446744073709551615-1@$R"}
       var: row
       steps:
         - answer: {link: c1, dir: up, message: stream.fetch, form: refusal, value: {code: STREAM_UNAUTHORIZED, message: denied}}
@@ -45,7 +45,7 @@ steps:
         - "${id}-1@$A"
         - "${id}-1"
         - "${id}@$R"
-        - "${id}-1-2-3@$R"
+        - "${id}-1-2@$R"
         - "${id}-@$R"
         - "${id}-18446744073709551616@$R"
         - "0-1@$R"

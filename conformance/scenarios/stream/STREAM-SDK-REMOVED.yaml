@@ -42,29 +42,28 @@ steps:
         - {do: sub.read, of: s4, err: STREAM_RECORDS_REMOVED}
         - {do: stream.read, on: c1, as: s4, args: $row.skips}
         - {do: sub.read, of: s4, args: {n: 9}, ok: {items: [{bytes: "03"}]}}
-  # Without a position it passes the gaps of every page, and so does a reader that continues from its cursor.
+  # Without a position it passes the gaps of every page. Its cursor is a position, so a reader with that fails.
   - {do: stream.read, on: c1, as: s5, args: {selector: $A, page_size: 1}}
-  - {do: sub.read, of: s5, args: {n: 9}, ok: {items: [{bytes: "00", cursor: "${id}-1-4@$A"}, {bytes: "03", cursor: "${id}-4@$A"}]}}
+  - {do: sub.read, of: s5, args: {n: 9}, ok: {items: [{bytes: "00", cursor: "${id}-1@$A"}, {bytes: "03", cursor: "${id}-4@$A"}]}}
   - {do: stream.read, on: c1, as: s5, args: {selector: $A, since_ms: 1000, page_size: 1}}
   - {do: sub.read, of: s5, args: {n: 9}, ok: {items: [{bytes: "00"}, {bytes: "03"}]}}
-  - {do: stream.append, on: c1, args: {route: $R, entries: [{bytes: "04"}]}}
-  - {do: stream.read, on: c1, as: s5, args: {selector: $A, cursor: "${id}-1-4@$A"}}
-  - {do: sub.read, of: s5, args: {n: 9}, ok: {items: [{bytes: "03"}, {bytes: "04"}]}}
+  - {do: stream.read, on: c1, as: s5, args: {selector: $A, cursor: "${id}-1@$A"}}
+  - {do: sub.read, of: s5, err: STREAM_RECORDS_REMOVED}
   # A record beyond the horizon is never passed, even if it follows a gap below it.
-  - {do: method.call, on: c1, args: {method: stream.delete, values: {route: $R}}}
-  - {do: stream.append, on: c1, args: {route: $R, entries: [{bytes: "05"}, {bytes: "06"}]}}
-  - each:
-      in: [false, true]
-      var: follow
-      steps:
-        - {do: stream.read, on: c1, as: s6, args: {selector: $A, cursor: "${id}-1-4@$A", follow: $follow}}
-        - {do: sub.read, of: s6, err: STREAM_RECORDS_REMOVED}
-        - {do: stream.position, of: s6, ok: {cursor: "${id}-4@$A"}}
+  - hold: {link: c1, dir: up, message: stream.fetch, where: {position: 1}, as: second}
+  - {do: stream.read, on: c1, as: s6, args: {selector: $A, page_size: 1, follow: true}}
+  - {do: sub.read, of: s6, ok: {items: [{bytes: "00"}]}}
+  - connect: c2
+  - {do: stream.append, on: c2, args: {route: $R, entries: [{bytes: "04"}]}}
+  - {do: method.call, on: c2, args: {method: stream.delete, values: {route: $R}}}
+  - {do: stream.append, on: c2, args: {route: $R, entries: [{bytes: "05"}, {bytes: "06"}]}}
+  - release: second
+  - {do: sub.read, of: s6, err: STREAM_RECORDS_REMOVED}
+  - {do: stream.position, of: s6, ok: {cursor: "${id}-4@$A"}}
   # In a single stream the horizon ends with the first record.
   - hold: {link: c1, dir: up, message: stream.fetch, where: {position: 5}, as: slow}
   - {do: stream.read, on: c1, as: s7, args: {selector: $R, page_size: 1}}
   - {do: sub.read, of: s7, ok: {items: [{bytes: "05", cursor: "${id}-5@$R"}]}}
-  - connect: c2
   - {do: method.call, on: c2, args: {method: stream.delete, values: {route: $R}}}
   - release: slow
   - {do: sub.read, of: s7, err: STREAM_RECORDS_REMOVED}

@@ -15,9 +15,6 @@ type Cursor struct {
 	DataID uint64
 	// Position is the first offset that the reader has not examined.
 	Position uint64
-	// Horizon is where the log ended when a reader without a position began. Records that were removed below it are
-	// skipped, and those at or above it are an error.
-	Horizon uint64
 }
 
 // Parse reads a cursor of the selector. It also accepts a position alone, and the empty string.
@@ -29,20 +26,16 @@ func Parse(text, selector string) (Cursor, error) {
 		return Cursor{Position: position}, nil
 	}
 	head, owner, found := strings.Cut(text, "@")
-	parts := strings.Split(head, "-")
-	var numbers [3]uint64
-	valid := found && len(parts) >= 2 && len(parts) <= len(numbers)
-	for i := 0; valid && i < len(parts); i++ {
-		number, err := strconv.ParseUint(parts[i], 10, 64)
-		numbers[i], valid = number, err == nil
-	}
+	identity, at, _ := strings.Cut(head, "-")
+	dataID, badIdentity := strconv.ParseUint(identity, 10, 64)
+	position, badPosition := strconv.ParseUint(at, 10, 64)
 	switch {
-	case !valid || numbers[0] == 0:
+	case !found || badIdentity != nil || badPosition != nil || dataID == 0:
 		return Cursor{}, fmt.Errorf("%q is not the cursor of a record or a reader", text)
 	case owner != selector:
 		return Cursor{}, fmt.Errorf("the cursor belongs to the selector %q, not to %q", owner, selector)
 	}
-	return Cursor{DataID: numbers[0], Position: numbers[1], Horizon: numbers[2]}, nil
+	return Cursor{DataID: dataID, Position: position}, nil
 }
 
 // Text returns the string that Parse reads for the same selector.
@@ -52,8 +45,6 @@ func (c Cursor) Text(selector string) string {
 		return ""
 	case c.DataID == 0:
 		return strconv.FormatUint(c.Position, 10)
-	case c.Position < c.Horizon:
-		return fmt.Sprintf("%d-%d-%d@%s", c.DataID, c.Position, c.Horizon, selector)
 	}
 	return fmt.Sprintf("%d-%d@%s", c.DataID, c.Position, selector)
 }

@@ -353,7 +353,7 @@ func TestGuideNumbers(t *testing.T) {
 		fmt.Sprintf("at least %d ms, at most %s", fitz.DefaultLostMarginMin.Milliseconds(), seconds(fitz.DefaultLostMarginMax)),
 		fmt.Sprintf("± %g%%", 100*fitz.DefaultRenewJitter),
 		fmt.Sprintf("sees %d renewals", fitz.DefaultRenewFraction),
-		"For a wait longer than " + seconds(fitz.DefaultAcquireWait),
+		"`Acquire` waits for " + seconds(fitz.DefaultAcquireWait),
 	} {
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
 			t.Errorf("%s and %s lack %q", leaseGuide, observerGuide, want)

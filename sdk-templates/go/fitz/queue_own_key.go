@@ -26,7 +26,7 @@ func (c *engine) ownKeyHolder(ctx context.Context, route, unique string, replace
 
 func ownKeyError(j *job) *Error {
 	text := fmt.Sprintf("the running job %d holds this unique key, so the send would store nothing; "+
-		"send the successor in the commit that completes the job (QueueMessage.Commit)", j.id)
+		"leave it out, or send the successor in the commit that completes the job (QueueMessage.Commit)", j.id)
 	return local(sdk.CodeJobOwnKey, text, nil)
 }
 

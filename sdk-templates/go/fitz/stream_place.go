@@ -16,6 +16,7 @@ type readerPlace struct {
 	mu         sync.Mutex
 	at         cursor.Cursor
 	knownEnd   uint64 // the largest end that the scope was seen to have
+	horizon    uint64 // removed records below it are skipped
 	unanchored bool   // the reader began without a position, and its first page will set the horizon
 }
 
@@ -25,9 +26,6 @@ func (p *readerPlace) begin(selector string, o *ReadOptions) (err error) {
 	p.at = cursor.Cursor{DataID: o.DataID, Position: o.From}
 	if o.Cursor != "" {
 		p.at, err = cursor.Parse(o.Cursor, selector)
-	}
-	if o.FailOnRemoved {
-		p.at.Horizon = 0
 	}
 	p.knownEnd = p.at.Position
 	p.unanchored = p.at == cursor.Cursor{} && !o.FromEnd && !o.FailOnRemoved
@@ -66,10 +64,10 @@ func (p *readerPlace) fill(request *wire.StreamFetchRequest) {
 	request.HasDataID = request.DataID != 0
 	switch {
 	case p.skips, p.unanchored:
-	case p.at.Position >= p.at.Horizon:
+	case p.at.Position >= p.horizon:
 		request.FailOnRemoved = true
-	case !request.HasUntil || p.at.Horizon < request.Until:
-		request.Until, request.HasUntil = p.at.Horizon, true
+	case !request.HasUntil || p.horizon < request.Until:
+		request.Until, request.HasUntil = p.horizon, true
 	}
 }
 
@@ -80,7 +78,7 @@ func (p *readerPlace) fetched(page *wire.StreamFetchReply) {
 	p.at.DataID = cmp.Or(p.at.DataID, page.DataID)
 	p.knownEnd = max(p.knownEnd, page.End)
 	if p.unanchored {
-		p.at.Horizon, p.unanchored = page.End, false
+		p.horizon, p.unanchored = page.End, false
 	}
 }
 
@@ -91,7 +89,7 @@ func (p *readerPlace) passRecord(position uint64, on axis) cursor.Cursor {
 	defer p.mu.Unlock()
 	p.at.Position = position
 	if on == inResource {
-		p.at.Horizon = 0
+		p.horizon = 0
 	}
 	return p.at
 }

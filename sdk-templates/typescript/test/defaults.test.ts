@@ -137,8 +137,8 @@ test('a reader skips only the records that were removed before it began (S-65)',
   // Each flag is a FETCH's `until` if it has one, and otherwise its `failOnRemoved`.
   const cases: [selector: string, ReadOptions, flags: (boolean | bigint)[], firstCursor: string][] = [
     [log, {}, [false, true, true], `7-1@${log}`],
-    [all, {}, [false, 2n, true], `7-1-2@${all}`],
-    [all, { cursor: `7-1-3@${all}` }, [3n, 3n, true], `7-2-3@${all}`],
+    [all, {}, [false, 2n, true], `7-1@${all}`],
+    [all, { cursor: `7-1@${all}` }, [true, true, true], `7-2@${all}`],
     [all, { from: 1n }, [true, true, true], `7-2@${all}`],
     [all, { failOnRemoved: true }, [true, true, true], `7-1@${all}`],
     [log, { from: 1n, skipRemoved: true }, [false, false, false], `7-2@${log}`],

@@ -13,9 +13,6 @@ pub(super) struct Cursor {
     pub data_id: u64,
     /// The first offset that the reader has not examined.
     pub position: u64,
-    /// Where the log ended when a reader without a position began. Records that were removed below it are skipped, and
-    /// those at or above it are an error.
-    pub horizon: u64,
 }
 
 impl Cursor {
@@ -31,8 +28,7 @@ impl Cursor {
         let (head, owner) = text.split_once('@').ok_or_else(malformed)?;
         let numbers: Vec<u64> = head.split('-').map(decimal).collect::<Option<_>>().ok_or_else(malformed)?;
         let cursor = match numbers[..] {
-            [data_id @ 1..=u64::MAX, position] => Self { data_id, position, horizon: 0 },
-            [data_id @ 1..=u64::MAX, position, horizon] => Self { data_id, position, horizon },
+            [data_id @ 1..=u64::MAX, position] => Self { data_id, position },
             _ => return Err(malformed()),
         };
         if owner != selector {
@@ -44,12 +40,9 @@ impl Cursor {
     /// Returns the string that [`parse`](Self::parse) reads for the same selector.
     pub fn text(self, selector: &str) -> String {
         match self {
-            Self { data_id: 0, position: 0, .. } => String::new(),
-            Self { data_id: 0, position, .. } => position.to_string(),
-            Self { data_id, position, horizon } if position < horizon => {
-                format!("{data_id}-{position}-{horizon}@{selector}")
-            }
-            Self { data_id, position, .. } => format!("{data_id}-{position}@{selector}"),
+            Self { data_id: 0, position: 0 } => String::new(),
+            Self { data_id: 0, position } => position.to_string(),
+            Self { data_id, position } => format!("{data_id}-{position}@{selector}"),
         }
     }
 }
@@ -64,7 +57,6 @@ fn decimal(text: &str) -> Option<u64> {
 pub(super) struct Origin {
     pub selector: Arc<str>,
     pub data_id: u64,
-    pub horizon: u64,
 }
 
 impl PartialEq for Origin {

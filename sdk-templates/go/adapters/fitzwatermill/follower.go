@@ -8,7 +8,6 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/generated/go/cursor"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
@@ -21,12 +20,10 @@ func (s *subscription) follow(ctx context.Context) (run func() error, err error)
 	if err != nil {
 		return nil, err
 	}
-	// The horizon lets it begin with the oldest message that is kept, and fail if it misses a later one.
-	start := cursor.Cursor{DataID: end.DataID, Horizon: end.Position}
+	var options fitz.ReadOptions
 	if s.config.FromEnd {
-		start.Position = end.Position
+		options.From, options.DataID = end.Position, end.DataID
 	}
-	options := fitz.ReadOptions{Cursor: start.Text(s.stream)}
 	return func() error {
 		for record, err := range s.client.Stream().Follow(s.stream, &options).All(ctx) {
 			if ctx.Err() != nil {

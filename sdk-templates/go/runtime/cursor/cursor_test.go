@@ -10,11 +10,10 @@ const selector = "stream://acme/a@b/x-1"
 
 func TestTextIsParsedBack(t *testing.T) {
 	for text, c := range map[string]Cursor{
-		"":                  {},
-		"7":                 {Position: 7},
-		"3-0@" + selector:   {DataID: 3},
-		"3-7@" + selector:   {DataID: 3, Position: 7},
-		"3-7-8@" + selector: {DataID: 3, Position: 7, Horizon: 8},
+		"":                {},
+		"7":               {Position: 7},
+		"3-0@" + selector: {DataID: 3},
+		"3-7@" + selector: {DataID: 3, Position: 7},
 
 		"18446744073709551615-18446744073709551615@" + selector: {DataID: math.MaxUint64, Position: math.MaxUint64},
 	} {
@@ -27,15 +26,9 @@ func TestTextIsParsedBack(t *testing.T) {
 	}
 }
 
-func TestHorizonIsLeftOutOnceItIsReached(t *testing.T) {
-	if got := (Cursor{DataID: 3, Position: 8, Horizon: 8}).Text(selector); got != "3-8@"+selector {
-		t.Error(got)
-	}
-}
-
 func TestOtherStringsAreRejected(t *testing.T) {
 	texts := []string{"-1", "+1", " 1", "1.0", "1_0", "18446744073709551616", "3-7", "7 3"}
-	for _, head := range []string{"", "3", "3-", "-7", "0-7", "3-x", "3-7-", "3-7-8-9", "3-18446744073709551616"} {
+	for _, head := range []string{"", "3", "3-", "-7", "0-7", "3-x", "3-7-", "3-7-8", "3-18446744073709551616"} {
 		texts = append(texts, head+"@"+selector)
 	}
 	for _, text := range texts {

@@ -45,7 +45,8 @@ pub(super) fn check(
         return Ok(());
     }
     let problem = format!("the unique key {unique:?} belongs to this handler's job, so the send would store nothing");
-    Err(failure(Code::JobOwnKey, format!("{problem}; send the successor in the commit that completes the job")))
+    let advice = "leave it out, or send the successor in the commit that completes the job";
+    Err(failure(Code::JobOwnKey, format!("{problem}; {advice}")))
 }
 
 /// Checks the sends of a commit, unless it completes the handler's own job and so frees the key.

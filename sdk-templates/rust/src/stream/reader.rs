@@ -59,8 +59,8 @@ impl StreamRecord {
     /// alone.
     #[must_use]
     pub fn cursor(&self) -> String {
-        let Origin { ref selector, data_id, horizon } = self.origin;
-        Cursor { data_id, position: self.position, horizon }.text(selector)
+        let Origin { ref selector, data_id } = self.origin;
+        Cursor { data_id, position: self.position }.text(selector)
     }
 
     /// Returns the latest record of a log, without its type and headers.
@@ -152,12 +152,7 @@ impl ReadOptions {
         if has_cursor && data_id != 0 {
             return Err(invalid("cursor cannot be combined with data_id, which it contains"));
         }
-        if has_cursor {
-            let cursor = Cursor::parse(&self.cursor, selector)?;
-            Ok(if self.fail_on_removed { Cursor { horizon: 0, ..cursor } } else { cursor })
-        } else {
-            Ok(Cursor { data_id, position: self.from, horizon: 0 })
-        }
+        if has_cursor { Cursor::parse(&self.cursor, selector) } else { Ok(Cursor { data_id, position: self.from }) }
     }
 
     /// Returns the conditions as the broker takes them, if there are any.
@@ -195,7 +190,6 @@ pub struct StreamReader {
 pub(super) struct Progress {
     pub(super) selector: Arc<str>,
     pub(super) position: AtomicU64,
-    pub(super) horizon: AtomicU64,
     /// 0 until it is known.
     pub(super) data_id: AtomicU64,
 }
@@ -214,8 +208,7 @@ impl StreamReader {
         if data_id == 0 && !self.given.is_empty() {
             return self.given.clone();
         }
-        let horizon = self.progress.horizon.load(Ordering::Relaxed);
-        Cursor { data_id, position: self.position(), horizon }.text(&self.progress.selector)
+        Cursor { data_id, position: self.position() }.text(&self.progress.selector)
     }
 
     /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
@@ -261,13 +254,9 @@ impl StreamClient {
 
 fn reader(streams: &StreamClient, selector: String, options: ReadOptions, follow: bool) -> StreamReader {
     // The first read reports invalid options.
-    let Cursor { data_id, position, horizon } = options.start(&selector).unwrap_or_default();
-    let progress = Arc::new(Progress {
-        selector: selector.as_str().into(),
-        position: position.into(),
-        horizon: horizon.into(),
-        data_id: data_id.into(),
-    });
+    let Cursor { data_id, position } = options.start(&selector).unwrap_or_default();
+    let progress =
+        Arc::new(Progress { selector: selector.as_str().into(), position: position.into(), data_id: data_id.into() });
     let given = options.cursor.clone();
     let (client, moved) = (Arc::clone(&streams.0), Arc::clone(&progress));
     let records = Updates::lazy(|out| async move {

@@ -97,7 +97,7 @@ impl<'a> Reading<'a> {
             return Err(invalid("only one of fail_on_removed and skip_removed can be set"));
         }
         let has_position = start.position > 0 || start.data_id != 0 || options.from_end;
-        let horizon = (has_position || options.fail_on_removed).then_some(start.horizon);
+        let horizon = (has_position || options.fail_on_removed).then_some(0);
         let since = options.since.map(|since| encode_instant("since", since)).transpose()?;
         let locate = (options.from_end || since.is_some()).then(|| StreamLocateRequest {
             selector: selector.to_owned(),
@@ -138,7 +138,7 @@ impl<'a> Reading<'a> {
             let positions =
                 self.positions(&page, is_partial).ok_or_else(|| violation("the page cursor does not advance"))?;
             self.identify(page.data_id, progress);
-            self.set_horizon(self.horizon.unwrap_or(page.end), progress);
+            self.horizon.get_or_insert(page.end);
             removals.add(page.removed);
             for (index, (mut record, position)) in page.records.into_iter().zip(positions).enumerate() {
                 let files = Files::of(page.files.as_ref(), index);
@@ -152,12 +152,11 @@ impl<'a> Reading<'a> {
                 self.fetch.position = position;
                 progress.position.store(position, Ordering::Relaxed);
                 if self.axis == Axis::Resource {
-                    self.set_horizon(0, progress); // a stream loses only its oldest records
+                    self.horizon = Some(0); // a stream loses only its oldest records
                 }
                 let origin = Origin {
                     selector: Arc::clone(&progress.selector),
                     data_id: self.fetch.data_id.unwrap_or_default(),
-                    horizon: self.horizon.unwrap_or_default(),
                 };
                 out.give(public(record, position, files.attachment, origin)).await;
             }
@@ -207,11 +206,6 @@ impl<'a> Reading<'a> {
         let horizon = self.horizon.filter(|_| !self.skip_removed);
         self.fetch.fail_on_removed = horizon.is_some_and(|horizon| self.fetch.position >= horizon);
         self.fetch.until = horizon.filter(|&horizon| self.fetch.position < horizon).into_iter().chain(self.until).min();
-    }
-
-    fn set_horizon(&mut self, horizon: u64, progress: &Progress) {
-        self.horizon = Some(horizon);
-        progress.horizon.store(horizon, Ordering::Relaxed);
     }
 
     /// Returns the position after each record, or None if the page goes backwards or has more without advancing.

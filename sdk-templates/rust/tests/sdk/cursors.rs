@@ -78,7 +78,7 @@ async fn a_cursor_skips_only_the_removals_below_the_end_that_its_reader_first_sa
 #[tokio::test]
 async fn a_malformed_cursor_or_a_conflict_of_options_is_invalid() {
     with_client(ConnectOptions::new(), &[], async |client| {
-        let heads = ["1", "0-1", "1-", "1-+1", "1-2-3-4", "1-18446744073709551616"].map(|head| format!("{head}@{LOG}"));
+        let heads = ["1", "0-1", "1-", "1-+1", "1-2-3", "1-18446744073709551616"].map(|head| format!("{head}@{LOG}"));
         let texts = ["+1", " 1", "1-1", "1-1@stream://a/b/*"].map(String::from);
         let conflicts = [
             options().cursor("1").from(1),

@@ -42,7 +42,7 @@ export function checkOwnKey(engine: Engine, route: string, { unique, replace }: 
   if (claim === undefined || !claim.isUnsettled() || !sharesQueues(engine, claim.engine)) return;
   const { ownJob } = claim;
   if (ownJob.route !== route || ownJob.unique !== unique || ownJob.id === completed) return;
-  const advice = 'send the successor in the commit that completes the job';
+  const advice = 'leave it out, or send the successor in the commit that completes the job';
   throw failure('job.own_key', `the handler's own job has the unique key ${quote(unique)}: ${advice}`);
 }
 

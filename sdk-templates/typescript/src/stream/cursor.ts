@@ -32,20 +32,19 @@ export function placeOf(from: bigint | string = 0n, dataId: bigint | string = 0n
 export function parseCursor(text: string, selector: string): Place {
   if (typeof text !== 'string') throw invalid('cursor must be a string');
   if (numberOf(text) !== undefined) return placeOf(text);
-  const [, identity, at, below = '0', owner] = /^(\d+)-(\d+)(?:-(\d+))?@(.*)$/s.exec(text) ?? [];
-  const [dataId, position, horizon] = [identity, at, below].map(numberOf);
-  if (!dataId || position === undefined || horizon === undefined || owner === undefined) {
+  const [, identity, at, owner] = /^(\d+)-(\d+)@(.*)$/s.exec(text) ?? [];
+  const [dataId, position] = [identity, at].map(numberOf);
+  if (!dataId || position === undefined || owner === undefined) {
     throw invalid(`${quote(text)} is not the cursor of a record or a reader`);
   }
   if (owner !== selector)
     throw invalid(`the cursor belongs to the selector ${quote(owner)}, not to ${quote(selector)}`);
-  return { dataId, position, horizon };
+  return { dataId, position, horizon: 0n };
 }
 
 /** Returns the function that writes the cursor of a position. It formats everything else only once. */
-export function cursorWriter(selector: string, dataId: bigint | undefined, horizon = 0n): (position: bigint) => string {
+export function cursorWriter(selector: string, dataId: bigint | undefined): (position: bigint) => string {
   if (!dataId) return (position) => (position === 0n ? '' : String(position));
   const [head, tail] = [`${dataId}-`, `@${selector}`];
-  const tailBelow = `-${horizon}${tail}`;
-  return (position) => `${head}${position}${position < horizon ? tailBelow : tail}`;
+  return (position) => `${head}${position}${tail}`;
 }

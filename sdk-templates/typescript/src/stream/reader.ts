@@ -263,7 +263,7 @@ export class StreamReader implements AsyncIterable<StreamRecord & { readonly cur
    */
   get cursor(): string {
     if (this.#dataId === undefined && this.#options.cursor) return this.#options.cursor;
-    return this.#located ? cursorWriter(this.#selector, this.#dataId, this.#horizon)(this.#position) : '';
+    return this.#located ? cursorWriter(this.#selector, this.#dataId)(this.#position) : '';
   }
 
   /** The identity of the data that `position` belongs to. It is undefined until it is known. */
@@ -376,7 +376,7 @@ export class StreamReader implements AsyncIterable<StreamRecord & { readonly cur
     const end = lower(reply.end, until);
     // One stream loses only its oldest records, so a gap after a record is a new loss.
     const horizon = axisOf(selector) === 'resourceOffset' ? 0n : (this.#horizon ?? reply.end);
-    const cursorAt = cursorWriter(selector, this.#dataId ?? reply.dataId, horizon);
+    const cursorAt = cursorWriter(selector, this.#dataId ?? reply.dataId);
     const records = reply.records.map((record) => recordOf(engine, selector, record.concreteRoute, record, cursorAt));
     const ordered = records.every((record, i) => record.position > (records[i - 1]?.position ?? position));
     const stuck = next === position && next < lower(end, limits.until);

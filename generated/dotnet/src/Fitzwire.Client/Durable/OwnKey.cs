@@ -45,7 +45,7 @@ internal sealed record OwnKey(Engine Engine, string Route, ulong Id, string Uniq
     public static FitzException Error() => Failures.Of(
         ErrorCodes.JobOwnKey,
         "the handler's own job still has this unique key, so the send would store nothing: "
-        + "send the successor in the commit that completes the job");
+        + "leave it out, or send the successor in the commit that completes the job");
 
     private static bool Matches(Engine engine, string route, string? unique, bool? replace) =>
         unique is not null && replace is not true && Inside.Value is { } own

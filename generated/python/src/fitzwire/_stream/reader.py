@@ -179,19 +179,18 @@ class Reading:
             raise invalid("give only one of cursor, from_, from_end and since")
         if self.fail_on_removed and self.skip_removed:
             raise invalid("give only one of fail_on_removed and skip_removed")
-        scope = NO_SCOPE
         if self.cursor != "":
             if self.data_id:
                 raise invalid("give only one of cursor and data_id: a cursor includes the identity of the data")
             scope, self.first = parse_cursor(self.cursor, self.selector)
             self.data_id = scope.data_id
         if self.first or self.data_id or self.from_end or self.fail_on_removed:
-            self.horizon = 0 if self.fail_on_removed else scope.horizon
+            self.horizon = 0
 
     def cursor_at(self, position: int) -> str:
         if self.cursor and not self.data_id:
             return self.cursor
-        return Scope(self.selector, self.data_id or 0, self.horizon or 0).cursor(position)
+        return Scope(self.selector, self.data_id or 0).cursor(position)
 
     def fails_at(self, position: int) -> bool:
         """Whether a FETCH from a position must fail at a removed record."""
@@ -203,12 +202,13 @@ class Reading:
             return goal
         return self.horizon if goal is None else min(self.horizon, goal)
 
-    def scope_of(self, page: wire.StreamFetchReply, axis: Axis) -> Scope:
-        """Returns the identity and the horizon that hold from a page on."""
-        horizon = page.end if self.horizon is None else self.horizon
+    def learn(self, page: wire.StreamFetchReply, axis: Axis) -> None:
+        """Takes the identity and the horizon that hold from a page on."""
+        self.data_id = page.data_id
         if axis == Axis.RESOURCE and page.records:  # one stream loses only its oldest records
-            horizon = min(horizon, page.records[0].resource_offset)
-        return Scope(self.selector, page.data_id, horizon)
+            self.horizon = 0
+        elif self.horizon is None:
+            self.horizon = page.end
 
     def not_before_start(self, position: int) -> int:
         return position if self.start is None else max(position, self.start)
@@ -300,8 +300,8 @@ class StreamReader:
             request.known_end = max(request.known_end, reading.known_end)
             request.fail_on_removed = reading.fails_at(request.position)
             request.until = reading.until(request.position, goal)
-            page, scope, records = await self._retrying(partial(self._fetch, request, axis))
-            reading.data_id, reading.horizon = scope.data_id, scope.horizon
+            page, records = await self._retrying(partial(self._fetch, request, axis))
+            reading.learn(page, axis)
             reading.known_end = max(request.known_end, page.end)
             reading.removals.add(self._engine, reading.selector, page.removed)
             for index, record in enumerate(records):
@@ -343,11 +343,11 @@ class StreamReader:
 
     async def _fetch(
         self, request: wire.StreamFetchRequest, axis: Axis
-    ) -> tuple[wire.StreamFetchReply, Scope, list[StreamRecord]]:
+    ) -> tuple[wire.StreamFetchReply, list[StreamRecord]]:
         """Asks for one page, and checks that it leads on (S-61)."""
         with self._engine.operating(FETCH, request.selector) as operation:
             page = await self._engine.exchange(FETCH, request, request.wait / SECOND_MS)
-            scope = self._reading.scope_of(page, axis)
+            scope = Scope(request.selector, page.data_id)
             records = [stream_record(one, axis, scope) for one in page.records]
             positions = [request.position, *(record.position for record in records)]
             ordered = all(before < after for before, after in pairwise(positions)) and page.next >= positions[-1]
@@ -355,7 +355,7 @@ class StreamReader:
                 raise violation("the page cursor does not advance")
             if operation is not None:
                 note_received(operation, len(records))
-        return page, scope, records
+        return page, records
 
 
 def has_more(page: wire.StreamFetchReply, until: int | None) -> bool:

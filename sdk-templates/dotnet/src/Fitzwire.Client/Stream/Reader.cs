@@ -35,12 +35,12 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
     /// </summary>
     public string Cursor
     {
-        get => field ?? new StreamCursor(Origin.DataId, Position, Origin.Horizon).Text(Origin.Selector);
+        get => field ?? new StreamCursor(Origin.DataId, Position).Text(Origin.Selector);
         init;
     }
 
     /// <summary>The other parts of the cursor, whose string is only made when it is asked for.</summary>
-    internal (ulong DataId, ulong Horizon, string Selector) Origin { get; private init; }
+    internal (ulong DataId, string Selector) Origin { get; private init; }
 
     /// <summary>What was stored beside the content.</summary>
     public ReadOnlyMemory<byte> Metadata { get; init; }
@@ -67,7 +67,7 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
             CreatedAt = Conversions.Instant(entry.CreatedAt),
         };
 
-    internal static StreamRecord Of(StreamFetchedRecord record, Axis axis, (ulong, ulong, string) origin) =>
+    internal static StreamRecord Of(StreamFetchedRecord record, Axis axis, (ulong, string) origin) =>
         new(record.ConcreteRoute, record.ResourceOffset, record.Body)
         {
             Origin = origin,
@@ -184,10 +184,9 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
     {
         (_engine, _selector, _options, _follows) = (engine, selector, options, follows);
         _removed = new(engine, selector);
-        var start = new StreamCursor(options.DataId ?? 0, options.From, 0);
+        var start = new StreamCursor(options.DataId ?? 0, options.From);
         if (options.Cursor is { Length: > 0 } cursor) _cursorProblem = StreamCursor.Parse(cursor, selector, out start);
         (_dataId, _position, _knownEnd) = (start.DataId, start.Position, start.Position);
-        _horizon = options.FailOnRemoved ? 0 : start.Horizon;
         _needsHorizon = start == default && !options.FromEnd && !options.FailOnRemoved;
     }
 
@@ -202,7 +201,7 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
     /// </summary>
     public virtual string Cursor => DataId is null && _options.Cursor is { } given && given != ""
         ? given
-        : new StreamCursor(DataId ?? 0, Position, Volatile.Read(ref _horizon)).Text(_selector);
+        : new StreamCursor(DataId ?? 0, Position).Text(_selector);
 
     /// <summary>
     /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
@@ -243,7 +242,6 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
                     : await WithFilesAsync(batch, yielded, cancellationToken).ConfigureAwait(Loop.IsCurrent);
                 if (record is null) break;
                 Volatile.Write(ref _position, record.Position);
-                Volatile.Write(ref _horizon, record.Origin.Horizon);
                 yield return record;
             }
             if (yielded < batch.Records.Length) continue;
@@ -371,9 +369,7 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
             cancellationToken,
             sent => sent with { Wait = TimeSpan.FromMilliseconds(request.Wait) });
         Axis axis = Axis;
-        ulong horizon = _needsHorizon ? page.End : _horizon;
-        // One stream loses only its oldest records, so after its first record every removed one is a loss.
-        var origin = (DataId ?? page.DataId, axis == Axis.Resource ? 0 : horizon, _selector);
+        var origin = (DataId ?? page.DataId, _selector);
         StreamRecord[] records = [.. page.Records.Select(record => StreamRecord.Of(record, axis, origin))];
         ulong at = request.Position;
         bool ordered = true;
@@ -385,7 +381,9 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
         ulong end = Math.Min(page.End, request.Until ?? page.End);
         bool stalled = page.Next == request.Position && page.Next < end;
         if (!ordered || page.Next < at || stalled) throw Failures.Violation("the page cursor does not advance");
-        Volatile.Write(ref _horizon, horizon);
+        if (_needsHorizon) _horizon = page.End;
+        // One stream loses only its oldest records, so after its first record every removed one is a loss.
+        if (axis == Axis.Resource && records.Length > 0) _horizon = 0;
         _needsHorizon = false;
         Interlocked.CompareExchange(ref _dataId, page.DataId, 0);
         _knownEnd = Math.Max(_knownEnd, page.End);

@@ -28,7 +28,8 @@ def own_key_error(own: OwnJob, engine: Engine, route: str, entry: Any) -> FitzEr
     if not entry.unique or entry.replace or not own.holds_key(engine, route, entry.unique):
         return None
     problem = f"this handler's own job has the unique key {entry.unique!r}, so the send would store nothing"
-    return failure("job.own_key", f"{problem}: send the successor in the commit that completes the job")
+    advice = "leave it out, or send the successor in the commit that completes the job"
+    return failure("job.own_key", f"{problem}: {advice}")
 
 
 def check_own_key(engine: Engine, route: str, entries: Iterable[Any]) -> None:

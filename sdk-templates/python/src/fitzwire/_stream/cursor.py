@@ -10,7 +10,7 @@ from .._core.method import U64_MAX
 from .._core.options import check_type
 
 NUMBER: Final = "([0-9]{1,20})"
-FORM: Final = re.compile(f"{NUMBER}-{NUMBER}(?:-{NUMBER})?@(.*)", re.DOTALL)
+FORM: Final = re.compile(f"{NUMBER}-{NUMBER}@(.*)", re.DOTALL)
 
 
 class Scope(NamedTuple):
@@ -19,14 +19,11 @@ class Scope(NamedTuple):
     selector: str = ""
     data_id: int = 0
     """It is 0 if the identity of the broker's data is not known."""
-    horizon: int = 0
-    """Records that were removed below it are skipped, and those at or above it are an error."""
 
     def cursor(self, position: int) -> str:
         if not self.data_id:
             return str(position or "")
-        horizon = f"-{self.horizon}" if position < self.horizon else ""
-        return f"{self.data_id}-{position}{horizon}@{self.selector}"
+        return f"{self.data_id}-{position}@{self.selector}"
 
 
 def parse_cursor(text: str, selector: str) -> tuple[Scope, int]:
@@ -35,9 +32,9 @@ def parse_cursor(text: str, selector: str) -> tuple[Scope, int]:
     if re.fullmatch(NUMBER, text) and int(text) <= U64_MAX:
         return Scope(selector), int(text)
     found = FORM.fullmatch(text)
-    data_id, position, horizon = map(int, found.groups("0")[:3]) if found else (0, 0, 0)
-    if found is None or data_id == 0 or max(data_id, position, horizon) > U64_MAX:
+    data_id, position = map(int, found.group(1, 2)) if found else (0, 0)
+    if found is None or data_id == 0 or max(data_id, position) > U64_MAX:
         raise invalid(f"{text[:200]!r} is not the cursor of a record or a reader")
-    if found[4] != selector:
-        raise invalid(f"the cursor belongs to the selector {found[4]!r}, not to {selector!r}")
-    return Scope(selector, data_id, horizon), position
+    if found[3] != selector:
+        raise invalid(f"the cursor belongs to the selector {found[3]!r}, not to {selector!r}")
+    return Scope(selector, data_id), position
