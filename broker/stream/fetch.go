@@ -73,8 +73,7 @@ func (f *family) fetch(q *fetch) {
 			filterBytes: q.filter, fetch: q, typed: q.session.Wants(wire.CapStreamControl)}
 		readable := p.locate(f, known)
 		if p.end < q.knownEnd {
-			f.ReplyError(q.session, q.call, wire.CodeStreamLogReplaced, fmt.Sprintf(
-				"the log has gone back, as after a restore: it ends at %d, and had reached %d", p.end, q.knownEnd))
+			f.ReplyError(q.session, q.call, wire.CodeStreamLogReplaced, q.textBeyondEnd(p.end))
 			return
 		}
 		unflushed := p.end > readable
@@ -94,6 +93,23 @@ func (f *family) fetch(q *fetch) {
 	})
 }
 
+// textBeyondEnd returns the message for a scope that ends before the end that the reader knows (S-79).
+func (q *fetch) textBeyondEnd(end uint64) string {
+	if q.position > end {
+		return fmt.Sprintf("position %d is beyond the end, which is %d: it may belong to another selector, or predate a restore", q.position, end)
+	}
+	return fmt.Sprintf("the log has gone back, as after a restore: it ends at %d, and had reached %d", end, q.knownEnd)
+}
+
+// textRemoved returns the message for a FETCH that fails at removed records (S-75).
+func (p *page) textRemoved() string {
+	var doubt string
+	if p.hasGap && p.hasRouteFilter() {
+		doubt = ", though they may belong to streams that the selector does not match"
+	}
+	return fmt.Sprintf("%d records were removed before they were read%s: reading can continue at position %d, or with skip_removed", p.removed, doubt, p.next)
+}
+
 // answerFetch runs without the lock.
 func (p *page) answerFetch(call peer.Call) {
 	f, q := p.family, p.fetch
@@ -101,8 +117,7 @@ func (p *page) answerFetch(call peer.Call) {
 	switch filled := p.fill(q.session, call); {
 	case !filled:
 	case q.failOnRemoved && p.removed > 0:
-		f.ReplyError(q.session, call, wire.CodeStreamRecordsRemoved, fmt.Sprintf(
-			"%d records were removed before they were read: reading can continue at position %d", p.removed, p.next))
+		f.ReplyError(q.session, call, wire.CodeStreamRecordsRemoved, p.textRemoved())
 	case len(p.items) == 0 && p.removed == 0 && p.parkAtEnd(call):
 	default:
 		reply, err := p.fetchReply()
@@ -157,7 +172,7 @@ func (p *page) passRemoved(to uint64) bool {
 
 // reach moves a FETCH to an offset that is not removed. False: the page ends before it.
 func (p *page) reach(offset uint64) bool {
-	return p.passRemoved(offset) && (p.removed == 0 || !p.fetch.failOnRemoved)
+	return p.passGap(offset) && (p.removed == 0 || !p.fetch.failOnRemoved)
 }
 
 func (p *page) fetchReply() (domain.Message, error) {

@@ -46,6 +46,10 @@ type page struct {
 	corrupt     error  // that has ended the page
 	unfetchable bool   // a large body that the reader cannot fetch has ended it
 
+	passesGaps bool   // Gaps do not count as removed, pending a proof that they belong to other routes.
+	hasGap     bool   // The page has met a gap before any removed record of a matching route.
+	firstGap   uint64 // That gap begins here.
+
 	records, recordBytes uint64 // that are returned
 }
 
@@ -99,7 +103,11 @@ func (p *page) release() {
 // begins there (ST-13, T-23): fill then rejects the request and returns false.
 func (p *page) fill(s peer.Session, call peer.Call) bool {
 	p.reader = s
-	p.gather()
+	if p.fetch != nil && p.fetch.failOnRemoved && p.hasRouteFilter() {
+		p.gatherPassingGaps()
+	} else {
+		p.gather()
+	}
 	if p.unfetchable && p.next == p.from {
 		p.family.ReplyError(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
 		return false
@@ -130,7 +138,7 @@ func (p *page) read() {
 	default:
 		room = p.readCommits()
 	}
-	if room && p.corrupt == nil && p.passRemoved(p.frontier) {
+	if room && p.corrupt == nil && p.passGap(p.frontier) {
 		p.next = p.frontier // what lies between is gone
 	}
 }
