@@ -295,6 +295,8 @@ function $union<T>(union: {
 }): $Codec<T> {
   const [name, property] = union.tag;
   const kept = Symbol('unknown variant');
+  // A variant that has only its tag equals a literal, so its spread copy has no symbol. The union knows it by its tag.
+  const bareTags = new Set<unknown>();
   const variants = new Map<unknown, $Codec<unknown>>(union.variants);
   const variantOf = (tag: unknown): $Codec<unknown> => {
     const variant = variants.get(tag);
@@ -305,13 +307,20 @@ function $union<T>(union: {
     (data) => {
       const tag = $at(name, $string.read, $member($members(data), name));
       if (!union.unknown || variants.has(tag)) return $at(name, variantOf, tag).read(data) as T;
-      // A variant that has only its tag stays equal to a literal.
-      const whole = { value: data, enumerable: Object.keys(data as object).length > 1 };
+      const bare = Object.keys(data as object).length === 1;
+      if (bare && bareTags.size < 256 && tag.length <= 256) bareTags.add(tag); // others are copied with their symbol
+      const whole = { value: data, enumerable: !(bare && bareTags.has(tag)) };
       return Object.defineProperty({ [property]: undefined, [union.unknown]: tag }, kept, whole) as T;
     },
     (value) => {
-      const { [property]: tag, [kept]: unknown } = $members(value);
-      return tag === undefined && unknown !== undefined ? unknown : $at(name, variantOf, tag).write(value);
+      const members = $members(value);
+      const tag = members[property];
+      if (tag !== undefined || !union.unknown) return $at(name, variantOf, tag).write(value);
+      const unknownTag = members[union.unknown];
+      const data = members[kept] ?? (bareTags.has(unknownTag) ? { [name]: unknownTag } : undefined);
+      if (data === undefined) return $at(name, variantOf, tag);
+      if ($member(data, name) !== unknownTag) throw new $Mismatch('the tag of an unknown variant was changed');
+      return data;
     },
   );
 }

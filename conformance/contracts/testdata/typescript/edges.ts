@@ -44,6 +44,25 @@ test('a variant has its tag also alone', () => {
   assert.deepEqual(eventCodec.encode(eventCodec.decode(closed)), closed);
 });
 
+test('a copy of an unknown variant is written as it was read, unless its tag was changed', () => {
+  const many = Array.from({ length: 300 }, (_, index) => `{"kind":"${index}"}`);
+  for (const text of ['{"kind":"cash"}', '{"kind":"coin","value":2}', `{"kind":"${'x'.repeat(300)}"}`, ...many]) {
+    const pay = payCodec.decode(bytes(text));
+    assert(pay.kind === undefined);
+    assert.deepEqual(payCodec.encode({ ...pay }), bytes(text));
+    assert.throws(() => payCodec.encode({ ...pay, unknownKind: 'other' }), { code: 'payload.invalid' });
+    assert.throws(() => payCodec.encode(Object.assign(pay, { unknownKind: 'other' })), { text: /was changed/ });
+  }
+  assert.throws(() => payCodec.encode({ kind: undefined, unknownKind: 'coin' }), { code: 'payload.invalid' });
+});
+
+test('structuredClone drops unknown members', () => {
+  const account = accountCodec.decode(bytes('{"name":"a","size":2}'));
+  assert.deepEqual(accountCodec.encode(structuredClone(account)), bytes('{"name":"a"}'));
+  const coin = payCodec.decode(bytes('{"kind":"coin","value":2}'));
+  assert.throws(() => payCodec.encode(structuredClone(coin)), { code: 'payload.invalid' });
+});
+
 test('unknown members survive a change at every depth, with all their digits', () => {
   const rest =
     '"part":{"size":1,"a":18446744073709551615},"parts":[{"b":0.10000000000000000001}],"named":{"x":{"c":[1.0,null]}},' +
