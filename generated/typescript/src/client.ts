@@ -7,7 +7,7 @@ import { Engine } from './core/engine.js';
 import type { CallOptions, ConnectOptions } from './core/options.js';
 import type { Platform } from './core/platform.js';
 import type { ConnStatus } from './core/status.js';
-import { signalOf } from './core/unknown.js';
+import { checkNoOptions, signalOf } from './core/unknown.js';
 import { type Level, Writes } from './durable/levels.js';
 import { noticeUnsubscribe } from './gen/notice.js';
 import { LeaseClient } from './lease/client.js';
@@ -175,7 +175,9 @@ export class Client implements AsyncDisposable {
    * Without this call or a consumer's `wait`, a worker that fails makes the exit code 1 when the process ends, unless the
    * program has set a code.
    */
-  async runUntilSignal(): Promise<void> {
+  runUntilSignal(): Promise<void>;
+  async runUntilSignal(options?: object): Promise<void> {
+    checkNoOptions(options);
     if (this.#runUntilSignal === undefined) throw invalid('a browser has no signals: call drain');
     await this.#runUntilSignal(this.engine);
     throwIfAbandoned(this.engine);
@@ -206,7 +208,9 @@ export class Client implements AsyncDisposable {
    * key whose `signal` you have read is kept until you release it. Both waits end after half of the close timeout. In
    * Node it does not wait for a function that has called it, nor for a handle whose signal the calling flow has read.
    */
-  async close(): Promise<void> {
+  close(): Promise<void>;
+  async close(options?: object): Promise<void> {
+    checkNoOptions(options);
     await close(this.engine);
     throwIfAbandoned(this.engine);
   }

@@ -4,6 +4,7 @@ import { after, test } from 'node:test';
 import { connect, type FitzError, type FitzEvent, lazyClient } from '@fitzwire/client';
 import { Commit } from '@fitzwire/client/commit';
 import { type QueueHandler, queue } from '@fitzwire/client/queue';
+import { rpc } from '@fitzwire/client/rpc';
 import { type ReadOptions, stream } from '@fitzwire/client/stream';
 import { typedQueue, typedStream } from '@fitzwire/client/typed';
 import { streamConsumerCheckIntervalMs } from '../src/gen/defaults.js';
@@ -27,6 +28,7 @@ test("a handler's string or bytes are its result, and the first other value is r
   const handlers: [QueueHandler, result: string][] = [
     [() => 'receipt 17', 'receipt 17'],
     [async () => Buffer.from('bytes'), 'bytes'],
+    [() => new Response('buffer').arrayBuffer(), 'buffer'],
     [() => null, ''],
     [() => ({ total: 1 }), ''],
     [() => 17, ''],
@@ -50,6 +52,14 @@ test("a handler's string or bytes are its result, and the first other value is r
     ['fitz.queue.result_ignored'],
   );
   assert.match(String(reported[0]?.error), /its type is object/);
+});
+
+test("a worker's close rejects options", async () => {
+  await using consumer = await jobs.consume('queue://defaults/close/a', () => {});
+  await using worker = await rpc(client).serve('rpc://defaults/close/a', () => '');
+  for (const open of [consumer, worker]) {
+    await assert.rejects(Reflect.apply(open.close, open, [{ force: true }]), { code: 'config.invalid' });
+  }
 });
 
 test("a handler's send with its own unique key fails, except in the commit that completes it (Q-221)", async () => {
@@ -118,6 +128,8 @@ test('a reader continues at a cursor or a decimal position, and rejects one that
   for (const options of [{ cursor: first?.cursor }, { cursor: '1' }, { from: '1' }, { from: '1', dataId }]) {
     assert.deepEqual(await read(options), [1n, 2n]);
   }
+  assert.deepEqual(await read({ cursor: null }), [0n, 1n, 2n]);
+  assert.deepEqual(await read({ cursor: null, from: 2n }), [2n]);
   for (const options of [{ from: 4n }, { cursor: `${BigInt(dataId) ^ 1n}-1@${log}` }]) {
     await assert.rejects(read(options), { code: 'stream.log_replaced' });
   }

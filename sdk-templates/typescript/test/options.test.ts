@@ -52,6 +52,54 @@ test('an unknown option rejects its call, and names the right one', async (t) =>
   assert.deepEqual([...types], before);
 });
 
+test('a hint names only a close option or the right place', async (t) => {
+  const { client } = await world(t);
+  const [jobs, entry] = [queue(client), { body: '' }];
+  const inEntry = (place: string) => ({
+    delay: `: set "delayMs" in ${place}.`,
+    delayMs: `: set "delayMs" in ${place}.`,
+    attempts: `: set "maxAttempts" in ${place}.`,
+    ttl: `: set "expiresAfterMs" in ${place}.`,
+    colour: '.',
+  });
+  const delayMs = ': did you mean "delayMs"?';
+  const calls: [call: (options: never) => Promise<unknown>, hints: Record<string, string>][] = [
+    [(o) => jobs.sendMany(route, [entry], o), inEntry('each entry')],
+    [(o) => jobs.submitMany(route, [entry], o), inEntry('each entry')],
+    [(o) => typedQueue(client, route).sendMany([entry], o), inEntry('each entry')],
+    [(o) => client.commit(new Commit().send(route, entry, o)), inEntry('the entry')],
+    [(o) => jobs.outbox(route).put('', o), inEntry('the entry of putEntry')],
+    [async (o) => jobs.outbox(route, o), inEntry('the entry of putEntry')],
+    [(o) => jobs.sendMany(route, [o]), { opts: ': write its members directly in the enclosing object.', name: '.' }],
+    [(o) => jobs.send(route, '', o), { delay_ms: delayMs, delaySeconds: delayMs, dealyMs: delayMs, keep: '.' }],
+    [(o) => stream(client).append(log, [], o), { expectedRevision: '.', delay: '.' }],
+    [(o) => Array.fromAsync(stream(client).read(log, o)), { filter: '.', '': '.' }],
+    [(o) => kv(client).delete(keys, 'k', o), { version: '.' }],
+  ];
+  for (const [call, hints] of calls) {
+    for (const [name, hint] of Object.entries(hints)) {
+      await assert.rejects(call({ [name]: 1 } as never), ({ message }: Error) => {
+        assert(message.includes(`unknown option "${name}"${hint} Valid options: `), message);
+        return true;
+      });
+    }
+  }
+});
+
+test('a call without options rejects one, but can be a listener', async (t) => {
+  const { client } = await world(t);
+  const message = /unknown option "force"\. The call has no options/;
+  for (const call of [client.close, client.runUntilSignal]) {
+    await assert.rejects(Reflect.apply(call, client, [{ force: true }]), { code, message });
+  }
+  assert.notEqual(client.status.state, 'closed');
+  for (const argument of ['SIGTERM', new Event('pagehide'), null, {}]) {
+    const unused = lazyClient('fitz://peer', { dial });
+    await Reflect.apply(unused.close, unused, [argument]);
+    assert.equal(unused.status.state, 'closed');
+  }
+});
+
 test('an instance of a class and a bare value are checked too', async (t) => {
   const jobs = queue((await world(t)).client);
   class Options {

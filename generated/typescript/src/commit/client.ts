@@ -153,7 +153,7 @@ export class Commit {
   /** Sends a message to a queue. The result is its ID. */
   send(route: string, entry: QueueEntry, options: CommitSendOptions = {}): this {
     return this.#add(route, () => {
-      checkOptions(options, ['after', 'parent', 'allowFailure']);
+      checkOptions(options, ['after', 'parent', 'allowFailure'], 'the entry');
       const { after = [], parent, allowFailure = false } = options;
       if (!Array.isArray(after) || !after.every((index) => Number.isInteger(index) && index >= 0)) {
         throw invalid('after must be an array of indexes of parts');

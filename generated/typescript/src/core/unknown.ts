@@ -6,12 +6,12 @@ import { invalid } from '../base/failures.js';
 import { quote } from '../base/logging.js';
 import type { CallOptions } from './options.js';
 
-/** The names that users of BullMQ and ioredis try, in lower case, and the options that take their place. */
+/** The names that users of BullMQ and ioredis try, as `stemOf` writes them, and the options that take their place. */
 const counterparts: readonly (readonly [tried: RegExp, ...options: string[]])[] = [
   [/^delay$/, 'delayMs'],
   [/^(attempts|retries)$/, 'maxAttempts'],
   [/^(ttl|ex|px|expire[sd]?(in)?)$/, 'ttlMs', 'expiresAfterMs'],
-  [/^version$/, 'ifVersion', 'expectedOffset'],
+  [/^(expected)?(version|revision)$/, 'ifVersion', 'expectedOffset'],
   [/^(jobid|deduplication|debounce)$/, 'unique'],
   [/^removeoncomplete$/, 'keepFinishedMs'],
   [/^(data|payload)$/, 'body'],
@@ -27,16 +27,35 @@ const advice: readonly (readonly [tried: RegExp, advice: string])[] = [
   [/^backoff$/, "set the backoff in the queue's policy, or call the message's retry with delayMs"],
   [/^removeonfail$/, "set keepDeadMs in the queue's policy"],
   [/^limiter$/, "set the rate in the queue's policy"],
+  [/^opts$/, 'write its members directly in the enclosing object'],
   [/^repeat$/, 'define a schedule'],
   [/^(nx|xx)$/, 'call insert, or set with ifVersion'],
   [/^(host|port|connection)$/, 'the address is the first argument of connect'],
   [/^lazyconnect$/, 'call lazyClient'],
 ];
 
-/** Throws `config.invalid` for an unknown option that is not undefined. It compiles only if `known` lists every name. */
+/** The options of a queue's `send` that a batch, a commit and an outbox take in each entry. */
+const entryOptions: readonly string[] = [
+  'delayMs',
+  'headers',
+  'maxAttempts',
+  'expiresAfterMs',
+  'priority',
+  'group',
+  'unique',
+  'replace',
+  'keepFinishedMs',
+  'runAt',
+];
+
+/**
+ * Throws `config.invalid` for an unknown option that is not undefined. It compiles only if `known` lists every name.
+ * `entry` says where the call takes the options of a queue message, if not among these.
+ */
 export function checkOptions<T extends object, K extends keyof T & string>(
   options: T,
   known: readonly K[] & (keyof T extends NoInfer<K> ? unknown : never),
+  entry?: string,
 ): void {
   const names: readonly string[] = known;
   if (options !== undefined && (typeof options !== 'object' || options instanceof AbortSignal)) {
@@ -47,7 +66,8 @@ export function checkOptions<T extends object, K extends keyof T & string>(
     if (names.includes('signal') && lendsSignal(options)) return;
     if (options[name] === undefined) continue;
     rejectMisplaced(name, options[name]);
-    throw invalid(`unknown option ${quote(name)}: ${hintFor(name, names)} Valid options: ${names.join(', ')}`);
+    const valid = names.length > 0 ? `Valid options: ${names.join(', ')}` : 'The call has no options';
+    throw invalid(`unknown option ${quote(name)}${hintFor(name, names, entry)} ${valid}`);
   }
 }
 
@@ -62,24 +82,50 @@ function rejectMisplaced(name: string, value: unknown): void {
   if (name === 'parent' && 'step' in Object(value)) throw invalid('parent belongs in the options of a send');
 }
 
-/** Returns a sentence that says what to write in place of an unknown name. */
-function hintFor(name: string, known: readonly string[]): string {
-  const matches = ([tried]: readonly [RegExp, ...string[]]): boolean => tried.test(name.toLowerCase());
-  const [, ...candidates] = counterparts.find(matches) ?? [];
-  const other = advice.find(matches);
-  if (other !== undefined) return `${other[1]}.`;
-  const [nearest] = [...known].sort((a, b) => likeness(name, b) - likeness(name, a));
-  return `did you mean "${candidates.find((option) => known.includes(option)) ?? nearest}"?`;
+/** Ends the sentence about an unknown name with what to write in its place, if that is known. */
+function hintFor(name: string, known: readonly string[], entry: string | undefined): string {
+  const stem = stemOf(name);
+  const option = optionFor(stem, known);
+  if (option !== undefined) return `: did you mean "${option}"?`;
+  const misplaced = optionFor(stem, entryOptions);
+  // Only sends have a parent, so one that lacks an entry's option is a batch.
+  const place = entry ?? (known.includes('parent') && 'each entry');
+  if (misplaced && place) return `: set "${misplaced}" in ${place}.`;
+  const other = advice.find(([tried]) => tried.test(stem));
+  return other === undefined ? '.' : `: ${other[1]}.`;
+}
+
+/** Returns the option that has the same stem, is a counterpart, or is one typing error away. */
+function optionFor(stem: string, known: readonly string[]): string | undefined {
+  const [, ...candidates] = counterparts.find(([tried]) => tried.test(stem)) ?? [];
+  return (
+    known.find((option) => stemOf(option) === stem) ??
+    candidates.find((option) => known.includes(option)) ??
+    known.find((option) => isTypo(stem, stemOf(option)))
+  );
+}
+
+/** Returns a name in lower case, without underscores and without a suffix that is often omitted or confused. */
+function stemOf(name: string): string {
+  return name.toLowerCase().replace(/_|(ms|seconds|file)$/g, '');
+}
+
+/** Reports whether two words differ in one letter or in the order of two. Short words do that by chance. */
+function isTypo(a: string, b: string): boolean {
+  let i = 0;
+  while (i < a.length && a[i] === b[i]) i++;
+  const sameAfter = (inA: number, inB: number): boolean => a.slice(i + inA) === b.slice(i + inB);
+  const swapped = a[i] === b[i + 1] && a[i + 1] === b[i] && sameAfter(2, 2);
+  return b.length > 4 && (swapped || sameAfter(1, 1) || sameAfter(1, 0) || sameAfter(0, 1));
 }
 
 /** Checks the options of a call that has only a signal, and returns that. */
-export function signalOf(options: CallOptions): AbortSignal | undefined {
-  checkOptions(options, ['signal']);
+export function signalOf(options: CallOptions, entry?: string): AbortSignal | undefined {
+  checkOptions(options, ['signal'], entry);
   return options.signal;
 }
 
-/** Measures how many pairs of adjacent letters two names share, for their length. */
-function likeness(name: string, known: string): number {
-  const [a, b] = [` ${name}`.toLowerCase(), ` ${known}`.toLowerCase()];
-  return [...b].filter((_, i) => i > 0 && a.includes(b.slice(i - 1, i + 1))).length / (a.length + b.length);
+/** Checks the argument of a call without options. Only a plain object counts, because a listener gets an event. */
+export function checkNoOptions(argument: object | undefined): void {
+  if (argument?.constructor?.name === 'Object') checkOptions(argument, []);
 }

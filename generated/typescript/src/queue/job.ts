@@ -48,8 +48,8 @@ import {
  *
  * The signal also aborts when a wait of the message's `flow` suspends the job. The handler's outcome is then ignored.
  *
- * A string or `Uint8Array` that it returns is the job's result, unless it has called `setResult`, has given the message
- * an outcome, or was cancelled. Any other value is not stored, and the consumer logs the first one.
+ * A string, `Uint8Array` or `ArrayBuffer` that it returns is the job's result, unless it has called `setResult`, has
+ * given the message an outcome, or was cancelled. Any other value is not stored, and the consumer logs the first one.
  *
  * While the job has no outcome, a send with its own queue and unique key rejects with `job.own_key`, because it would
  * be a duplicate. Send the successor in the message's `commit`. A browser cannot detect such a send.
@@ -177,7 +177,9 @@ export class Job implements Handling {
     // A handler that cannot see its signal has finished its work even if it was cancelled.
     const interrupted = this.cancelled && (signalled || this.#flowEnd !== undefined);
     if (interrupted || message.hasResult || this.#settledBy === 'handler' || this.#outcomeFixed) return;
-    if (typeof value === 'string' || Object.prototype.toString.call(value) === '[object Uint8Array]') {
+    const type = Object.prototype.toString.call(value); // unlike instanceof, also right for another realm
+    if (type === '[object ArrayBuffer]') return message.setResult(new Uint8Array(value as ArrayBuffer));
+    if (typeof value === 'string' || type === '[object Uint8Array]') {
       return message.setResult(value as string | Uint8Array);
     }
     const advice = 'return a string or a Uint8Array, or use a typed queue with a result type';

@@ -5,7 +5,7 @@ import { failure, isUnsent } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
 import type { CallOptions } from '../core/options.js';
 import type { Session } from '../core/session.js';
-import { signalOf } from '../core/unknown.js';
+import { checkNoOptions, signalOf } from '../core/unknown.js';
 import { rpcCancelGraceMs } from '../gen/bounds.js';
 import { gapBackoff } from '../gen/defaults.js';
 import type { OperationName } from '../gen/names.js';
@@ -142,7 +142,9 @@ export class RpcWorker implements AsyncDisposable {
    * Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`. It does not
    * wait for the handlers.
    */
-  async close(): Promise<void> {
+  close(): Promise<void>;
+  async close(options?: object): Promise<void> {
+    checkNoOptions(options);
     this.#closed = true;
     void this.#drain();
     for (const invocation of this.#running.keys()) invocation.cancel();

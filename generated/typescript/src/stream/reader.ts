@@ -63,9 +63,9 @@ export interface ReadOptions extends CallOptions {
   /**
    * Continues at the `cursor` of a record or a reader of the same selector. Reading fails with `stream.log_replaced` if
    * the broker's data was restored or replaced since. The empty string means no position, and a decimal number `from`.
-   * Any other cursor excludes `from`, `fromEnd`, `since` and `dataId`.
+   * Any other cursor excludes `from`, `fromEnd`, `since` and `dataId`. Null, as from a missing key, is no position.
    */
-  readonly cursor?: string | undefined;
+  readonly cursor?: string | null | undefined;
   /**
    * A position of the same selector, or its decimal string; for one log, the offset of the first record. One beyond the
    * end fails with `stream.log_replaced`. Store a `cursor` instead, which detects every restore.
@@ -183,7 +183,8 @@ function startOf(selector: string, options: ReadOptions): Place {
     'pageSize',
     'signal',
   ]);
-  const { cursor = '', from, fromEnd, since, dataId, failOnRemoved, skipRemoved } = options;
+  const cursor = options.cursor ?? '';
+  const { from, fromEnd, since, dataId, failOnRemoved, skipRemoved } = options;
   const numbered = placeOf(from ?? undefined, dataId);
   const hasCursor = cursor !== '';
   if (since !== undefined) encodeInstant('since', since);

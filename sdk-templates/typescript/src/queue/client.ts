@@ -109,7 +109,7 @@ export class QueueClient extends QueueMethods {
 
   /** Returns an outbox for a queue, for a producer that must not wait for the broker. Nothing is sent yet. */
   outbox(route: string, options: OutboxOptions = {}): Outbox {
-    checkOptions(options, ['full', 'inDoubt', 'level', 'maxMessages', 'maxBytes']);
+    checkOptions(options, ['full', 'inDoubt', 'level', 'maxMessages', 'maxBytes'], 'the entry of putEntry');
     return checked('queue.outbox', route, () => new Outbox(this.#engine, route, options));
   }
 

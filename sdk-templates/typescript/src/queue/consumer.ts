@@ -3,7 +3,7 @@ import { codeOf, failure, isTransient, isUnsent, named } from '../base/failures.
 import type { Engine } from '../core/engine.js';
 import type { CallOptions } from '../core/options.js';
 import { record, type Session } from '../core/session.js';
-import { signalOf } from '../core/unknown.js';
+import { checkNoOptions, signalOf } from '../core/unknown.js';
 import { sdkQueueUnsettledMax } from '../gen/bounds.js';
 import { gapBackoff, queueConcurrency, queueReservationMs, queueStuckLogIntervalMs } from '../gen/defaults.js';
 import { cancel } from '../gen/session.js';
@@ -397,7 +397,9 @@ export class QueueConsumer implements AsyncDisposable {
    * Ends the consumer at once: its handlers are cancelled, and their messages are released without using an attempt.
    * It does not wait for them.
    */
-  async close(): Promise<void> {
+  close(): Promise<void>;
+  async close(options?: object): Promise<void> {
+    checkNoOptions(options);
     this.#stop();
     for (const job of this.#slots.running) job.close();
   }

@@ -156,7 +156,7 @@ export class Outbox {
   putEntry(entry: QueueEntry, options: CallOptions = {}): Promise<bigint> {
     const engine = this.#engine;
     return engine.operation(outboxRequest, this.#route, async (info) => {
-      const signal = signalOf(options);
+      const signal = signalOf(options, 'the entry of putEntry');
       engine.count(info, 1);
       signal?.throwIfAborted();
       this.#checkOpen();
