@@ -549,12 +549,12 @@ clauses:
   Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/queue TestOnlyExclusiveJobsWaitAfterAFailover}, {test: broker/cluster TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved}, {test: broker/cluster TestJobControlOutlastsAFailover}, {test: tools/internal/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
   # queue-endings.md
   Q-70: {proof: [{test: broker/queue TestDefaultKeepYieldsToTheJobAndThePolicy}, {test: broker/queue TestRecordStaysForItsTime}, {test: broker/queue TestRecordsBeyondTheirLimitAreEvicted}, {test: broker/queue TestSlowJobKeepsItsRecord}, {scenario: queue/CONTROL-RECORDS}]}
-  Q-71: {proof: [{test: broker/queue TestFullStorageDropsOnlyTheResult}, {scenario: queue/CONTROL-RECORDS}]}
+  Q-71: {proof: [{test: broker/queue TestFullStorageDropsOnlyTheResult}, {test: broker/queue TestDefaultResultIsNotDroppedForItsOwnUpload}, {scenario: queue/CONTROL-RECORDS}]}
   Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {test: broker/queue TestMemoryStorageDisownsIdsFromBeforeItsStart}, {scenario: queue/CONTROL-WAIT}, {scenario: queue/CONTROL-SDK-OUTAGE}]}
   Q-78: {proof: [{test: broker/queue TestLateWaitLearnsHowTheJobEnded}, {test: broker/queue TestLateWaitReportsOnlyDurableEndings}, {scenario: queue/CONTROL-WAIT}]}
   Q-80: {proof: [{test: broker/queue TestRecordOfACancelledJobSaysThatItWasCompleted}, {scenario: queue/CONTROL-RECALL}]}
   Q-222: {proof: [{test: broker/queue TestResultIsKeptForADay}, {test: broker/queue TestLateAndLargeResultsAreKept}, {test: broker/queue TestOlderFormatKeepsNoResult}, {scenario: queue/CONTROL-RESULTS}]}
-  Q-223: {proof: [{test: broker/queue TestResultsGiveWayToRecordsThatWereAskedFor}, {test: broker/queue TestResultsRejectNoWrite}]}
+  Q-223: {proof: [{test: broker/queue TestResultsGiveWayToRecordsThatWereAskedFor}, {test: broker/queue TestResultsRejectNoWrite}, {test: broker/queue TestLargeResultDisplacesNoOthersInVain}]}
   Q-224: {proof: [{test: broker/queue TestEvictedResultIsAnError}, {test: broker/queue TestFullStorageDropsOnlyTheResult}, {scenario: queue/CONTROL-RESULTS}]}
   Q-120: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsNeedAValidStream}, {test: broker/queue TestPendingEndingsKeepTheirStream}]}
   Q-121: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEveryEndOfAJobIsInTheStream}, {test: broker/queue TestEndingIsJSONWithAnyResult}]}
@@ -577,7 +577,7 @@ clauses:
   Q-212: {proof: [{test: broker/queue TestCheckAndSalvageOfHistories}]}
   Q-213: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestLargeValuesAreFilesOfTheirRows}, {test: broker/queue TestInvalidFileOfAValueIsRejected}, {test: broker/queue TestLargeValuesDoNotCountForTheQueuesBytes}]}
   Q-214: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestCompletionWithAnUnknownFileIsARetry}, {test: broker/queue TestDroppedResultIsNeverAnEmptyOne}, {test: broker/queue TestLateCompletionKeepsALargeResult}, {test: broker/queue TestWaitHasALargeResultWithoutARecord}]}
-  Q-215: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestValuesMayExceedTheQuota}, {test: broker/queue TestBacklogOfLargeValuesDrainsWithoutRepeatingAStep}]}
+  Q-215: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestValuesMayExceedTheQuota}, {test: broker/queue TestBacklogOfLargeValuesDrainsWithoutRepeatingAStep}, {test: broker/queue TestUploadOfAResultStopsCountingAtTheCompletion}]}
   Q-216: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestOlderClientNeverSeesAnEmptyValue}, {test: broker/queue TestOperatorSeesTheStartOfALargeValue}]}
   Q-217: {proof: [{test: broker/queue TestSalvageOfLargeValues}]}
   Q-218: {proof: [{scenario: queue/VALUES-SDK}]}

@@ -71,6 +71,8 @@ type ending struct {
 	freeSlot bool               // it leaves no stub
 	result   rows.Result
 	noRoom   bool // for the result
+
+	defaultResult rows.Result // the result as a default record can have it
 }
 
 // removal is a job whose removal is written. Until it is published, the job is hidden, but holds up
@@ -111,7 +113,7 @@ func (f *family) remove(batch *store.Batch, j *backlog.Job, e ending) removal {
 	if keepMs > 0 {
 		x.record.Save(batch, f.Number, j.Queue.Route.Path())
 	} else if savesResult {
-		x.result = f.saveResult(batch, j.Queue.Route.Path(), *x.record, e.result.Storable(e.noRoom))
+		x.result = f.saveResult(batch, j.Queue.Route.Path(), *x.record, e.defaultResult)
 	}
 	if !leavesStub {
 		f.Jobs.Move(j, backlog.Completing)

@@ -48,7 +48,7 @@ func (c *settlements) keepLateResult(f *family, late *history.LateCompletion) {
 	}
 	r := f.Endings.Record(late.ID, e)
 	r.State, r.Cause = wire.QueueJobStateCompleted, rows.CompletedAfterCancel
-	c.lateResults = append(c.lateResults, f.saveResult(&c.batch, strings.Clone(late.Path), *r, late.Result.Storable(c.noRoom)))
+	c.lateResults = append(c.lateResults, f.saveResult(&c.batch, strings.Clone(late.Path), *r, c.defaultResult(late.Result)))
 }
 
 // The messages of queue.result_dropped. %d is the job's ID.
@@ -57,7 +57,7 @@ const (
 		"results are kept while storage has room"
 	textResultForgotten = "job %d has completed, but its result is gone: the job has no record, or its record has expired, and " +
 		"memory keeps only the latest results; a keep_finished above 0 on the job keeps its result for that time"
-	textResultEvicted = "job %d has completed or was cancelled, and any result is gone: the results of that time were deleted early, " +
+	textResultEvicted = "job %d has finished, and any result is gone: the results of that time were deleted early, " +
 		"because storage or queue_records_max had no room; keep_finished on the job or its queue lets a result outlast others"
 )
 

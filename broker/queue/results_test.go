@@ -201,6 +201,100 @@ func TestResultsRejectNoWrite(t *testing.T) {
 	})
 }
 
+const resultQuota = 1 << 20
+
+// withBacklog returns a world with resultQuota, of which waiting jobs take about that many bytes.
+func withBacklog(t *testing.T, bytes int) (world, historian) {
+	w := world{storetest.New(t, storetest.Options{Memory: true, Quotas: store.Quotas{1: resultQuota}}), t}
+	s := w.historian()
+	s.addBacklog(bytes)
+	return w, s
+}
+
+func (s historian) addBacklog(bytes int) {
+	s.w.t.Helper()
+	const each = 16 << 10
+	for range bytes / each {
+		equal(s.w.t, s.try(mail, strings.Repeat("b", each), 0), 0)
+	}
+}
+
+// sized uploads a value of that many bytes, which has the word large.
+func (s historian) sized(bytes int) valueFile {
+	s.w.t.Helper()
+	file, code := s.tryValue([]byte("large" + strings.Repeat(" ", bytes-len("large"))))
+	equal(s.w.t, code, 0)
+	return file
+}
+
+//
+func TestUploadOfAResultStopsCountingAtTheCompletion(t *testing.T) {
+	for name, e := range map[string]entry{"default": {}, "no record": keptFor(0, entry{}), "dropped": keptFor(hourMs, entry{})} {
+		for _, how := range []string{"settle", "commit", "late"} {
+			t.Run(name+"/"+how, func(t *testing.T) {
+				w, s := withBacklog(t, resultQuota*3/4)
+				id := s.send(e)
+				d, file := s.next(), s.sized(resultQuota/3)
+				switch how {
+				case "settle":
+					reader := w.historian()
+					parked := reader.beginWait(id, hourMs)
+					s.settle(withFile(d, file))
+					if name != "dropped" {
+						var reply wire.QueueWaitReply
+						equal(t, parked.Result(&reply), 0)
+						equal(t, reader.wordIn(reply.Record.ResultFile), "large")
+					}
+				case "commit":
+					part := completePart(d, true)
+					part.Complete.ResultFile, part.Complete.HasResultFile = wire.CommitValueFile(file), true
+					equal(t, s.commit(part).Kind, wire.CommitVerdictKindCommitted)
+				case "late":
+					equal(t, s.beginForce(id).Result(nil), 0)
+					equal(t, s.stale(withFile(d, file)), 1)
+				}
+				w.Advance(time.Second)
+				equal(t, s.try(mail, "new work", 0), 0)
+			})
+		}
+	}
+}
+
+//
+func TestDefaultResultIsNotDroppedForItsOwnUpload(t *testing.T) {
+	w, s := withBacklog(t, resultQuota*15/16)
+	id := s.send(entry{})
+	s.settle(withFile(s.next(), s.sized(resultQuota/10)))
+	w.Advance(time.Second)
+	w.readsFrom(id, "completed")
+	equal(t, s.try(mail, "new work", 0), 0)
+}
+
+//
+func TestLargeResultDisplacesNoOthersInVain(t *testing.T) {
+	for name, c := range map[string]struct {
+		bytes, laterBacklog int
+		want                string
+	}{
+		"fits":           {resultQuota * 5 / 8, 0, "completed"},
+		"never fits":     {resultQuota * 9 / 8, 0, "dropped"},
+		"no longer fits": {resultQuota * 5 / 8, resultQuota / 2, "dropped"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, s := withBacklog(t, 0)
+			id := s.finishWith(entry{}, "a")
+			s.finishWith(entry{}, "b")
+			s.send(entry{})
+			s.settle(withFile(s.next(), s.sized(c.bytes)))
+			w.Advance(time.Second)
+			s.addBacklog(c.laterBacklog)
+			w.Advance(time.Minute)
+			w.readsFrom(id, "completed a", "completed b", c.want)
+			w.Check()
+		})
+	}
+}
+
 //
 func TestEvictedResultIsAnError(t *testing.T) {
 	w := newWorld(t, func(l *bounds.Limits) { l.QueueRecordsMax = 1 })

@@ -89,6 +89,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 					}
 					changes.keepLateResult(f, &late)
 					amends = f.completeLate(late) || amends
+					f.Store.Disown(late.Result.File, nil)
 				}
 			}
 		}
@@ -131,12 +132,24 @@ type settlements struct {
 	steps   []*flow.Step // that the batch writes
 	noRoom  bool         // for reasons and results; workers must still be able to go on in full storage (ST-06)
 
+	onlyQuota   bool                 // nothing but the family's quota causes noRoom
 	lateResults []*rows.ResultExpiry // the default records of cancelled jobs
 }
 
 // measureRoom may ask the disk, so it precedes the lock.
 func (c *settlements) measureRoom(d *Domain, family uint32) {
-	c.noRoom = d.Store.For(family).Refusal(store.Adding) != ""
+	tenant := d.Store.For(family)
+	c.noRoom, c.onlyQuota = tenant.Refusal(store.Adding) != "", false
+	if c.noRoom {
+		_, refusal := tenant.BeyondQuota()
+		c.onlyQuota = refusal == ""
+	}
+}
+
+// defaultResult returns a result as a default record can have it. The quota does not drop a large one, whose own upload
+// may be what has used it up. The sweeper deletes the record if it does not fit.
+func (c *settlements) defaultResult(r rows.Result) rows.Result {
+	return r.Storable(c.noRoom && !(c.onlyQuota && r.File.Present()))
 }
 
 // losesResult reports whether a step needs the result of a completion, and storage has no room for it.
@@ -154,11 +167,15 @@ func (c *settlements) losesResult(f *family, j *backlog.Job, x *wire.QueueSettle
 func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementView, failed *failure) {
 	if c.losesResult(f, j, x) {
 		c.fail(f, f.attempts.decide(j, outcome.Event{Kind: outcome.ResultLost}))
+		f.Store.Disown(resultOf(x).File, nil)
 		return
 	}
 	if x.Outcome == wire.QueueOutcomeComplete {
 		e := ending{state: wire.QueueJobStateCompleted, byHolder: x.Token == j.Token(), result: resultOf(x), noRoom: c.noRoom}
+		e.defaultResult = c.defaultResult(e.result)
+		earlier := len(c.batch)
 		c.removed = append(c.removed, f.remove(&c.batch, j, e))
+		f.Store.Disown(e.result.File, c.batch[earlier:])
 		return
 	}
 	f.domain.metrics.ReturnedTotal.Inc()

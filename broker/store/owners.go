@@ -83,9 +83,29 @@ func (c *ownerCount) add(key, reference []byte, count int) {
 // addOwners counts a reference that begins to name a file, or with -1 one that ceases to.
 func (s *Store) addOwners(key []byte, file File, count int) {
 	name := filestore.Name{Family: familyOf(key), ID: file.ID}
-	if len(key) > nameOffset && Table(key[nameOffset]) == QueueResults {
+	if isSpareReference(key) {
 		s.files.AddSpareOwners(name, count)
 	} else {
 		s.files.AddOwners(name, count)
+	}
+}
+
+// isSpareReference reports whether a reference's owner is spare data.
+func isSpareReference(key []byte) bool {
+	return len(key) > nameOffset && Table(key[nameOffset]) == QueueResults
+}
+
+// Disown ends the time in which an upload counts for its family's limits, unless it has an owner or the writes give it
+// one that counts (T-17). The file stays readable until it is swept. It may be absent.
+func (t Tenant) Disown(file File, writes Batch) {
+	owns := func(op Op) bool {
+		if op.Verb != Set || !op.changesReference() || isSpareReference(op.Key) {
+			return false
+		}
+		files, _ := DecodeFiles(op.Value)
+		return files.Body == file || files.Attachment == file
+	}
+	if file.Present() && !slices.ContainsFunc(writes, owns) {
+		t.files.Disown(t.nameOf(file.ID))
 	}
 }

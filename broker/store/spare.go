@@ -26,8 +26,10 @@ func (t Tenant) ReportSpare(bytes int64) {
 // eighth of the quota, because removed data counts as used for a while. Like Recheck, it reads nothing from the disk.
 func (t Tenant) SpareRoom() int64 {
 	const leastShare = 8
-	inQuota, _ := t.measuredRoom()
-	return min(max(inQuota, t.Quota()/leastShare), t.spareOnDisk(&t.tenants.roomOf(t.family).spare))
+	r, pending := t.tenants.roomOf(t.family), t.tenants.queued.UsedBy(t.family)
+	// The files are counted afresh, because the last measurement may include an upload that has become spare data since.
+	inQuota := r.rowQuota.Load() - r.addedRows.Load() - pending - t.files.Usage(t.family).DisplacingBytes()
+	return min(max(inQuota, t.Quota()/leastShare), t.spareOnDisk(&r.spare))
 }
 
 // spareOnDisk returns what the other families leave of spareLimit, but at least an equal share.

@@ -32,6 +32,8 @@ type tenants struct {
 type room struct {
 	added       atomic.Int64  // bytes that the family has set since the start
 	quota, disk atomic.Int64  // the values of added that use up the quota and the share of the disk, as Full last found them
+	addedRows   atomic.Int64  // the part of added that is not in files
+	rowQuota    atomic.Int64  // the value of addedRows that would use up the quota without any files, as Full last found it
 	owners      atomic.Uint64 // the tables whose rows may have files, by ownerBit
 	sealed      atomic.Bool   // see Seal
 	spare       spare
@@ -55,6 +57,7 @@ func (s *Store) Divide(families uint32, quotas Quotas) {
 	for i := range s.tenants.rooms {
 		s.tenants.rooms[i].quota.Store(plenty)
 		s.tenants.rooms[i].disk.Store(plenty)
+		s.tenants.rooms[i].rowQuota.Store(plenty)
 	}
 }
 
@@ -91,7 +94,9 @@ func (t *tenants) noteWritten(group []Change) {
 	for _, c := range group {
 		size := c.Batch.size()
 		t.written.Add(size)
-		t.roomOf(c.Batch.Family()).added.Add(c.Batch.added())
+		r, added := t.roomOf(c.Batch.Family()), c.Batch.added()
+		r.added.Add(added)
+		r.addedRows.Add(added)
 		t.queued.Release(c.Batch.Family(), size)
 	}
 }
@@ -186,10 +191,12 @@ func (t Tenant) fullWith(bytes, excess int64) string {
 		return ""
 	}
 	r := t.tenants.roomOf(t.family)
-	added := r.added.Load()
+	added, addedRows := r.added.Load(), r.addedRows.Load()
 	inQuota, onDisk, pending := int64(plenty), t.diskRoom(), t.tenants.queued.UsedBy(t.family)
 	if quota > 0 { // after pending, so that a write that completes meanwhile is not missed
-		inQuota = min(quota-t.Usage(), plenty)
+		withoutFiles := min(quota-t.engine.Usage(t.family), plenty)
+		inQuota = withoutFiles - t.files.Usage(t.family).CountedBytes()
+		r.rowQuota.Store(addedRows + withoutFiles)
 	}
 	r.quota.Store(added + inQuota)
 	r.disk.Store(added + onDisk)

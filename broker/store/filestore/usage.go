@@ -13,10 +13,11 @@ type Usage struct {
 	Bytes      int64 // of complete and unfinished files
 	SpareBytes int64 // of those that only spare data names, which count for no quota or limit
 
-	names         int64 // pipes, and files in any state except complete ones of medium size
-	spareNames    int64
-	releasedNames int64
-	releasedBytes int64
+	names          int64 // pipes, and files in any state except complete ones of medium size
+	spareNames     int64
+	releasedNames  int64
+	releasedBytes  int64
+	heldSpareBytes int64 // of the files that only spare data names, but a request holds
 }
 
 // CountedNames returns what counts for attachments_per_family_max.
@@ -26,6 +27,10 @@ func (u Usage) CountedNames() int64 {
 
 // CountedBytes returns what counts for the quota and for attachment_family_bytes_max.
 func (u Usage) CountedBytes() int64 { return u.Bytes - u.SpareBytes - u.releasedBytes }
+
+// DisplacingBytes returns what leaves spare data less room. That is CountedBytes without the files of spare data, which
+// count while a request holds them.
+func (u Usage) DisplacingBytes() int64 { return u.CountedBytes() - u.heldSpareBytes }
 
 // spare reports whether the file has owners, and all of them are spare data.
 func (f *file) spare() bool { return f.owners > 0 && f.spareOwners >= f.owners }
@@ -51,6 +56,8 @@ func (u *Usage) add(f *file, sign int64) {
 		u.releasedNames, u.releasedBytes = u.releasedNames+names, u.releasedBytes+bytes
 	} else if f.spare() && f.holds == 0 {
 		u.spareNames, u.SpareBytes = u.spareNames+names, u.SpareBytes+bytes
+	} else if f.spare() {
+		u.heldSpareBytes += bytes
 	}
 }
 
@@ -89,6 +96,15 @@ func (s *Store) AddOwners(name Name, count int) { s.addOwners(name, count, 0) }
 
 // AddSpareOwners is AddOwners for a row that is kept only while nothing else needs its space.
 func (s *Store) AddSpareOwners(name Name, count int) { s.addOwners(name, count, count) }
+
+// Disown treats a complete file without an owner as one that has just lost its last.
+func (s *Store) Disown(name Name) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if f := s.find(name); f != nil && f.state == complete && f.owners == 0 {
+		s.setOwners(f, 0, 0)
+	}
+}
 
 func (s *Store) addOwners(name Name, count, spare int) {
 	s.mu.Lock()

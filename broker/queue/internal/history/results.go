@@ -20,10 +20,21 @@ func (a *amount) add(e rows.ResultExpiry, sign int64) {
 
 func (a amount) positive() bool { return max(a.count, a.bytes, a.fileBytes) > 0 }
 
+// size is the extent of one default record, or the most that one may have.
+type size struct{ bytes, fileBytes int64 }
+
+func sizeOf(e rows.ResultExpiry) size { return size{e.Bytes(), int64(e.FileBytes)} }
+
+func (a size) exceeds(b size) bool { return a.bytes > b.bytes || a.fileBytes > b.fileBytes }
+
+// join returns the smallest size that neither exceeds.
+func (a size) join(b size) size { return size{max(a.bytes, b.bytes), max(a.fileBytes, b.fileBytes)} }
+
 // results counts the default records. It takes none of the index's memory from jobs.
 type results struct {
 	amount
 	earliestMs uint64 // none expires before
+	largest    size   // none exceeds it
 	byPath     map[string]uint64
 }
 
@@ -31,6 +42,7 @@ type results struct {
 func (x *Index) AddResult(e rows.ResultExpiry) {
 	x.results.add(e, 1)
 	x.results.byPath[e.Path]++
+	x.results.largest = x.results.largest.join(sizeOf(e))
 	x.results.earliestMs = min(x.results.earliestMs, e.AtMs)
 }
 
@@ -63,17 +75,68 @@ func (s *Sweeper) NoteResult(e rows.ResultExpiry) {
 	}
 }
 
+// resultRoom returns the room that all default records share.
+func (s *Sweeper) resultRoom() size {
+	return size{s.family.Store.SpareRoom(), s.family.Limits.AttachmentFamilyBytesMax}
+}
+
 // resultExcess returns how much of the default records exceeds the limits.
 func (s *Sweeper) resultExcess() amount {
 	x, limits := &s.index.results, s.family.Limits
 	if x.count == 0 {
 		return amount{}
 	}
+	room := s.resultRoom()
 	return amount{
 		count:     max(s.index.count+x.count-limits.QueueRecordsMax, int64(len(x.byPath))-limits.QueuesPerFamilyMax),
-		bytes:     x.bytes - s.family.Store.SpareRoom(),
-		fileBytes: x.fileBytes - limits.AttachmentFamilyBytesMax,
+		bytes:     x.bytes - room.bytes,
+		fileBytes: x.fileBytes - room.fileBytes,
 	}
+}
+
+// startResultSweep deletes default records. Those that would not fit even alone go first, so that they displace no others.
+func (s *Sweeper) startResultSweep(until uint64, excess amount) {
+	x, room := &s.index.results, s.resultRoom()
+	from, largest := x.earliestMs, x.largest
+	s.running = true
+	if excess.positive() && largest.exceeds(room) {
+		x.largest = size{}
+		s.family.Then(func() { s.sweepOversized(from, room, largest, limitOf(excess)) })
+		return
+	}
+	x.earliestMs = math.MaxUint64
+	s.family.Then(func() { s.sweepResults(from, until, excess) })
+}
+
+// sweepOversized deletes a slice of the default records that each exceed the room. None expires before from, or exceeds
+// largest. It may read the keys of all records, but those that are to stay take less space than one that it looks for.
+func (s *Sweeper) sweepOversized(from uint64, room, largest size, limit string) {
+	var due []rows.ResultExpiry
+	var err error
+	f, left, early := s.family, size{}, evictions{}
+	low, high := store.QueueResultExpiries.At(f.Number, "", from), store.QueueResultExpiries.End(f.Number, "")
+	for key := range f.Store.Scan(low, high, false, &err) {
+		switch e, ok := rows.DecodeResultExpiry(store.Split(key)); {
+		case !ok: // the check of the data reports it
+		case sizeOf(e).exceeds(room):
+			due = append(due, e)
+			early.add(e.Path, e.ID, e.AtMs)
+		default:
+			left = left.join(sizeOf(e))
+		}
+		if len(due) == bounds.StorageSliceMax {
+			break
+		}
+	}
+	if err != nil || len(due) == bounds.StorageSliceMax {
+		left = largest
+	}
+	s.eraseResults(s.mark(early), due, store.Buffered, func() {
+		s.index.results.largest = s.index.results.largest.join(left)
+		s.noteMarks(early)
+		s.reportEvictedResults(len(due), limit)
+		s.proceed(err == nil)
+	})
 }
 
 // sweepResults deletes a slice of the oldest default records: those that expire until a time, and at least the excess.

@@ -124,8 +124,8 @@ func (s *Sweeper) Expire() {
 		s.running = true
 		s.family.Then(func() { s.sweepMarks(until) })
 	case resultsDue && (s.resultsTurn || !recordsDue): // the two kinds take turns, because both may always be due
-		s.running, s.resultsTurn, s.index.results.earliestMs = true, false, math.MaxUint64
-		s.family.Then(func() { s.sweepResults(resultsFrom, until, resultExcess) })
+		s.resultsTurn = false
+		s.startResultSweep(until, resultExcess)
 	case from <= until:
 		s.running, s.resultsTurn, s.index.earliestMs = true, true, math.MaxUint64
 		s.family.Then(func() { s.sweepExpired(from, until) })
