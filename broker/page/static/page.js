@@ -3675,7 +3675,7 @@ var counterparts = [
   [/^delay$/, "delayMs"],
   [/^(attempts|retries)$/, "maxAttempts"],
   [/^(ttl|ex|px|expire[sd]?(in)?)$/, "ttlMs", "expiresAfterMs"],
-  [/^version$/, "ifVersion", "expectedOffset"],
+  [/^(expected)?(version|revision)$/, "ifVersion", "expectedOffset"],
   [/^(jobid|deduplication|debounce)$/, "unique"],
   [/^removeoncomplete$/, "keepFinishedMs"],
   [/^(data|payload)$/, "body"],
@@ -3689,12 +3689,25 @@ var advice = [
   [/^backoff$/, "set the backoff in the queue's policy, or call the message's retry with delayMs"],
   [/^removeonfail$/, "set keepDeadMs in the queue's policy"],
   [/^limiter$/, "set the rate in the queue's policy"],
+  [/^opts$/, "write its members directly in the enclosing object"],
   [/^repeat$/, "define a schedule"],
   [/^(nx|xx)$/, "call insert, or set with ifVersion"],
   [/^(host|port|connection)$/, "the address is the first argument of connect"],
   [/^lazyconnect$/, "call lazyClient"]
 ];
-function checkOptions(options, known) {
+var entryOptions = [
+  "delayMs",
+  "headers",
+  "maxAttempts",
+  "expiresAfterMs",
+  "priority",
+  "group",
+  "unique",
+  "replace",
+  "keepFinishedMs",
+  "runAt"
+];
+function checkOptions(options, known, entry) {
   const names6 = known;
   if (options !== void 0 && (typeof options !== "object" || options instanceof AbortSignal)) {
     throw invalid(`expected an object such as { ${names6[0]} }`);
@@ -3704,7 +3717,8 @@ function checkOptions(options, known) {
     if (names6.includes("signal") && lendsSignal(options)) return;
     if (options[name] === void 0) continue;
     rejectMisplaced(name, options[name]);
-    throw invalid(`unknown option ${quote(name)}: ${hintFor(name, names6)} Valid options: ${names6.join(", ")}`);
+    const valid = names6.length > 0 ? `Valid options: ${names6.join(", ")}` : "The call has no options";
+    throw invalid(`unknown option ${quote(name)}${hintFor(name, names6, entry)} ${valid}`);
   }
 }
 function lendsSignal(options) {
@@ -3714,21 +3728,36 @@ function rejectMisplaced(name, value) {
   if (name === "after" && Array.isArray(value)) throw invalid("after belongs in the options of a commit's send");
   if (name === "parent" && "step" in Object(value)) throw invalid("parent belongs in the options of a send");
 }
-function hintFor(name, known) {
-  const matches2 = ([tried]) => tried.test(name.toLowerCase());
-  const [, ...candidates] = counterparts.find(matches2) ?? [];
-  const other = advice.find(matches2);
-  if (other !== void 0) return `${other[1]}.`;
-  const [nearest] = [...known].sort((a, b) => likeness(name, b) - likeness(name, a));
-  return `did you mean "${candidates.find((option) => known.includes(option)) ?? nearest}"?`;
+function hintFor(name, known, entry) {
+  const stem = stemOf(name);
+  const option = optionFor(stem, known);
+  if (option !== void 0) return `: did you mean "${option}"?`;
+  const misplaced = optionFor(stem, entryOptions);
+  const place = entry ?? (known.includes("parent") && "each entry");
+  if (misplaced && place) return `: set "${misplaced}" in ${place}.`;
+  const other = advice.find(([tried]) => tried.test(stem));
+  return other === void 0 ? "." : `: ${other[1]}.`;
 }
-function signalOf(options) {
-  checkOptions(options, ["signal"]);
+function optionFor(stem, known) {
+  const [, ...candidates] = counterparts.find(([tried]) => tried.test(stem)) ?? [];
+  return known.find((option) => stemOf(option) === stem) ?? candidates.find((option) => known.includes(option)) ?? known.find((option) => isTypo(stem, stemOf(option)));
+}
+function stemOf(name) {
+  return name.toLowerCase().replace(/_|(ms|seconds|file)$/g, "");
+}
+function isTypo(a, b) {
+  let i = 0;
+  while (i < a.length && a[i] === b[i]) i++;
+  const sameAfter = (inA, inB) => a.slice(i + inA) === b.slice(i + inB);
+  const swapped = a[i] === b[i + 1] && a[i + 1] === b[i] && sameAfter(2, 2);
+  return b.length > 4 && (swapped || sameAfter(1, 1) || sameAfter(1, 0) || sameAfter(0, 1));
+}
+function signalOf(options, entry) {
+  checkOptions(options, ["signal"], entry);
   return options.signal;
 }
-function likeness(name, known) {
-  const [a, b] = [` ${name}`.toLowerCase(), ` ${known}`.toLowerCase()];
-  return [...b].filter((_, i) => i > 0 && a.includes(b.slice(i - 1, i + 1))).length / (a.length + b.length);
+function checkNoOptions(argument) {
+  if (argument?.constructor?.name === "Object") checkOptions(argument, []);
 }
 
 // ../../generated/typescript/src/core/method.ts
@@ -6973,15 +7002,8 @@ var Client = class {
       outboxDropped: dropped
     };
   }
-  /**
-   * Waits for SIGTERM, Ctrl-C or Ctrl-Break, and then drains the client. A second signal closes it at once. If a consumer
-   * stops with an error, or the client is closed, it drains the rest and rejects with that error, which is
-   * `auth.rejected` if a JWT that was given as a string has expired. In a browser it rejects with `config.invalid`.
-   *
-   * Without this call or a consumer's `wait`, a worker that fails makes the exit code 1 when the process ends, unless the
-   * program has set a code.
-   */
-  async runUntilSignal() {
+  async runUntilSignal(options) {
+    checkNoOptions(options);
     if (this.#runUntilSignal === void 0) throw invalid("a browser has no signals: call drain");
     await this.#runUntilSignal(this.engine);
     throwIfAbandoned(this.engine);
@@ -6998,19 +7020,8 @@ var Client = class {
     await drain(this.engine, signalOf(options));
     throwIfAbandoned(this.engine);
   }
-  /**
-   * Releases the client's leases, held keys and consumers' messages, flushes its outboxes if it is connected, and ends
-   * its subscriptions and its session, all within the close timeout. It can be called again; calls that are running fail
-   * with `conn.closed`.
-   *
-   * If outboxes have abandoned messages that their `drain` has not counted, the first call rejects with
-   * `outbox.abandoned` once the client is closed. So do `drain`, `runUntilSignal` and the end of `await using`.
-   *
-   * It cancels the functions of `lease.run`, and releases each lease when its function has returned. A lease or held
-   * key whose `signal` you have read is kept until you release it. Both waits end after half of the close timeout. In
-   * Node it does not wait for a function that has called it, nor for a handle whose signal the calling flow has read.
-   */
-  async close() {
+  async close(options) {
+    checkNoOptions(options);
     await close(this.engine);
     throwIfAbandoned(this.engine);
   }
