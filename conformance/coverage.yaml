@@ -146,7 +146,7 @@ inside:
     reason: "what stays readable, is shown or is accepted: scenarios compare it, and no fault is seeded for it"
   - clauses: [T-17]
     reason: "how this broker counts files against its quotas; tests in the broker fill and free each of them"
-  - clauses: [T-28]
+  - clauses: [T-28, Q-225]
     reason: "shows only in the log and the overview, which no peer reads"
   - clauses: [T-27]
     reason: "how this broker counts files against its settings; a test in the broker fills a stream with them"

@@ -556,10 +556,10 @@
   edits:
   - file: broker/lease/ownership.go
     find: |-
-      uint32(l.queue.length()),
+      uint32(l.queue.pending()),
       		}
     put: |-
-      uint32(l.queue.length()),
+      uint32(l.queue.pending()),
       }
       if fault("lease.query-hides-waiters") {
       	reply.PendingWaiters = 0
@@ -1050,6 +1050,18 @@
   - file: broker/auth/claim.go
     find: if value, present = claims[name]; present {
     put: if value, present = claims[name]; present && !(strings.Contains(name, ".") && fault("auth.nested-claim-first")) {
+
+- id: lease.long-wait-loses-place
+  side: broker
+  breaks: [L-37]
+  what: drops a waiter at the end of the longest wait
+  killed_by: [LEASE-WAIT-PLACE]
+  edits:
+  - file: broker/lease/waiters.go
+    find: |-
+      if w.longest {
+    put: |-
+      if w.longest && !fault("lease.long-wait-loses-place") {
 
 - id: lease.cursor-any-family
   side: broker
@@ -4120,9 +4132,9 @@
   edits:
   - file: broker/queue/internal/history/sweep.go
     find: |-
-      if s.index.Count(path) == 0 {
+      s.index.marksMs == math.MaxUint64 {
     put: |-
-      if s.index.Count(path) == 0 || fault("queue.purge-keeps-records") {
+      s.index.marksMs == math.MaxUint64 || fault("queue.purge-keeps-records") {
 
 - id: queue.priority-reversed
   side: broker
@@ -4280,6 +4292,42 @@
       e.queue == digest(path) {
     put: |-
       (e.queue == digest(path) || fault("queue.ending-of-another-queue")) {
+
+- id: queue.result-leaves-no-record
+  side: broker
+  breaks: [Q-222]
+  what: keeps no record for a job with a result
+  killed_by: [CONTROL-RESULTS]
+  edits:
+  - file: broker/queue/results.go
+    find: |-
+      return !j.Extras().HasKeep &&
+    put: |-
+      return !fault("queue.result-leaves-no-record") && !j.Extras().HasKeep &&
+
+- id: queue.results-exceed-records-max
+  side: broker
+  breaks: [Q-223]
+  what: keeps default records beyond queue_records_max
+  killed_by: [CONTROL-RESULTS]
+  edits:
+  - file: broker/queue/internal/history/results.go
+    find: |-
+      if x.count == 0 {
+    put: |-
+      if x.count == 0 || fault("queue.results-exceed-records-max") {
+
+- id: queue.evicted-result-is-unknown
+  side: broker
+  breaks: [Q-224]
+  what: reports a job whose result was evicted as unknown
+  killed_by: [CONTROL-RESULTS]
+  edits:
+  - file: broker/queue/follow.go
+    find: |-
+      case evicted:
+    put: |-
+      case evicted && !fault("queue.evicted-result-is-unknown"):
 
 - id: queue.holder-not-recalled
   side: broker

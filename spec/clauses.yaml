@@ -373,7 +373,7 @@ clauses:
   L-34: {proof: [{test: broker/lease TestWaitersAreInvisible}, {scenario: lease/LEASE-NOTIFY-NONE}]}
   L-35: {proof: [{test: broker/lease TestPendingWaitersOfTheKey}, {scenario: lease/LEASE-WAIT}]}
   L-36: {proof: [{test: broker/lease TestAdvance}, {scenario: lease/LEASE-WAIT-DEADLINE}]}
-  L-37: {proof: [{test: broker/lease TestRepeatedWaitKeepsItsPlace}]}
+  L-37: {proof: [{test: broker/lease TestRepeatedWaitKeepsItsPlace}, {scenario: lease/LEASE-WAIT-PLACE}]}
   L-40: {proof: [{test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-NOT-HELD}]}
   L-41: {proof: [{test: broker/lease TestRenewReleaseQueryTable}, {test: broker/lease TestExpiredUnsweptWithWaiter}, {scenario: lease/LEASE-EXPIRED-UNSWEPT}]}
   L-42: {proof: [{test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OWNER}]}
@@ -554,7 +554,7 @@ clauses:
   Q-78: {proof: [{test: broker/queue TestLateWaitLearnsHowTheJobEnded}, {test: broker/queue TestLateWaitReportsOnlyDurableEndings}, {scenario: queue/CONTROL-WAIT}]}
   Q-80: {proof: [{test: broker/queue TestRecordOfACancelledJobSaysThatItWasCompleted}, {scenario: queue/CONTROL-RECALL}]}
   Q-222: {proof: [{test: broker/queue TestResultIsKeptForADay}, {test: broker/queue TestLateAndLargeResultsAreKept}, {test: broker/queue TestOlderFormatKeepsNoResult}, {scenario: queue/CONTROL-RESULTS}]}
-  Q-223: {proof: [{test: broker/queue TestResultsGiveWayToRecordsThatWereAskedFor}, {test: broker/queue TestResultsRejectNoWrite}, {test: broker/queue TestLargeResultDisplacesNoOthersInVain}]}
+  Q-223: {proof: [{test: broker/queue TestResultsGiveWayToRecordsThatWereAskedFor}, {test: broker/queue TestResultsRejectNoWrite}, {test: broker/queue TestLargeResultDisplacesNoOthersInVain}, {scenario: queue/CONTROL-RESULTS}]}
   Q-224: {proof: [{test: broker/queue TestEvictedResultIsAnError}, {test: broker/queue TestFullStorageDropsOnlyTheResult}, {scenario: queue/CONTROL-RESULTS}]}
   Q-120: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsNeedAValidStream}, {test: broker/queue TestPendingEndingsKeepTheirStream}]}
   Q-121: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEveryEndOfAJobIsInTheStream}, {test: broker/queue TestEndingIsJSONWithAnyResult}]}

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: CONTROL-RESULTS
 title: a result is kept by default, and reading one that is gone fails
-proves: [Q-222, Q-224]
+proves: [Q-70, Q-222, Q-223, Q-224]
 refuses: [Q-224]
 codes: [QUEUE_RESULT_DROPPED]
 subject: broker
