@@ -262,7 +262,7 @@ test('a job that succeeds after failures says so, with or without a record', asy
   const world = await startOpen(t);
   const jobs = queue(await world.client());
   const next = async () => (await jobs.receive(mail, { reservationMs: 3_600_000, waitMs: 60_000 }))[0];
-  await jobs.send(mail, 'no record');
+  await jobs.send(mail, 'no record', { keepFinishedMs: 0 });
   await (await next())?.reject('broken');
   const page = await world.open(browser, `#/jobs?route=${mail}&state=dead`);
   await unlock(page);
