@@ -6,6 +6,7 @@ groups:
   docs: [docs/, README.md, CHANGELOG.md, CONTRIBUTING.md, SECURITY.md]
   ci: [.ci/, tools/tasks/budget.yaml] # their effect on a part is in its variables and its list of files
   go-tests: ["*_test.go"]
+  apart: [tools/connect/, broker/page/test/] # no test of an SDK builds or reads these
   # The manifest lists the generated files, so it changes when an SDK gains or loses one. Those files count themselves.
   # The page's script is a bundle of the TypeScript SDK, which the broker only serves.
   typescript: [sdk-templates/typescript/, generated/typescript/, &manifest generated/MANIFEST.gen.json,
@@ -52,10 +53,10 @@ parts:
   - {task: "test:programs", minutes: 13, holds: [cores]}
   - {task: "test:race", minutes: 8, holds: [cores]}
 
-  - {task: "unit:typescript", minutes: 3, ignores: &not-typescript [docs, ci, go-tests, go, python, rust, dotnet]}
+  - {task: "unit:typescript", minutes: 3, ignores: &not-typescript [docs, ci, apart, go-tests, go, python, rust, dotnet]}
   - {task: "check:sdk:typescript", minutes: 1, ignores: *not-typescript}
   - {task: "conformance:sdk:typescript", minutes: 1.5, holds: [conformance], ignores: *not-typescript}
-  - {task: "guides:typescript", minutes: 0.3, ignores: &not-typescript-or-go [docs, ci, go-tests, python, rust, dotnet],
+  - {task: "guides:typescript", minutes: 0.3, ignores: &not-typescript-or-go [docs, ci, apart, go-tests, python, rust, dotnet],
     reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "fleet:sdk:typescript", minutes: 0.7, holds: [fleet], ignores: *not-typescript-or-go,
     reads: [tools/cmd/fitz-up/]}
@@ -65,13 +66,13 @@ parts:
   - {task: "conformance:browser", minutes: 0.5, holds: [conformance], ignores: *not-typescript}
   - {task: "test:frameworks", minutes: 1.5, ignores: *not-typescript}
   - {task: "check:reference", minutes: 0.5, ignores: *not-typescript}
-  - {task: "page:test", minutes: 2, holds: [page], ignores: *not-typescript-or-go,
+  - {task: "page:test", minutes: 2, holds: [page], ignores: *not-typescript-or-go, reads: [broker/page/test/],
     owns: [broker/page/src/, broker/page/test/, broker/page/static/index.html, broker/page/static/page.css]}
 
-  - {task: "unit:python", minutes: 6, ignores: &not-python [docs, ci, go-tests, go, typescript, rust, dotnet]}
+  - {task: "unit:python", minutes: 6, ignores: &not-python [docs, ci, apart, go-tests, go, typescript, rust, dotnet]}
   - {task: "check:sdk:python", minutes: 1, ignores: *not-python}
   - {task: "conformance:sdk:python", minutes: 1.5, holds: [conformance], ignores: *not-python}
-  - {task: "guides:python", minutes: 0.3, ignores: &not-python-or-go [docs, ci, go-tests, typescript, rust, dotnet],
+  - {task: "guides:python", minutes: 0.3, ignores: &not-python-or-go [docs, ci, apart, go-tests, typescript, rust, dotnet],
     reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "fleet:sdk:python", minutes: 0.7, holds: [fleet], ignores: *not-python-or-go, reads: [tools/cmd/fitz-up/]}
   - {task: "flows:python", minutes: 1, ignores: *not-python-or-go, reads: [conformance/flows/]}
@@ -79,10 +80,10 @@ parts:
     reads: [conformance/contracts/, docs/guides/contracts.md]}
   - {task: "test:django", minutes: 1, ignores: *not-python}
 
-  - {task: "unit:rust", minutes: 6, ignores: &not-rust [docs, ci, go-tests, go, typescript, python, dotnet]}
+  - {task: "unit:rust", minutes: 6, ignores: &not-rust [docs, ci, apart, go-tests, go, typescript, python, dotnet]}
   - {task: "check:sdk:rust", minutes: 1, ignores: *not-rust}
   - {task: "conformance:sdk:rust", minutes: 1.5, holds: [conformance], ignores: *not-rust}
-  - {task: "guides:rust", minutes: 0.3, ignores: &not-rust-or-go [docs, ci, go-tests, typescript, python, dotnet],
+  - {task: "guides:rust", minutes: 0.3, ignores: &not-rust-or-go [docs, ci, apart, go-tests, typescript, python, dotnet],
     reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "fleet:sdk:rust", minutes: 0.7, holds: [fleet], ignores: *not-rust-or-go, reads: [tools/cmd/fitz-up/]}
   - {task: "flows:rust", minutes: 1, ignores: *not-rust-or-go, reads: [conformance/flows/]}
@@ -90,10 +91,10 @@ parts:
     reads: [conformance/contracts/]}
 
   - {task: "unit:dotnet", minutes: 4, holds: [dotnet],
-    ignores: &not-dotnet [docs, ci, go-tests, go, typescript, python, rust]}
+    ignores: &not-dotnet [docs, ci, apart, go-tests, go, typescript, python, rust]}
   - {task: "check:sdk:dotnet", minutes: 1, holds: [dotnet], ignores: *not-dotnet}
   - {task: "conformance:sdk:dotnet", minutes: 1.5, holds: [conformance], ignores: *not-dotnet}
-  - {task: "guides:dotnet", minutes: 0.3, ignores: &not-dotnet-or-go [docs, ci, go-tests, typescript, python, rust],
+  - {task: "guides:dotnet", minutes: 0.3, ignores: &not-dotnet-or-go [docs, ci, apart, go-tests, typescript, python, rust],
     reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "fleet:sdk:dotnet", minutes: 0.7, holds: [fleet], ignores: *not-dotnet-or-go, reads: [tools/cmd/fitz-up/]}
   - {task: "flows:dotnet", minutes: 1, ignores: *not-dotnet-or-go, reads: [conformance/flows/]}
