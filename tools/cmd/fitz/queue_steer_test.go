@@ -257,7 +257,7 @@ func TestScheduleWithAnInterval(t *testing.T) {
 	const create = "schedule create schedule://r/a/k/o "
 	s.steps(
 		step{line: create + "@every~500ms", code: exitUsage, message: "from 1s to 366d"},
-		step{line: create + "@every~1d --tz Europe/Berlin", message: "does not affect @every"},
+		step{line: create + "@every~1d --tz Europe/Berlin", code: exitFailure, message: "schedule.invalid_cron"},
 		step{line: create + "@every~1s tick --queue queue://r/a/k"},
 		step{line: onQueue("receive --wait 30s"), out: "tick\n"},
 	)
