@@ -55,7 +55,7 @@ async fn a_reader_with_a_position_gets_every_later_record_or_an_error() {
 }
 
 #[tokio::test]
-async fn a_cursor_skips_only_the_removals_below_the_end_that_its_reader_first_saw() {
+async fn a_reader_without_a_position_skips_a_gap_at_which_its_cursor_fails() {
     with_client(ConnectOptions::new(), &[], async |client| {
         let other = "stream://a/b/other";
         for route in [LOG, other, LOG] {
@@ -64,12 +64,8 @@ async fn a_cursor_skips_only_the_removals_below_the_end_that_its_reader_first_sa
         remove(client, other).await;
         let mut reader = client.stream().read(AREA, options().page_size(1));
         let cursor = reader.next().await.unwrap().unwrap().cursor();
-        assert!(cursor.ends_with(&format!("-1-3@{AREA}")), "{cursor}");
-        assert_eq!(first(client, AREA, options().cursor(cursor)).await, Ok(3));
-
-        let cursor = reader.next().await.unwrap().unwrap().cursor();
-        append(client, other, 1).await;
-        remove(client, other).await;
+        assert!(cursor.ends_with(&format!("-1@{AREA}")), "{cursor}");
+        assert_eq!(reader.next().await.unwrap().unwrap().position, 3);
         assert_eq!(first(client, AREA, options().cursor(cursor)).await, Err(Code::StreamRecordsRemoved));
     })
     .await;
