@@ -846,6 +846,18 @@ bounds:
     {default: 3600000, unit: "ms", scope: "job without a limit of attempts that its workers cannot decode", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "dead letter (Q-90)",
      because: "A rolling deploy brings a worker that can decode it, but a malformed job must not hold its group forever."}
+  queue_diverged_first_ms:
+    {default: 5000, unit: "ms", scope: "first delay of a job whose flow has diverged", chosen_by: local, reaction: none,
+     beyond: "each further divergence doubles it (Q-227)",
+     because: "During a rolling deploy, the next worker may have the right code."}
+  queue_diverged_longest_ms:
+    {default: 300000, unit: "ms", scope: "delay of a job whose flow has diverged", chosen_by: local, reaction: none,
+     beyond: "the job is delivered again (Q-227)",
+     because: "A rollback or a corrected deploy continues the job without an operator."}
+  queue_patience_step_ms:
+    {default: 8000, unit: "ms", scope: "least extra patience of a run after divergences", chosen_by: local, reaction: none,
+     beyond: "ever rarer runs get twice as much (Q-227)",
+     because: "A right flow must complete on a worker that has become slow."}
   queue_lenient_losses:
     {default: 0, least: 0, unit: "0 for off, 1 for on", scope: "loss on a message's last attempt", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "—",

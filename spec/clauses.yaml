@@ -248,6 +248,12 @@ clauses:
   Q-172: {proof: [{test: conformance/flows TestScope}]}
   Q-173: {proof: [{test: conformance/flows TestScope}]}
   Q-174: {proof: [{test: conformance/flows TestScope}]}
+  Q-230: {proof: [{test: conformance/flows TestScope}]}
+  Q-231: {proof: [{test: conformance/flows TestScope}]}
+  Q-232: {proof: [{test: conformance/flows TestScope}]}
+  Q-233: {proof: [{test: conformance/flows TestScope}]}
+  Q-234: {proof: [{test: conformance/flows TestScope}]}
+  Q-235: {proof: [{test: conformance/flows TestScope}]}
   Q-175: {proof: [{test: conformance/flows TestScope}]}
   Q-176: {proof: [{test: conformance/flows TestScope}]}
   Q-178: {proof: [{test: conformance/flows TestScope}]}
@@ -266,6 +272,9 @@ clauses:
   Q-165: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestFailureIsListedWhereTheHandlerGotIt}]}
   Q-166: {proof: [{scenario: queue/FLOW-OLD-HANDLER}, {test: broker/queue TestOldHandlerHandsBackAJobOfTheScope}, {test: broker/queue TestOldWorkerHandsBackAJobWithALargeValue}]}
   Q-167: {proof: [{scenario: queue/FLOW-OLD-HANDLER}, {test: broker/queue TestUntakenSignalIsLogged}]}
+  Q-226: {proof: [{test: conformance/flows TestScope}]}
+  Q-227: {proof: [{test: conformance/flows TestScope}]}
+  Q-228: {proof: [{test: conformance/flows TestScope}]}
   Q-135: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-SDK-SENDS}]}
   Q-136: {proof: [{scenario: queue/FLOW-AFTER}, {scenario: queue/FLOW-SDK-SENDS}, {test: broker/queue TestCommitWithAnInvalidStepStoresNothing}]}
   Q-137: {proof: [{scenario: queue/FLOW-TIMEOUT}, {scenario: queue/FLOW-AFTER}, {test: broker/queue TestParentSeesTheSameFailuresInEveryRun}]}

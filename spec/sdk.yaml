@@ -73,6 +73,9 @@ defaults:
   flow_abandoned_grace: {value: 30, unit: s, clause: Q-173}       # how much later than before a handler may cancel an abandoned step
   flow_race_time: {value: 250, unit: ms, clause: Q-173}           # in which a replay decides a race of listed steps
   flow_reaction_pause: {value: 50, unit: ms, clause: Q-172}       # in which another thread normally reacts to a result
+  flow_patience: {value: 4, unit: s, clause: Q-231}               # how long a new call waits for a call of an earlier run, without progress
+  flow_prompt_time: {value: 250, unit: ms, clause: Q-230}         # a call that follows the last result by more may have been caused by a timer
+  flow_result_gap: {value: 1, unit: ms, clause: Q-232}            # between two results for other threads, so that the first wins a race
   flow_swallowed_errors_max: {bound: queue_steps_max}
   flow_test_timeout: {value: 30, unit: s, clause: Q-179}          # how long a test kit runs a flow
   flow_test_poll: {value: 10, unit: ms, clause: Q-179}            # how often it looks at the flow's jobs
@@ -104,6 +107,11 @@ messages:                           # what a flow's errors say after `step "NAME
   flow_other_kind: "has the name of another kind of call, as when a step and a wait share one. Give this call another name"
   flow_not_abandoned: "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
   flow_opened_twice: "a handler opens one flow. Put all steps into that flow"
+  flow_diverged: "was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step"
+  flow_wait_after_removed: "has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name"
+  flow_failed_gather: "would begin in a branch of a gather that has already failed, so an undo would miss it. Let all branches end first, with a TaskGroup or return_exceptions=True"
+  flow_timer_beside_wait: "would suspend the job under a timer or beside a pause, but no code runs while it is suspended. Remove the timer or the pause, and use the wait's timeout"
+  flow_unhandled_failure: "has failed, and nothing awaits that failure. Await every step, or catch its failure"
   flow_stored_failure: "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
   flow_failure_held: "still runs, and the failure of another step waits for it. Give it a timeout"
   flow_still_running: "Its function did not return when it was cancelled, so its effect may yet happen"

@@ -26,13 +26,18 @@
 //	         "value", or fails with the message "error", which is final if "final" is set. When it is cancelled it closes
 //	         the connection and fails, unless "stubborn" is set. "attempts" and "timeout_ms" are the options. It appends
 //	         "NAME=VALUE". With "cancel_after_ms" the language's own timeout cancels the call, and it then appends
-//	         "NAME=cancelled" and continues.
+//	         "NAME=cancelled", runs "catch" and continues. "added" is the option.
 //	try      Runs "body". After any error that the language's usual catch-all sees, it appends "caught " and what
 //	         StepFailed says: "STEP: still running", "STEP: timed out" or "STEP: REASON". For another error it appends
 //	         "caught other". It then runs "catch", and with "rethrow" fails with the error.
-//	all      Runs "branches" concurrently, started in order, and appends their own entries in order.
+//	all      Runs "branches" concurrently, started in order, and appends their own entries in order. With "limit",
+//	         a semaphore lets only that many run at once.
 //	race     Likewise, but returns when the first has, and appends "won N" and its own entries. The others are cancelled
-//	         if the language does that usually.
+//	         if the language does that usually. It then runs the ops at index N of "then", if there are any.
+//	pause    Waits for "timeout_ms" with the language's own timer, outside any step. With "block" it blocks its thread, and
+//	         so an event loop. It appends nothing.
+//	patched  Appends "NAME patched" and runs "body" if the answer is true, and otherwise appends "NAME unpatched".
+//	removed  Makes that call, and appends nothing.
 //	sleep    Sleeps for "timeout_ms".
 //	wait     Waits, for "timeout_ms" if that is set. It appends "NAME=VALUE", or "NAME timed out". Children, and a signal
 //	         without a value, have the empty value.

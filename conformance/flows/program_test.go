@@ -10,6 +10,10 @@ type Op struct {
 	Body          []Op     `json:"body,omitempty"`
 	Catch         []Op     `json:"catch,omitempty"`
 	Branches      [][]Op   `json:"branches,omitempty"`
+	Then          [][]Op   `json:"then,omitempty"`
+	Limit         int      `json:"limit,omitempty"`
+	Block         bool     `json:"block,omitempty"`
+	Added         bool     `json:"added,omitempty"`
 	Children      []string `json:"children,omitempty"`
 	Attempts      int      `json:"attempts,omitempty"`
 	TimeoutMs     int64    `json:"timeout_ms,omitempty"`

@@ -183,6 +183,7 @@ names.capabilities = {
   [40] = "flow_scope",
   [41] = "job_states",
   [42] = "job_history",
+  [43] = "flow_journal",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -1267,7 +1268,7 @@ layouts["queue.job_record"] = {
 }
 layouts["queue.job_wait"] = {
   {name = "cause", kind = "string",
-    doc = "One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes."},
+    doc = "One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes."},
   {name = "held_by", kind = "number", size = 8, presence = "flag",
     doc = "The ID of the job that it waits for, if there is one."},
   {name = "not_before", kind = "number", size = 8, presence = "flag",
@@ -1346,6 +1347,22 @@ layouts["queue.step"] = {
     doc = "When it times out, if a wait has set a timeout."},
   {name = "value", kind = "bytes", presence = "flag",
     doc = "Its value, if one was set. It may be empty."},
+}
+layouts["queue.step_call"] = {
+  {name = "follows", kind = "string",
+    doc = "The step whose result the handler had got last, or empty."},
+  {name = "follows_wait", kind = "bool",
+    doc = "Whether a wait had returned that result."},
+  {name = "threaded", kind = "bool",
+    doc = "Whether another goroutine or thread than the flow's own has made the call."},
+  {name = "late", kind = "number", size = 8, unit = "ms",
+    doc = "The age of the run if a timer may have caused the call, and otherwise 0."},
+}
+layouts["queue.divergence"] = {
+  {name = "missing", kind = "string",
+    doc = "The step that an earlier run has called, and this one has not."},
+  {name = "called", kind = "string",
+    doc = "The step that this run has called instead, or empty if it has ended."},
 }
 layouts["queue.step_failure"] = {
   {name = "error_type", kind = "string",
@@ -1455,6 +1472,12 @@ layouts["queue.settlement_job_history"] = {
   {name = "result_dropped", kind = "bool", presence = "flag",
     doc = "For complete. The handler had a result, and storage had no room for its file."},
 }
+layouts["queue.settlement_flow_journal"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "divergence", kind = "struct", of = "queue.divergence", presence = "flag",
+    doc = "For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error with which the run has ended."},
+}
 layouts["queue.message_info_job_steering"] = {
   {name = "index", kind = "number", size = 4,
     doc = "The item, from 0."},
@@ -1492,6 +1515,14 @@ layouts["queue.step_job_history"] = {
     doc = "When a value, a failure or its deadline ended it, if that came after its creation."},
   {name = "value_file", kind = "struct", of = "queue.value_file", presence = "flag",
     doc = "A value above queue_result_bytes_max, in place of value."},
+}
+layouts["queue.step_flow_journal"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "call", kind = "struct", of = "queue.step_call", presence = "flag",
+    doc = "The journal's entry for the call of step or send that has begun it. It is listed only with scope_token."},
+  {name = "wait_call", kind = "struct", of = "queue.step_call", presence = "flag",
+    doc = "The journal's entry for the call that has waited for it. It is listed only with scope_token."},
 }
 layouts["queue.step_job_job_history"] = {
   {name = "index", kind = "number", size = 4,
@@ -1708,6 +1739,8 @@ layouts["queue.settle.request"] = {
     doc = "The later fields of settlements, for each item that has any, by rising index."},
   {name = "settlements_job_history", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.settlement_job_history"}, presence = "tail_flag",
     doc = "The later fields of settlements, for each item that has any, by rising index."},
+  {name = "settlements_flow_journal", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.settlement_flow_journal"}, presence = "tail_flag",
+    doc = "The later fields of settlements, for each item that has any, by rising index."},
 }
 layouts["queue.settle.reply"] = {
   {name = "stale", kind = "list", form = "counted", count = 4, item = {kind = "number", size = 8},
@@ -1888,6 +1921,10 @@ layouts["queue.info.reply"] = {
     doc = "The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children of a job."},
   {name = "keep_history", kind = "bool", presence = "tail_flag",
     doc = "Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it can be inspected and run again. Without any keep_finished, the record stays for a day."},
+  {name = "diverged", kind = "number", size = 8, presence = "tail_flag",
+    doc = "How many jobs are flows whose last run has diverged from their journal, if any."},
+  {name = "divergence", kind = "string", presence = "tail_flag",
+    doc = "The ID and the error of one of them."},
 }
 layouts["queue.purge.request"] = {
   {name = "route", kind = "route",
@@ -1988,6 +2025,8 @@ layouts["queue.reschedule.request"] = {
     doc = "When the job becomes ready, instead of a delay. A time in the past means now."},
   {name = "end_wait", kind = "bool", presence = "tail_flag",
     doc = "If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at."},
+  {name = "forget_journal", kind = "bool", presence = "tail_flag",
+    doc = "Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect. A suspended job or a dead letter stays as it is otherwise."},
 }
 layouts["queue.reschedule.reply"] = {
 }
@@ -2016,10 +2055,14 @@ layouts["queue.retry_now.request"] = {
     doc = "The queue."},
   {name = "group", kind = "string", presence = "flag",
     doc = "Only the jobs of this group."},
+  {name = "forget_journal", kind = "bool", presence = "tail_flag",
+    doc = "Also delete the journals of all flows that are not running, so that changed code continues them unchecked and may repeat an effect."},
 }
 layouts["queue.retry_now.reply"] = {
   {name = "count", kind = "number", size = 8,
     doc = "How many jobs became due."},
+  {name = "forgotten", kind = "number", size = 8, presence = "tail_flag",
+    doc = "With forget_journal, how many journals were deleted."},
 }
 layouts["queue.pause.request"] = {
   {name = "route", kind = "route",
@@ -2062,6 +2105,8 @@ layouts["queue.set_step.request"] = {
     doc = "The value. It may be empty."},
   {name = "value_file", kind = "struct", of = "queue.value_file", presence = "tail_flag",
     doc = "A value above queue_result_bytes_max, in place of value."},
+  {name = "call", kind = "struct", of = "queue.step_call", presence = "tail_flag",
+    doc = "For the scope flow. The call's entry in the journal, in case a failover has lost it."},
 }
 layouts["queue.set_step.reply"] = {
   {name = "value", kind = "bytes",
@@ -2088,6 +2133,8 @@ layouts["queue.await_step.request"] = {
     doc = "Other steps of the job. This step is done when one of them is not open, and its value is that step's name."},
   {name = "reset_attempts", kind = "bool", presence = "tail_flag",
     doc = "If the job is suspended, it gets back its used attempts, and its backoff starts again."},
+  {name = "call", kind = "struct", of = "queue.step_call", presence = "tail_flag",
+    doc = "For the scope flow. The wait's entry in the journal."},
 }
 layouts["queue.await_step.reply"] = {
   {name = "state", kind = "number", size = 1, names = "queue.await_state", closed = true,
@@ -2112,6 +2159,8 @@ layouts["queue.steps.request"] = {
     doc = "List the steps without their values, which may be large."},
   {name = "scope_token", kind = "number", size = 8, presence = "tail_flag",
     doc = "The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it stores."},
+  {name = "call", kind = "struct", of = "queue.step_call", presence = "tail_flag",
+    doc = "For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin."},
 }
 layouts["queue.steps.reply"] = {
   {name = "next", kind = "string", presence = "flag",
@@ -2121,6 +2170,10 @@ layouts["queue.steps.reply"] = {
   {name = "steps_flow_scope", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_flow_scope"}, presence = "tail_flag",
     doc = "The later fields of steps, for each item that has any, by rising index."},
   {name = "steps_job_history", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_job_history"}, presence = "tail_flag",
+    doc = "The later fields of steps, for each item that has any, by rising index."},
+  {name = "extra_patience", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "With scope_token. How much longer than usual this run waits for the calls in the journal."},
+  {name = "steps_flow_journal", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_flow_journal"}, presence = "tail_flag",
     doc = "The later fields of steps, for each item that has any, by rising index."},
 }
 layouts["queue.step_jobs.request"] = {
@@ -2164,6 +2217,8 @@ layouts["queue.fail_step.request"] = {
     doc = "The errors that the failure wraps or groups, one on each line. They are stored among the job's failures."},
   {name = "trace", kind = "string", presence = "tail_flag",
     doc = "The stack trace. It is stored among the job's failures."},
+  {name = "call", kind = "struct", of = "queue.step_call", presence = "tail_flag",
+    doc = "For the scope flow. The call's entry in the journal, in case a failover has lost it."},
 }
 layouts["queue.fail_step.reply"] = {
   {name = "stored", kind = "bool",

@@ -1125,7 +1125,9 @@ var Capability = {
    * The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs,
    * running one again, and large values of steps, signals and results.
    */
-  jobHistory: 4398046511104n
+  jobHistory: 4398046511104n,
+  /** The journal of a flow's calls, and jobs that are delayed because a run has diverged from it. */
+  flowJournal: 8796093022208n
 };
 var requiredCapabilities = 0x7ffffff0001n;
 function decodeRefusal(value) {
@@ -1611,7 +1613,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0xfbc0e1dab5165f6dn;
+var specFingerprint = 0x1c23127b1f6757e2n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

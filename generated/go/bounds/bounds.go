@@ -519,6 +519,15 @@ const (
 	// QueueUndecodableMs: ms, per job without a limit of attempts that its workers cannot decode. An operator may change
 	// it. Beyond it: dead letter.
 	QueueUndecodableMs = 3600000
+	// QueueDivergedFirstMs: ms, per first delay of a job whose flow has diverged. Beyond it: each further divergence
+	// doubles it.
+	QueueDivergedFirstMs = 5000
+	// QueueDivergedLongestMs: ms, per delay of a job whose flow has diverged. Beyond it: the job is delivered again
+	//
+	QueueDivergedLongestMs = 300000
+	// QueuePatienceStepMs: ms, per least extra patience of a run after divergences. Beyond it: ever rarer runs get twice as
+	// much.
+	QueuePatienceStepMs = 8000
 	// QueueLenientLosses: 0 for off, 1 for on, per loss on a message's last attempt. An operator may change it.
 	QueueLenientLosses = 0
 	// QueueBackoffFirstMs: ms, per backoff after a message's first attempt. An operator may change it.
@@ -1334,6 +1343,9 @@ var All = []Bound{
 	{Name: "queue_attempts_max", Default: QueueAttemptsMax, Unit: "failed attempts, 0 for no limit", Scope: "message", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "dead letter (Q-18)", Because: "Only an operator knows when to stop retrying."},
 	{Name: "queue_unconfirmed_max", Default: QueueUnconfirmedMax, Least: 1, Unit: "unconfirmed retries", Scope: "message", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "dead letter (Q-47)", Because: "A job that always finishes just after its timeout must not repeat forever."},
 	{Name: "queue_undecodable_ms", Default: QueueUndecodableMs, Least: 1, Unit: "ms", Scope: "job without a limit of attempts that its workers cannot decode", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "dead letter (Q-90)", Because: "A rolling deploy brings a worker that can decode it, but a malformed job must not hold its group forever."},
+	{Name: "queue_diverged_first_ms", Default: QueueDivergedFirstMs, Unit: "ms", Scope: "first delay of a job whose flow has diverged", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "each further divergence doubles it (Q-227)", Because: "During a rolling deploy, the next worker may have the right code."},
+	{Name: "queue_diverged_longest_ms", Default: QueueDivergedLongestMs, Unit: "ms", Scope: "delay of a job whose flow has diverged", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the job is delivered again (Q-227)", Because: "A rollback or a corrected deploy continues the job without an operator."},
+	{Name: "queue_patience_step_ms", Default: QueuePatienceStepMs, Unit: "ms", Scope: "least extra patience of a run after divergences", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "ever rarer runs get twice as much (Q-227)", Because: "A right flow must complete on a worker that has become slow."},
 	{Name: "queue_lenient_losses", Default: QueueLenientLosses, Unit: "0 for off, 1 for on", Scope: "loss on a message's last attempt", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "—", Because: "With 1, such a loss may use no attempt if the worker held other messages, so a job can run more often than max_attempts."},
 	{Name: "queue_backoff_first_ms", Default: QueueBackoffFirstMs, Least: 1, Unit: "ms", Scope: "backoff after a message's first attempt", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "—", Because: "It doubles with each attempt, and jitter takes off up to half."},
 	{Name: "queue_backoff_max_ms", Default: QueueBackoffMaxMs, Least: 1, Unit: "ms", Scope: "backoff of a message", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "the backoff stops growing", Because: "Jobs resume within this time after an outage."},

@@ -293,6 +293,12 @@ var All = []httpshape.Endpoint{
 			{Kind: "string", Max: 36000, Limit: "queue_any_bytes_max"},
 		}},
 		{Name: "reset_attempts", Kind: "bool", Path: "ResetAttempts?"},
+		{Name: "call", Kind: "object", Path: "Call?", Members: []httpshape.Member{
+			{Name: "follows", Kind: "string", Path: "Follows", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
+			{Name: "follows_wait", Kind: "bool", Path: "FollowsWait", Required: true},
+			{Name: "threaded", Kind: "bool", Path: "Threaded", Required: true},
+			{Name: "late", Kind: "duration", Path: "Late", Required: true, Max: 31536000000, Limit: "queue_retry_delay_ms_max", Unit: 1},
+		}},
 		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "state", Kind: "enum", Path: "State", Required: true, Members: []httpshape.Member{
@@ -317,6 +323,12 @@ var All = []httpshape.Endpoint{
 		{Name: "follows", Kind: "string", Path: "Follows?", Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "causes", Kind: "string", Path: "Causes?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
 		{Name: "trace", Kind: "string", Path: "Trace?", Cut: true, KeepsEnd: true, Max: 8192, Limit: "queue_trace_bytes_max"},
+		{Name: "call", Kind: "object", Path: "Call?", Members: []httpshape.Member{
+			{Name: "follows", Kind: "string", Path: "Follows", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
+			{Name: "follows_wait", Kind: "bool", Path: "FollowsWait", Required: true},
+			{Name: "threaded", Kind: "bool", Path: "Threaded", Required: true},
+			{Name: "late", Kind: "duration", Path: "Late", Required: true, Max: 31536000000, Limit: "queue_retry_delay_ms_max", Unit: 1},
+		}},
 	}, Reply: []httpshape.Member{
 		{Name: "stored", Kind: "bool", Path: "Stored", Required: true},
 	}},
@@ -741,6 +753,8 @@ var All = []httpshape.Endpoint{
 		{Name: "group_burst", Kind: "integer", Path: "GroupBurst?"},
 		{Name: "group_max_waiting", Kind: "integer", Path: "GroupMaxWaiting?"},
 		{Name: "keep_history", Kind: "bool", Path: "KeepHistory?", Required: true},
+		{Name: "diverged", Kind: "long", Path: "Diverged?"},
+		{Name: "divergence", Kind: "string", Path: "Divergence?"},
 	}},
 	{Name: "queue.purge", Type: 220, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -771,6 +785,7 @@ var All = []httpshape.Endpoint{
 		{Name: "delay", Kind: "duration", Path: "Delay?", Max: 31536000000, Limit: "queue_retry_delay_ms_max", Unit: 1},
 		{Name: "run_at", Kind: "time", Path: "RunAt?", Max: 18446744073709551615},
 		{Name: "end_wait", Kind: "bool", Path: "EndWait?"},
+		{Name: "forget_journal", Kind: "bool", Path: "ForgetJournal?"},
 	}},
 	{Name: "queue.set_priority", Type: 229, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -785,8 +800,10 @@ var All = []httpshape.Endpoint{
 	{Name: "queue.retry_now", Type: 231, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "group", Kind: "string", Path: "Group?", Max: 4096, Limit: "queue_group_bytes_max"},
+		{Name: "forget_journal", Kind: "bool", Path: "ForgetJournal?"},
 	}, Reply: []httpshape.Member{
 		{Name: "count", Kind: "long", Path: "Count", Required: true},
+		{Name: "forgotten", Kind: "long", Path: "Forgotten?"},
 	}},
 	{Name: "queue.pause", Type: 232, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -816,6 +833,12 @@ var All = []httpshape.Endpoint{
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "value", Kind: "bytes", Path: "Value", Required: true, Max: 16777216, Limit: "queue_value_bytes_max", MayBeLargeValue: true, FilePath: "ValueFile?"},
+		{Name: "call", Kind: "object", Path: "Call?", Members: []httpshape.Member{
+			{Name: "follows", Kind: "string", Path: "Follows", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
+			{Name: "follows_wait", Kind: "bool", Path: "FollowsWait", Required: true},
+			{Name: "threaded", Kind: "bool", Path: "Threaded", Required: true},
+			{Name: "late", Kind: "duration", Path: "Late", Required: true, Max: 31536000000, Limit: "queue_retry_delay_ms_max", Unit: 1},
+		}},
 		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "value", Kind: "bytes", Path: "Value", Required: true, MayBeLargeValue: true, FilePath: "ValueFile?"},
@@ -830,6 +853,12 @@ var All = []httpshape.Endpoint{
 		{Name: "finished", Kind: "bool", Path: "Finished?"},
 		{Name: "omit_values", Kind: "bool", Path: "OmitValues?"},
 		{Name: "scope_token", Kind: "long", Path: "ScopeToken?", Max: 18446744073709551615},
+		{Name: "call", Kind: "object", Path: "Call?", Members: []httpshape.Member{
+			{Name: "follows", Kind: "string", Path: "Follows", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
+			{Name: "follows_wait", Kind: "bool", Path: "FollowsWait", Required: true},
+			{Name: "threaded", Kind: "bool", Path: "Threaded", Required: true},
+			{Name: "late", Kind: "duration", Path: "Late", Required: true, Max: 31536000000, Limit: "queue_retry_delay_ms_max", Unit: 1},
+		}},
 		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "next", Kind: "string", Path: "Next?"},
@@ -863,8 +892,21 @@ var All = []httpshape.Endpoint{
 				}},
 				{Name: "created_at", Kind: "time", Path: "CreatedAt?"},
 				{Name: "done_at", Kind: "time", Path: "DoneAt?"},
+				{Name: "call", Kind: "object", Path: "Call?", Members: []httpshape.Member{
+					{Name: "follows", Kind: "string", Path: "Follows", Required: true},
+					{Name: "follows_wait", Kind: "bool", Path: "FollowsWait", Required: true},
+					{Name: "threaded", Kind: "bool", Path: "Threaded", Required: true},
+					{Name: "late", Kind: "duration", Path: "Late", Required: true, Unit: 1},
+				}},
+				{Name: "wait_call", Kind: "object", Path: "WaitCall?", Members: []httpshape.Member{
+					{Name: "follows", Kind: "string", Path: "Follows", Required: true},
+					{Name: "follows_wait", Kind: "bool", Path: "FollowsWait", Required: true},
+					{Name: "threaded", Kind: "bool", Path: "Threaded", Required: true},
+					{Name: "late", Kind: "duration", Path: "Late", Required: true, Unit: 1},
+				}},
 			}},
 		}},
+		{Name: "extra_patience", Kind: "duration", Path: "ExtraPatience?", Unit: 1},
 	}},
 	{Name: "queue.step_jobs", Type: 238, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},

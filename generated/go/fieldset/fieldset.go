@@ -712,6 +712,8 @@ func RestrictQueueInfoReply(m *wire.QueueInfoReply, wants func(wire.Capabilities
 	m.HasGroupBurst = m.HasGroupBurst && wants(wire.CapJobStates)
 	m.HasGroupMaxWaiting = m.HasGroupMaxWaiting && wants(wire.CapJobStates)
 	m.HasKeepHistory = m.HasKeepHistory && wants(wire.CapJobHistory)
+	m.HasDiverged = m.HasDiverged && wants(wire.CapFlowJournal)
+	m.HasDivergence = m.HasDivergence && wants(wire.CapFlowJournal)
 }
 
 // FromQueueStoredPolicy copies the fields that m has.

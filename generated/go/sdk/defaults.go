@@ -63,6 +63,9 @@ const (
 	DefaultFlowAbandonedGrace          = 30 * time.Second
 	DefaultFlowRaceTime                = 250 * time.Millisecond
 	DefaultFlowReactionPause           = 50 * time.Millisecond
+	DefaultFlowPatience                = 4 * time.Second
+	DefaultFlowPromptTime              = 250 * time.Millisecond
+	DefaultFlowResultGap               = 1 * time.Millisecond
 	DefaultFlowSwallowedErrorsMax      = bounds.QueueStepsMax
 	DefaultFlowTestTimeout             = 30 * time.Second
 	DefaultFlowTestPoll                = 10 * time.Millisecond
@@ -122,27 +125,32 @@ const (
 
 // Parts of the SDK's error messages (sdk.yaml).
 const (
-	MessageFlowDuringWait      = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait"
-	MessageFlowUnfinishedWait  = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several"
-	MessageFlowAfterSuspension = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout"
-	MessageFlowBackgroundWait  = "has suspended the job while the flow's code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps"
-	MessageFlowWaitInThread    = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout"
-	MessageFlowTimerAroundWait = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several"
-	MessageFlowStrayBranch     = "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
-	MessageFlowNotReached      = "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps"
-	MessageFlowRunningTwice    = "is already running. Put the item's ID into the names of concurrent steps"
-	MessageFlowUnorderedRepeat = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
-	MessageFlowInsideStep      = "is called inside the function of a step. Call it from the flow's own code"
-	MessageFlowNameTaken       = "has the name of another step, because the second use of a name counts as NAME#2. Use a name without #"
-	MessageFlowSentTwice       = "is sent again before its wait. Send all its children in one call, or put the item's ID into the name"
-	MessageFlowSentNothing     = "has no children after its function. Pass the parent to the send, and send an empty batch if there are none"
-	MessageFlowSentInPart      = "has only the children of its function's first send, and no retry can add the others. Send them all in one batch or commit, and then send a new job or give this send another name"
-	MessageFlowWaitedTwice     = "waits again for children that it has already waited for. Keep the first result, or send new children first"
-	MessageFlowResultsTooEarly = "has no final results before its wait. Wait for it first"
-	MessageFlowOtherKind       = "has the name of another kind of call, as when a step and a wait share one. Give this call another name"
-	MessageFlowNotAbandoned    = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
-	MessageFlowOpenedTwice     = "a handler opens one flow. Put all steps into that flow"
-	MessageFlowStoredFailure   = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
-	MessageFlowFailureHeld     = "still runs, and the failure of another step waits for it. Give it a timeout"
-	MessageFlowStillRunning    = "Its function did not return when it was cancelled, so its effect may yet happen"
+	MessageFlowDuringWait       = "begins during a wait. Wait for one thing after another, use first for one of several, use a step's timeout for a time limit, or send children for branches that wait"
+	MessageFlowUnfinishedWait   = "is a wait that was raced, cancelled or not awaited. Await it, give it a timeout, or use first for one of several"
+	MessageFlowAfterSuspension  = "begins after a wait has suspended the job, so the code does not await that wait, and nothing more runs until it is done. Await it. To watch for a signal between steps, wait for it with a timeout"
+	MessageFlowBackgroundWait   = "has suspended the job while the flow's code waited for something else. Nothing runs until that wait is done, not even a timer. Await the wait, use its timeout, and put other pauses and requests into steps"
+	MessageFlowWaitInThread     = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout"
+	MessageFlowTimerAroundWait  = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several"
+	MessageFlowStrayBranch      = "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
+	MessageFlowNotReached       = "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps"
+	MessageFlowRunningTwice     = "is already running. Put the item's ID into the names of concurrent steps"
+	MessageFlowUnorderedRepeat  = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
+	MessageFlowInsideStep       = "is called inside the function of a step. Call it from the flow's own code"
+	MessageFlowNameTaken        = "has the name of another step, because the second use of a name counts as NAME#2. Use a name without #"
+	MessageFlowSentTwice        = "is sent again before its wait. Send all its children in one call, or put the item's ID into the name"
+	MessageFlowSentNothing      = "has no children after its function. Pass the parent to the send, and send an empty batch if there are none"
+	MessageFlowSentInPart       = "has only the children of its function's first send, and no retry can add the others. Send them all in one batch or commit, and then send a new job or give this send another name"
+	MessageFlowWaitedTwice      = "waits again for children that it has already waited for. Keep the first result, or send new children first"
+	MessageFlowResultsTooEarly  = "has no final results before its wait. Wait for it first"
+	MessageFlowOtherKind        = "has the name of another kind of call, as when a step and a wait share one. Give this call another name"
+	MessageFlowNotAbandoned     = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
+	MessageFlowOpenedTwice      = "a handler opens one flow. Put all steps into that flow"
+	MessageFlowDiverged         = "was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step"
+	MessageFlowWaitAfterRemoved = "has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name"
+	MessageFlowFailedGather     = "would begin in a branch of a gather that has already failed, so an undo would miss it. Let all branches end first, with a TaskGroup or return_exceptions=True"
+	MessageFlowTimerBesideWait  = "would suspend the job under a timer or beside a pause, but no code runs while it is suspended. Remove the timer or the pause, and use the wait's timeout"
+	MessageFlowUnhandledFailure = "has failed, and nothing awaits that failure. Await every step, or catch its failure"
+	MessageFlowStoredFailure    = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
+	MessageFlowFailureHeld      = "still runs, and the failure of another step waits for it. Give it a timeout"
+	MessageFlowStillRunning     = "Its function did not return when it was cancelled, so its effect may yet happen"
 )

@@ -323,6 +323,9 @@ var QueueSettleOperation = Operation{
 			if item.HasResultDropped {
 				needs |= wire.CapJobHistory
 			}
+			if item.HasDivergence {
+				needs |= wire.CapFlowJournal
+			}
 		}
 		return needs
 	},
@@ -655,6 +658,9 @@ var QueueRescheduleOperation = Operation{
 		if m.(*wire.QueueRescheduleRequest).HasEndWait {
 			needs |= wire.CapFlowScope
 		}
+		if m.(*wire.QueueRescheduleRequest).HasForgetJournal {
+			needs |= wire.CapFlowJournal
+		}
 		return needs
 	},
 	Type: wire.TypeQueueReschedule,
@@ -713,6 +719,9 @@ var QueueRetryNowOperation = Operation{
 	Name:   "queue.retry_now",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapJobSteering
+		if m.(*wire.QueueRetryNowRequest).HasForgetJournal {
+			needs |= wire.CapFlowJournal
+		}
 		return needs
 	},
 	Type: wire.TypeQueueRetryNow,
@@ -790,6 +799,9 @@ var QueueSetStepOperation = Operation{
 	Name:   "queue.set_step",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapFlows
+		if m.(*wire.QueueSetStepRequest).HasCall {
+			needs |= wire.CapFlowJournal
+		}
 		return needs
 	},
 	Type: wire.TypeQueueSetStep,
@@ -815,6 +827,9 @@ var QueueAwaitStepOperation = Operation{
 		}
 		if m.(*wire.QueueAwaitStepRequest).HasResetAttempts {
 			needs |= wire.CapFlowScope
+		}
+		if m.(*wire.QueueAwaitStepRequest).HasCall {
+			needs |= wire.CapFlowJournal
 		}
 		return needs
 	},
@@ -845,6 +860,9 @@ var QueueStepsOperation = Operation{
 		}
 		if m.(*wire.QueueStepsRequest).HasScopeToken {
 			needs |= wire.CapFlowScope
+		}
+		if m.(*wire.QueueStepsRequest).HasCall {
+			needs |= wire.CapFlowJournal
 		}
 		return needs
 	},

@@ -670,7 +670,7 @@ const (
 )
 
 // Understood are the capabilities of the generated clients, and of the later fields that generated code reads.
-const Understood wire.Capabilities = wire.CapConsumerWatch | wire.CapFlowScope | wire.CapFlows | wire.CapJobControl | wire.CapJobEndings | wire.CapJobHistory | wire.CapJobStarts | wire.CapJobStates | wire.CapJobSteering | wire.CapStreamControl | wire.CapTransfer
+const Understood wire.Capabilities = wire.CapConsumerWatch | wire.CapFlowJournal | wire.CapFlowScope | wire.CapFlows | wire.CapJobControl | wire.CapJobEndings | wire.CapJobHistory | wire.CapJobStarts | wire.CapJobStates | wire.CapJobSteering | wire.CapStreamControl | wire.CapTransfer
 
 // LeaseFields are the fields of lease_item for which LeaseEntry has no form of its own, as they are on the wire.
 type LeaseFields struct{}

@@ -84,10 +84,12 @@ const (
 	// CapJobHistory: the failures of a job, with their causes and stack traces, the times of steps, the history of finished
 	// jobs, running one again, and large values of steps, signals and results.
 	CapJobHistory Capabilities = 1 << 42
+	// CapFlowJournal: the journal of a flow's calls, and jobs that are delayed because a run has diverged from it.
+	CapFlowJournal Capabilities = 1 << 43
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch | CapKVUpdates | CapNoEcho | CapJobSteering | CapFlows | CapOrderlyClose | CapFlowScope | CapJobStates | CapJobHistory
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch | CapKVUpdates | CapNoEcho | CapJobSteering | CapFlows | CapOrderlyClose | CapFlowScope | CapJobStates | CapJobHistory | CapFlowJournal
 
 // RequiredCapabilities are the bits without which no SDK connects.
 const RequiredCapabilities Capabilities = 0x7ffffff0001
@@ -120,6 +122,9 @@ func (c Capabilities) Beyond(format uint64) Capabilities {
 	}
 	if format < 14 {
 		later |= CapJobHistory
+	}
+	if format < 15 {
+		later |= CapFlowJournal
 	}
 	return c & later
 }
@@ -197,6 +202,8 @@ func capabilityName(bit Capabilities) string {
 		return "job_states"
 	case CapJobHistory:
 		return "job_history"
+	case CapFlowJournal:
+		return "flow_journal"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }

@@ -351,6 +351,8 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "QueueStoppedGroup", Layout: &layoutQueueStoppedGroup, MinSize: QueueStoppedGroupMinSize, MaxSize: QueueStoppedGroupMaxSize, New: newValue[QueueStoppedGroup], NewView: newView[QueueStoppedGroupView]},
 	{Part: Inner, Name: "QueueLargeGroup", Layout: &layoutQueueLargeGroup, MinSize: QueueLargeGroupMinSize, MaxSize: QueueLargeGroupMaxSize, New: newValue[QueueLargeGroup], NewView: newView[QueueLargeGroupView]},
 	{Part: Inner, Name: "QueueStep", Layout: &layoutQueueStep, MinSize: QueueStepMinSize, MaxSize: QueueStepMaxSize, New: newValue[QueueStep], NewView: newView[QueueStepView]},
+	{Part: Inner, Name: "QueueStepCall", Layout: &layoutQueueStepCall, MinSize: QueueStepCallMinSize, MaxSize: QueueStepCallMaxSize, New: newValue[QueueStepCall], NewView: newView[QueueStepCallView]},
+	{Part: Inner, Name: "QueueDivergence", Layout: &layoutQueueDivergence, MinSize: QueueDivergenceMinSize, MaxSize: QueueDivergenceMaxSize, New: newValue[QueueDivergence], NewView: newView[QueueDivergenceView]},
 	{Part: Inner, Name: "QueueStepFailure", Layout: &layoutQueueStepFailure, MinSize: QueueStepFailureMinSize, MaxSize: QueueStepFailureMaxSize, New: newValue[QueueStepFailure], NewView: newView[QueueStepFailureView]},
 	{Part: Inner, Name: "QueueStepJob", Layout: &layoutQueueStepJob, MinSize: QueueStepJobMinSize, MaxSize: QueueStepJobMaxSize, New: newValue[QueueStepJob], NewView: newView[QueueStepJobView]},
 	{Part: Inner, Name: "QueueEntryJobControl", Layout: &layoutQueueEntryJobControl, MinSize: QueueEntryJobControlMinSize, MaxSize: QueueEntryJobControlMaxSize, New: newValue[QueueEntryJobControl], NewView: newView[QueueEntryJobControlView]},
@@ -362,10 +364,12 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "QueueSettlementJobEndings", Layout: &layoutQueueSettlementJobEndings, MinSize: QueueSettlementJobEndingsMinSize, MaxSize: QueueSettlementJobEndingsMaxSize, New: newValue[QueueSettlementJobEndings], NewView: newView[QueueSettlementJobEndingsView]},
 	{Part: Inner, Name: "QueueSettlementJobSteering", Layout: &layoutQueueSettlementJobSteering, MinSize: QueueSettlementJobSteeringMinSize, MaxSize: QueueSettlementJobSteeringMaxSize, New: newValue[QueueSettlementJobSteering], NewView: newView[QueueSettlementJobSteeringView]},
 	{Part: Inner, Name: "QueueSettlementJobHistory", Layout: &layoutQueueSettlementJobHistory, MinSize: QueueSettlementJobHistoryMinSize, MaxSize: QueueSettlementJobHistoryMaxSize, New: newValue[QueueSettlementJobHistory], NewView: newView[QueueSettlementJobHistoryView]},
+	{Part: Inner, Name: "QueueSettlementFlowJournal", Layout: &layoutQueueSettlementFlowJournal, MinSize: QueueSettlementFlowJournalMinSize, MaxSize: QueueSettlementFlowJournalMaxSize, New: newValue[QueueSettlementFlowJournal], NewView: newView[QueueSettlementFlowJournalView]},
 	{Part: Inner, Name: "QueueMessageInfoJobSteering", Layout: &layoutQueueMessageInfoJobSteering, MinSize: QueueMessageInfoJobSteeringMinSize, MaxSize: QueueMessageInfoJobSteeringMaxSize, New: newValue[QueueMessageInfoJobSteering], NewView: newView[QueueMessageInfoJobSteeringView]},
 	{Part: Inner, Name: "QueueMessageInfoJobStates", Layout: &layoutQueueMessageInfoJobStates, MinSize: QueueMessageInfoJobStatesMinSize, MaxSize: QueueMessageInfoJobStatesMaxSize, New: newValue[QueueMessageInfoJobStates], NewView: newView[QueueMessageInfoJobStatesView]},
 	{Part: Inner, Name: "QueueStepFlowScope", Layout: &layoutQueueStepFlowScope, MinSize: QueueStepFlowScopeMinSize, MaxSize: QueueStepFlowScopeMaxSize, New: newValue[QueueStepFlowScope], NewView: newView[QueueStepFlowScopeView]},
 	{Part: Inner, Name: "QueueStepJobHistory", Layout: &layoutQueueStepJobHistory, MinSize: QueueStepJobHistoryMinSize, MaxSize: QueueStepJobHistoryMaxSize, New: newValue[QueueStepJobHistory], NewView: newView[QueueStepJobHistoryView]},
+	{Part: Inner, Name: "QueueStepFlowJournal", Layout: &layoutQueueStepFlowJournal, MinSize: QueueStepFlowJournalMinSize, MaxSize: QueueStepFlowJournalMaxSize, New: newValue[QueueStepFlowJournal], NewView: newView[QueueStepFlowJournalView]},
 	{Part: Inner, Name: "QueueStepJobJobHistory", Layout: &layoutQueueStepJobJobHistory, MinSize: QueueStepJobJobHistoryMinSize, MaxSize: QueueStepJobJobHistoryMaxSize, New: newValue[QueueStepJobJobHistory], NewView: newView[QueueStepJobJobHistoryView]},
 	{Part: Inner, Name: "StreamEntry", Layout: &layoutStreamEntry, MinSize: StreamEntryMinSize, MaxSize: StreamEntryMaxSize, New: newValue[StreamEntry], NewView: newView[StreamEntryView]},
 	{Part: Inner, Name: "StreamPageItem", Layout: &layoutStreamPageItem, MinSize: StreamPageItemMinSize, MaxSize: StreamPageItemMaxSize, New: newValue[StreamPageItem], NewView: newView[StreamPageItemView]},
@@ -475,6 +479,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapFlowScope), Name: "flow_scope"},
 	{Number: uint64(CapJobStates), Name: "job_states"},
 	{Number: uint64(CapJobHistory), Name: "job_history"},
+	{Number: uint64(CapFlowJournal), Name: "flow_journal"},
 }
 
 // codeNames are the error codes.

@@ -973,6 +973,10 @@ type QueueSettlement struct {
 	// and only in the carrier of a list.
 	ResultDropped    bool
 	HasResultDropped bool
+	// For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error with
+	// which the run has ended; on the wire only with HasDivergence and only in the carrier of a list.
+	Divergence    QueueDivergence
+	HasDivergence bool
 }
 
 // Sizes of a QueueSettlement on the wire, in bytes. The largest is derived from the bounds.
@@ -1043,6 +1047,8 @@ type QueueSettlementView struct {
 	HasResultFile    bool
 	ResultDropped    bool
 	HasResultDropped bool
+	Divergence       QueueDivergenceView
+	HasDivergence    bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1083,6 +1089,8 @@ func (v *QueueSettlementView) Owned() QueueSettlement {
 		HasResultFile:    v.HasResultFile,
 		ResultDropped:    v.ResultDropped,
 		HasResultDropped: v.HasResultDropped,
+		Divergence:       v.Divergence.Owned(),
+		HasDivergence:    v.HasDivergence,
 	}
 }
 
@@ -1996,8 +2004,8 @@ func (v *QueueJobRecordView) read(r *codec.Reader) {
 
 // QueueJobWait is a part of other values. One cause for which a job waits.
 type QueueJobWait struct {
-	// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
-	// concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
+	// One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover,
+	// paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
 	// queue_wait_cause_bytes_max bytes.
 	Cause string
 	// The ID of the job that it waits for, if there is one; on the wire only with HasHeldBy.
@@ -2535,6 +2543,14 @@ type QueueStep struct {
 	// of a list.
 	ValueFile    QueueValueFile
 	HasValueFile bool
+	// The journal's entry for the call of step or send that has begun it. It is listed only with scope_token; on the wire
+	// only with HasCall and only in the carrier of a list.
+	Call    QueueStepCall
+	HasCall bool
+	// The journal's entry for the call that has waited for it. It is listed only with scope_token; on the wire only with
+	// HasWaitCall and only in the carrier of a list.
+	WaitCall    QueueStepCall
+	HasWaitCall bool
 }
 
 // Sizes of a QueueStep on the wire, in bytes. The largest is derived from the bounds.
@@ -2606,6 +2622,10 @@ type QueueStepView struct {
 	HasDoneAt    bool
 	ValueFile    QueueValueFileView
 	HasValueFile bool
+	Call         QueueStepCallView
+	HasCall      bool
+	WaitCall     QueueStepCallView
+	HasWaitCall  bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2644,6 +2664,10 @@ func (v *QueueStepView) Owned() QueueStep {
 		HasDoneAt:    v.HasDoneAt,
 		ValueFile:    v.ValueFile.Owned(),
 		HasValueFile: v.HasValueFile,
+		Call:         v.Call.Owned(),
+		HasCall:      v.HasCall,
+		WaitCall:     v.WaitCall.Owned(),
+		HasWaitCall:  v.HasWaitCall,
 	}
 }
 
@@ -2663,6 +2687,149 @@ func (v *QueueStepView) read(r *codec.Reader) {
 	if v.HasValue = r.Bool(&fieldQueueStep_Value); v.HasValue {
 		v.Value = r.Bytes(&fieldQueueStep_Value, bounds.QueueResultBytesMax)
 	}
+}
+
+// QueueStepCall is a part of other values. An entry of a flow's journal. It says when a handler has made a call.
+type QueueStepCall struct {
+	// The step whose result the handler had got last, or empty; at most queue_step_name_bytes_max bytes.
+	Follows string
+	// Whether a wait had returned that result.
+	FollowsWait bool
+	// Whether another goroutine or thread than the flow's own has made the call.
+	Threaded bool
+	// The age of the run if a timer may have caused the call, and otherwise 0; in milliseconds, at most
+	// queue_retry_delay_ms_max.
+	Late uint64
+}
+
+// Sizes of a QueueStepCall on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStepCallMinSize = 14
+	QueueStepCallMaxSize = 142
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStepCall) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueStepCall)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStepCall) DecodeValue(value []byte) error {
+	var v QueueStepCallView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueStepCall) write(w *codec.Writer) {
+	w.String(&fieldQueueStepCall_Follows, m.Follows, bounds.QueueStepNameBytesMax)
+	w.Bool(m.FollowsWait)
+	w.Bool(m.Threaded)
+	w.U64(m.Late)
+	w.Range(&fieldQueueStepCall_Late, m.Late, 0, bounds.QueueRetryDelayMsMax)
+}
+
+// QueueStepCallView is a QueueStepCall whose text, bytes and lists alias the value that it was read from.
+type QueueStepCallView struct {
+	Follows     []byte
+	FollowsWait bool
+	Threaded    bool
+	Late        uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStepCallView) DecodeValue(value []byte) error {
+	*v = QueueStepCallView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueStepCall)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStepCallView) Owned() QueueStepCall {
+	return QueueStepCall{
+		Follows:     string(v.Follows),
+		FollowsWait: v.FollowsWait,
+		Threaded:    v.Threaded,
+		Late:        v.Late,
+	}
+}
+
+func (v *QueueStepCallView) read(r *codec.Reader) {
+	v.Follows = r.String(&fieldQueueStepCall_Follows, bounds.QueueStepNameBytesMax)
+	v.FollowsWait = r.Bool(&fieldQueueStepCall_FollowsWait)
+	v.Threaded = r.Bool(&fieldQueueStepCall_Threaded)
+	v.Late = r.U64(&fieldQueueStepCall_Late)
+	r.Range(&fieldQueueStepCall_Late, v.Late, 0, bounds.QueueRetryDelayMsMax)
+}
+
+// QueueDivergence is a part of other values. How a run of a flow differs from its journal.
+type QueueDivergence struct {
+	// The step that an earlier run has called, and this one has not; at most queue_step_name_bytes_max bytes.
+	Missing string
+	// The step that this run has called instead, or empty if it has ended; at most queue_step_name_bytes_max bytes.
+	Called string
+}
+
+// Sizes of a QueueDivergence on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueDivergenceMinSize = 8
+	QueueDivergenceMaxSize = 264
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueDivergence) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueDivergence)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueDivergence) DecodeValue(value []byte) error {
+	var v QueueDivergenceView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueDivergence) write(w *codec.Writer) {
+	w.String(&fieldQueueDivergence_Missing, m.Missing, bounds.QueueStepNameBytesMax)
+	w.String(&fieldQueueDivergence_Called, m.Called, bounds.QueueStepNameBytesMax)
+}
+
+// QueueDivergenceView is a QueueDivergence whose text, bytes and lists alias the value that it was read from.
+type QueueDivergenceView struct {
+	Missing []byte
+	Called  []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueDivergenceView) DecodeValue(value []byte) error {
+	*v = QueueDivergenceView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueDivergence)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueDivergenceView) Owned() QueueDivergence {
+	return QueueDivergence{
+		Missing: string(v.Missing),
+		Called:  string(v.Called),
+	}
+}
+
+func (v *QueueDivergenceView) read(r *codec.Reader) {
+	v.Missing = r.String(&fieldQueueDivergence_Missing, bounds.QueueStepNameBytesMax)
+	v.Called = r.String(&fieldQueueDivergence_Called, bounds.QueueStepNameBytesMax)
 }
 
 // QueueStepFailure is a part of other values. Why a step's function has failed.
@@ -3728,6 +3895,80 @@ func (v *QueueSettlementJobHistoryView) read(r *codec.Reader) {
 	}
 }
 
+// QueueSettlementFlowJournal is a part of other values. The fields of one settlement that need flow_journal.
+type QueueSettlementFlowJournal struct {
+	// The item, from 0.
+	Index uint32
+	// For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error with
+	// which the run has ended; on the wire only with HasDivergence.
+	Divergence    QueueDivergence
+	HasDivergence bool
+}
+
+// Sizes of a QueueSettlementFlowJournal on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueSettlementFlowJournalMinSize = 5
+	QueueSettlementFlowJournalMaxSize = 269
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueSettlementFlowJournal) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueSettlementFlowJournal)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueSettlementFlowJournal) DecodeValue(value []byte) error {
+	var v QueueSettlementFlowJournalView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueSettlementFlowJournal) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasDivergence)
+	if m.HasDivergence {
+		m.Divergence.write(w)
+	}
+}
+
+// QueueSettlementFlowJournalView is a QueueSettlementFlowJournal whose text, bytes and lists alias the value that it
+// was read from.
+type QueueSettlementFlowJournalView struct {
+	Index         uint32
+	Divergence    QueueDivergenceView
+	HasDivergence bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueSettlementFlowJournalView) DecodeValue(value []byte) error {
+	*v = QueueSettlementFlowJournalView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueSettlementFlowJournal)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueSettlementFlowJournalView) Owned() QueueSettlementFlowJournal {
+	return QueueSettlementFlowJournal{
+		Index:         v.Index,
+		Divergence:    v.Divergence.Owned(),
+		HasDivergence: v.HasDivergence,
+	}
+}
+
+func (v *QueueSettlementFlowJournalView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueSettlementFlowJournal_Index)
+	if v.HasDivergence = r.Bool(&fieldQueueSettlementFlowJournal_Divergence); v.HasDivergence {
+		v.Divergence.read(r)
+	}
+}
+
 // QueueMessageInfoJobSteering is a part of other values. The fields of one message_info that need job_steering.
 type QueueMessageInfoJobSteering struct {
 	// The item, from 0.
@@ -4115,6 +4356,94 @@ func (v *QueueStepJobHistoryView) read(r *codec.Reader) {
 	}
 	if v.HasValueFile = r.Bool(&fieldQueueStepJobHistory_ValueFile); v.HasValueFile {
 		v.ValueFile.read(r)
+	}
+}
+
+// QueueStepFlowJournal is a part of other values. The fields of one step that need flow_journal.
+type QueueStepFlowJournal struct {
+	// The item, from 0.
+	Index uint32
+	// The journal's entry for the call of step or send that has begun it. It is listed only with scope_token; on the wire
+	// only with HasCall.
+	Call    QueueStepCall
+	HasCall bool
+	// The journal's entry for the call that has waited for it. It is listed only with scope_token; on the wire only with
+	// HasWaitCall.
+	WaitCall    QueueStepCall
+	HasWaitCall bool
+}
+
+// Sizes of a QueueStepFlowJournal on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStepFlowJournalMinSize = 6
+	QueueStepFlowJournalMaxSize = 290
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStepFlowJournal) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueStepFlowJournal)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStepFlowJournal) DecodeValue(value []byte) error {
+	var v QueueStepFlowJournalView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueStepFlowJournal) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasCall)
+	if m.HasCall {
+		m.Call.write(w)
+	}
+	w.Bool(m.HasWaitCall)
+	if m.HasWaitCall {
+		m.WaitCall.write(w)
+	}
+}
+
+// QueueStepFlowJournalView is a QueueStepFlowJournal whose text, bytes and lists alias the value that it was read from.
+type QueueStepFlowJournalView struct {
+	Index       uint32
+	Call        QueueStepCallView
+	HasCall     bool
+	WaitCall    QueueStepCallView
+	HasWaitCall bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStepFlowJournalView) DecodeValue(value []byte) error {
+	*v = QueueStepFlowJournalView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueStepFlowJournal)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStepFlowJournalView) Owned() QueueStepFlowJournal {
+	return QueueStepFlowJournal{
+		Index:       v.Index,
+		Call:        v.Call.Owned(),
+		HasCall:     v.HasCall,
+		WaitCall:    v.WaitCall.Owned(),
+		HasWaitCall: v.HasWaitCall,
+	}
+}
+
+func (v *QueueStepFlowJournalView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueStepFlowJournal_Index)
+	if v.HasCall = r.Bool(&fieldQueueStepFlowJournal_Call); v.HasCall {
+		v.Call.read(r)
+	}
+	if v.HasWaitCall = r.Bool(&fieldQueueStepFlowJournal_WaitCall); v.HasWaitCall {
+		v.WaitCall.read(r)
 	}
 }
 
@@ -6495,37 +6824,44 @@ func (m *QueueSettleRequest) write(w *codec.Writer) {
 	carrierSettlementsJobEndings := countQueueSettlementJobEndings(m.Settlements)
 	carrierSettlementsJobSteering := countQueueSettlementJobSteering(m.Settlements)
 	carrierSettlementsJobHistory := countQueueSettlementJobHistory(m.Settlements)
+	carrierSettlementsFlowJournal := countQueueSettlementFlowJournal(m.Settlements)
 	w.Route(&fieldQueueSettleRequest_Route, m.Route, bounds.RouteBytesMax)
 	writeQueueSettlementList(w, &fieldQueueSettleRequest_Settlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements)
-	if m.HasUnconfirmed || carrierSettlementsJobControl != 0 || carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 {
+	if m.HasUnconfirmed || carrierSettlementsJobControl != 0 || carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 || carrierSettlementsFlowJournal != 0 {
 		w.Bool(m.HasUnconfirmed)
 	}
 	if m.HasUnconfirmed {
 		writeU64List(w, &fieldQueueSettleRequest_Unconfirmed, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.Unconfirmed)
 	}
-	if carrierSettlementsJobControl != 0 || carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 {
+	if carrierSettlementsJobControl != 0 || carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 || carrierSettlementsFlowJournal != 0 {
 		w.Bool(carrierSettlementsJobControl != 0)
 	}
 	if carrierSettlementsJobControl != 0 {
 		writeQueueSettlementJobControlList(w, &fieldQueueSettleRequest_SettlementsJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobControl)
 	}
-	if carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 {
+	if carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 || carrierSettlementsFlowJournal != 0 {
 		w.Bool(carrierSettlementsJobEndings != 0)
 	}
 	if carrierSettlementsJobEndings != 0 {
 		writeQueueSettlementJobEndingsList(w, &fieldQueueSettleRequest_SettlementsJobEndings, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobEndings)
 	}
-	if carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 {
+	if carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 || carrierSettlementsFlowJournal != 0 {
 		w.Bool(carrierSettlementsJobSteering != 0)
 	}
 	if carrierSettlementsJobSteering != 0 {
 		writeQueueSettlementJobSteeringList(w, &fieldQueueSettleRequest_SettlementsJobSteering, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobSteering)
 	}
-	if carrierSettlementsJobHistory != 0 {
+	if carrierSettlementsJobHistory != 0 || carrierSettlementsFlowJournal != 0 {
 		w.Bool(carrierSettlementsJobHistory != 0)
 	}
 	if carrierSettlementsJobHistory != 0 {
 		writeQueueSettlementJobHistoryList(w, &fieldQueueSettleRequest_SettlementsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobHistory)
+	}
+	if carrierSettlementsFlowJournal != 0 {
+		w.Bool(carrierSettlementsFlowJournal != 0)
+	}
+	if carrierSettlementsFlowJournal != 0 {
+		writeQueueSettlementFlowJournalList(w, &fieldQueueSettleRequest_SettlementsFlowJournal, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsFlowJournal)
 	}
 }
 
@@ -6592,6 +6928,13 @@ func (v *QueueSettleRequestView) read(r *codec.Reader) {
 		carrier.read(r, &fieldQueueSettleRequest_SettlementsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
 		v.Settlements.laterJobHistory = carrier.list
 		r.Carrier(&fieldQueueSettleRequest_SettlementsJobHistory, start, v.Settlements.fitsJobHistory())
+	}
+	if r.More() && r.Bool(&fieldQueueSettleRequest_SettlementsFlowJournal) {
+		start := r.Offset()
+		var carrier QueueSettlementFlowJournalList
+		carrier.read(r, &fieldQueueSettleRequest_SettlementsFlowJournal, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
+		v.Settlements.laterFlowJournal = carrier.list
+		r.Carrier(&fieldQueueSettleRequest_SettlementsFlowJournal, start, v.Settlements.fitsFlowJournal())
 	}
 }
 
@@ -7950,12 +8293,18 @@ type QueueInfoReply struct {
 	// HasKeepHistory.
 	KeepHistory    bool
 	HasKeepHistory bool
+	// How many jobs are flows whose last run has diverged from their journal, if any; on the wire only with HasDiverged.
+	Diverged    uint64
+	HasDiverged bool
+	// The ID and the error of one of them; at most queue_reason_bytes_max bytes, on the wire only with HasDivergence.
+	Divergence    string
+	HasDivergence bool
 }
 
 // Sizes of a QueueInfoReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueInfoReplyMinSize = 122
-	QueueInfoReplyMaxSize = 18786
+	QueueInfoReplyMaxSize = 19824
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -7999,144 +8348,156 @@ func (m *QueueInfoReply) write(w *codec.Writer) {
 	if m.HasHeldFor {
 		w.U64(m.HeldFor)
 	}
-	if m.HasOldest || m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasOldest || m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasOldest)
 	}
 	if m.HasOldest {
 		w.U64(m.Oldest)
 	}
-	if m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasReadyStall)
 	}
 	if m.HasReadyStall {
 		m.ReadyStall.write(w)
 	}
-	if m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasBlockedStall)
 	}
 	if m.HasBlockedStall {
 		m.BlockedStall.write(w)
 	}
-	if m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasHeldSlots)
 	}
 	if m.HasHeldSlots {
 		w.U64(m.HeldSlots)
 	}
-	if m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasHeldSlot)
 	}
 	if m.HasHeldSlot {
 		m.HeldSlot.write(w)
 	}
-	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasGroupRate)
 	}
 	if m.HasGroupRate {
 		w.U32(m.GroupRate)
 	}
-	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasGroupRatePeriod)
 	}
 	if m.HasGroupRatePeriod {
 		w.U64(m.GroupRatePeriod)
 	}
-	if m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasHoldOnDead)
 	}
 	if m.HasHoldOnDead {
 		w.Bool(m.HoldOnDead)
 	}
-	if m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasEndings)
 	}
 	if m.HasEndings {
 		w.String(&fieldQueueInfoReply_Endings, m.Endings, bounds.RouteBytesMax)
 	}
-	if m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasPausedUntil)
 	}
 	if m.HasPausedUntil {
 		w.U64(m.PausedUntil)
 	}
-	if m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasPausedGroups)
 	}
 	if m.HasPausedGroups {
 		w.U64(m.PausedGroups)
 	}
-	if m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasDeadHeldGroups)
 	}
 	if m.HasDeadHeldGroups {
 		w.U64(m.DeadHeldGroups)
 	}
-	if m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasRateLimitedGroups)
 	}
 	if m.HasRateLimitedGroups {
 		w.U64(m.RateLimitedGroups)
 	}
-	if m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasPendingEndings)
 	}
 	if m.HasPendingEndings {
 		w.U64(m.PendingEndings)
 	}
-	if m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasEndingGaps)
 	}
 	if m.HasEndingGaps {
 		w.U64(m.EndingGaps)
 	}
-	if m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasEndingGapAt)
 	}
 	if m.HasEndingGapAt {
 		w.U64(m.EndingGapAt)
 	}
-	if m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasEndingGapCause)
 	}
 	if m.HasEndingGapCause {
 		w.String(&fieldQueueInfoReply_EndingGapCause, m.EndingGapCause, bounds.QueueReasonBytesMax)
 	}
-	if m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasSuspended)
 	}
 	if m.HasSuspended {
 		w.U64(m.Suspended)
 	}
-	if m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasWaitingForRoom)
 	}
 	if m.HasWaitingForRoom {
 		w.U64(m.WaitingForRoom)
 	}
-	if m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasRoomCause)
 	}
 	if m.HasRoomCause {
 		w.String(&fieldQueueInfoReply_RoomCause, m.RoomCause, bounds.QueueReasonBytesMax)
 	}
-	if m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasGroupBurst || m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasGroupBurst)
 	}
 	if m.HasGroupBurst {
 		w.U32(m.GroupBurst)
 		w.Range(&fieldQueueInfoReply_GroupBurst, uint64(m.GroupBurst), 0, bounds.QueueRateMax)
 	}
-	if m.HasGroupMaxWaiting || m.HasKeepHistory {
+	if m.HasGroupMaxWaiting || m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasGroupMaxWaiting)
 	}
 	if m.HasGroupMaxWaiting {
 		w.U32(m.GroupMaxWaiting)
 	}
-	if m.HasKeepHistory {
+	if m.HasKeepHistory || m.HasDiverged || m.HasDivergence {
 		w.Bool(m.HasKeepHistory)
 	}
 	if m.HasKeepHistory {
 		w.Bool(m.KeepHistory)
+	}
+	if m.HasDiverged || m.HasDivergence {
+		w.Bool(m.HasDiverged)
+	}
+	if m.HasDiverged {
+		w.U64(m.Diverged)
+	}
+	if m.HasDivergence {
+		w.Bool(m.HasDivergence)
+	}
+	if m.HasDivergence {
+		w.String(&fieldQueueInfoReply_Divergence, m.Divergence, bounds.QueueReasonBytesMax)
 	}
 }
 
@@ -8203,6 +8564,10 @@ type QueueInfoReplyView struct {
 	HasGroupMaxWaiting   bool
 	KeepHistory          bool
 	HasKeepHistory       bool
+	Diverged             uint64
+	HasDiverged          bool
+	Divergence           []byte
+	HasDivergence        bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -8278,6 +8643,10 @@ func (v *QueueInfoReplyView) Owned() QueueInfoReply {
 		HasGroupMaxWaiting:   v.HasGroupMaxWaiting,
 		KeepHistory:          v.KeepHistory,
 		HasKeepHistory:       v.HasKeepHistory,
+		Diverged:             v.Diverged,
+		HasDiverged:          v.HasDiverged,
+		Divergence:           string(v.Divergence),
+		HasDivergence:        v.HasDivergence,
 	}
 }
 
@@ -8440,6 +8809,18 @@ func (v *QueueInfoReplyView) read(r *codec.Reader) {
 	}
 	if v.HasKeepHistory {
 		v.KeepHistory = r.Bool(&fieldQueueInfoReply_KeepHistory)
+	}
+	if r.More() {
+		v.HasDiverged = r.Bool(&fieldQueueInfoReply_Diverged)
+	}
+	if v.HasDiverged {
+		v.Diverged = r.U64(&fieldQueueInfoReply_Diverged)
+	}
+	if r.More() {
+		v.HasDivergence = r.Bool(&fieldQueueInfoReply_Divergence)
+	}
+	if v.HasDivergence {
+		v.Divergence = r.String(&fieldQueueInfoReply_Divergence, bounds.QueueReasonBytesMax)
 	}
 }
 
@@ -9501,12 +9882,16 @@ type QueueRescheduleRequest struct {
 	// with HasEndWait.
 	EndWait    bool
 	HasEndWait bool
+	// Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect. A
+	// suspended job or a dead letter stays as it is otherwise; on the wire only with HasForgetJournal.
+	ForgetJournal    bool
+	HasForgetJournal bool
 }
 
 // Sizes of a QueueRescheduleRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueRescheduleRequestMinSize = 14
-	QueueRescheduleRequestMaxSize = 4128
+	QueueRescheduleRequestMaxSize = 4130
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -9538,25 +9923,33 @@ func (m *QueueRescheduleRequest) write(w *codec.Writer) {
 	if m.HasRunAt {
 		w.U64(m.RunAt)
 	}
-	if m.HasEndWait {
+	if m.HasEndWait || m.HasForgetJournal {
 		w.Bool(m.HasEndWait)
 	}
 	if m.HasEndWait {
 		w.Bool(m.EndWait)
+	}
+	if m.HasForgetJournal {
+		w.Bool(m.HasForgetJournal)
+	}
+	if m.HasForgetJournal {
+		w.Bool(m.ForgetJournal)
 	}
 }
 
 // QueueRescheduleRequestView is a QueueRescheduleRequest whose text, bytes and lists alias the value that it was read
 // from.
 type QueueRescheduleRequestView struct {
-	Route      []byte
-	MessageID  uint64
-	Delay      uint64
-	HasDelay   bool
-	RunAt      uint64
-	HasRunAt   bool
-	EndWait    bool
-	HasEndWait bool
+	Route            []byte
+	MessageID        uint64
+	Delay            uint64
+	HasDelay         bool
+	RunAt            uint64
+	HasRunAt         bool
+	EndWait          bool
+	HasEndWait       bool
+	ForgetJournal    bool
+	HasForgetJournal bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -9571,14 +9964,16 @@ func (v *QueueRescheduleRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueRescheduleRequestView) Owned() QueueRescheduleRequest {
 	return QueueRescheduleRequest{
-		Route:      string(v.Route),
-		MessageID:  v.MessageID,
-		Delay:      v.Delay,
-		HasDelay:   v.HasDelay,
-		RunAt:      v.RunAt,
-		HasRunAt:   v.HasRunAt,
-		EndWait:    v.EndWait,
-		HasEndWait: v.HasEndWait,
+		Route:            string(v.Route),
+		MessageID:        v.MessageID,
+		Delay:            v.Delay,
+		HasDelay:         v.HasDelay,
+		RunAt:            v.RunAt,
+		HasRunAt:         v.HasRunAt,
+		EndWait:          v.EndWait,
+		HasEndWait:       v.HasEndWait,
+		ForgetJournal:    v.ForgetJournal,
+		HasForgetJournal: v.HasForgetJournal,
 	}
 }
 
@@ -9597,6 +9992,12 @@ func (v *QueueRescheduleRequestView) read(r *codec.Reader) {
 	}
 	if v.HasEndWait {
 		v.EndWait = r.Bool(&fieldQueueRescheduleRequest_EndWait)
+	}
+	if r.More() {
+		v.HasForgetJournal = r.Bool(&fieldQueueRescheduleRequest_ForgetJournal)
+	}
+	if v.HasForgetJournal {
+		v.ForgetJournal = r.Bool(&fieldQueueRescheduleRequest_ForgetJournal)
 	}
 }
 
@@ -9925,12 +10326,16 @@ type QueueRetryNowRequest struct {
 	// Only the jobs of this group; at most queue_group_bytes_max bytes, on the wire only with HasGroup.
 	Group    string
 	HasGroup bool
+	// Also delete the journals of all flows that are not running, so that changed code continues them unchecked and may
+	// repeat an effect; on the wire only with HasForgetJournal.
+	ForgetJournal    bool
+	HasForgetJournal bool
 }
 
 // Sizes of a QueueRetryNowRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueRetryNowRequestMinSize = 5
-	QueueRetryNowRequestMaxSize = 8201
+	QueueRetryNowRequestMaxSize = 8203
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -9956,13 +10361,21 @@ func (m *QueueRetryNowRequest) write(w *codec.Writer) {
 	if m.HasGroup {
 		w.String(&fieldQueueRetryNowRequest_Group, m.Group, bounds.QueueGroupBytesMax)
 	}
+	if m.HasForgetJournal {
+		w.Bool(m.HasForgetJournal)
+	}
+	if m.HasForgetJournal {
+		w.Bool(m.ForgetJournal)
+	}
 }
 
 // QueueRetryNowRequestView is a QueueRetryNowRequest whose text, bytes and lists alias the value that it was read from.
 type QueueRetryNowRequestView struct {
-	Route    []byte
-	Group    []byte
-	HasGroup bool
+	Route            []byte
+	Group            []byte
+	HasGroup         bool
+	ForgetJournal    bool
+	HasForgetJournal bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -9977,9 +10390,11 @@ func (v *QueueRetryNowRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueRetryNowRequestView) Owned() QueueRetryNowRequest {
 	return QueueRetryNowRequest{
-		Route:    string(v.Route),
-		Group:    string(v.Group),
-		HasGroup: v.HasGroup,
+		Route:            string(v.Route),
+		Group:            string(v.Group),
+		HasGroup:         v.HasGroup,
+		ForgetJournal:    v.ForgetJournal,
+		HasForgetJournal: v.HasForgetJournal,
 	}
 }
 
@@ -9987,6 +10402,12 @@ func (v *QueueRetryNowRequestView) read(r *codec.Reader) {
 	v.Route = r.Route(&fieldQueueRetryNowRequest_Route, bounds.RouteBytesMax)
 	if v.HasGroup = r.Bool(&fieldQueueRetryNowRequest_Group); v.HasGroup {
 		v.Group = r.String(&fieldQueueRetryNowRequest_Group, bounds.QueueGroupBytesMax)
+	}
+	if r.More() {
+		v.HasForgetJournal = r.Bool(&fieldQueueRetryNowRequest_ForgetJournal)
+	}
+	if v.HasForgetJournal {
+		v.ForgetJournal = r.Bool(&fieldQueueRetryNowRequest_ForgetJournal)
 	}
 }
 
@@ -9996,12 +10417,15 @@ func (v *QueueRetryNowRequestView) read(r *codec.Reader) {
 type QueueRetryNowReply struct {
 	// How many jobs became due.
 	Count uint64
+	// With forget_journal, how many journals were deleted; on the wire only with HasForgotten.
+	Forgotten    uint64
+	HasForgotten bool
 }
 
 // Sizes of a QueueRetryNowReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueRetryNowReplyMinSize = 9
-	QueueRetryNowReplyMaxSize = 9
+	QueueRetryNowReplyMaxSize = 18
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10024,11 +10448,19 @@ func (m *QueueRetryNowReply) DecodeValue(value []byte) error {
 func (m *QueueRetryNowReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.Count)
+	if m.HasForgotten {
+		w.Bool(m.HasForgotten)
+	}
+	if m.HasForgotten {
+		w.U64(m.Forgotten)
+	}
 }
 
 // QueueRetryNowReplyView is a QueueRetryNowReply whose text, bytes and lists alias the value that it was read from.
 type QueueRetryNowReplyView struct {
-	Count uint64
+	Count        uint64
+	Forgotten    uint64
+	HasForgotten bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10043,13 +10475,21 @@ func (v *QueueRetryNowReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueRetryNowReplyView) Owned() QueueRetryNowReply {
 	return QueueRetryNowReply{
-		Count: v.Count,
+		Count:        v.Count,
+		Forgotten:    v.Forgotten,
+		HasForgotten: v.HasForgotten,
 	}
 }
 
 func (v *QueueRetryNowReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueRetryNowReply, uint64(r.U8(&statusQueueRetryNowReply)), statusSuccess)
 	v.Count = r.U64(&fieldQueueRetryNowReply_Count)
+	if r.More() {
+		v.HasForgotten = r.Bool(&fieldQueueRetryNowReply_Forgotten)
+	}
+	if v.HasForgotten {
+		v.Forgotten = r.U64(&fieldQueueRetryNowReply_Forgotten)
+	}
 }
 
 // QueuePauseRequest asks for queue.pause (message 232). Pause a queue or one of its groups.
@@ -10482,12 +10922,15 @@ type QueueSetStepRequest struct {
 	// A value above queue_result_bytes_max, in place of value; on the wire only with HasValueFile.
 	ValueFile    QueueValueFile
 	HasValueFile bool
+	// For the scope flow. The call's entry in the journal, in case a failover has lost it; on the wire only with HasCall.
+	Call    QueueStepCall
+	HasCall bool
 }
 
 // Sizes of a QueueSetStepRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueSetStepRequestMinSize = 20
-	QueueSetStepRequestMaxSize = 20653
+	QueueSetStepRequestMaxSize = 20796
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10512,11 +10955,17 @@ func (m *QueueSetStepRequest) write(w *codec.Writer) {
 	w.U64(m.MessageID)
 	w.String(&fieldQueueSetStepRequest_Name, m.Name, bounds.QueueStepNameBytesMax)
 	w.Bytes(&fieldQueueSetStepRequest_Value, m.Value, bounds.QueueResultBytesMax)
-	if m.HasValueFile {
+	if m.HasValueFile || m.HasCall {
 		w.Bool(m.HasValueFile)
 	}
 	if m.HasValueFile {
 		m.ValueFile.write(w)
+	}
+	if m.HasCall {
+		w.Bool(m.HasCall)
+	}
+	if m.HasCall {
+		m.Call.write(w)
 	}
 }
 
@@ -10528,6 +10977,8 @@ type QueueSetStepRequestView struct {
 	Value        []byte
 	ValueFile    QueueValueFileView
 	HasValueFile bool
+	Call         QueueStepCallView
+	HasCall      bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10548,6 +10999,8 @@ func (v *QueueSetStepRequestView) Owned() QueueSetStepRequest {
 		Value:        append([]byte(nil), v.Value...),
 		ValueFile:    v.ValueFile.Owned(),
 		HasValueFile: v.HasValueFile,
+		Call:         v.Call.Owned(),
+		HasCall:      v.HasCall,
 	}
 }
 
@@ -10561,6 +11014,12 @@ func (v *QueueSetStepRequestView) read(r *codec.Reader) {
 	}
 	if v.HasValueFile {
 		v.ValueFile.read(r)
+	}
+	if r.More() {
+		v.HasCall = r.Bool(&fieldQueueSetStepRequest_Call)
+	}
+	if v.HasCall {
+		v.Call.read(r)
 	}
 }
 
@@ -10682,12 +11141,15 @@ type QueueAwaitStepRequest struct {
 	// HasResetAttempts.
 	ResetAttempts    bool
 	HasResetAttempts bool
+	// For the scope flow. The wait's entry in the journal; on the wire only with HasCall.
+	Call    QueueStepCall
+	HasCall bool
 }
 
 // Sizes of a QueueAwaitStepRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueAwaitStepRequestMinSize = 25
-	QueueAwaitStepRequestMaxSize = 40264
+	QueueAwaitStepRequestMaxSize = 40407
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10717,17 +11179,23 @@ func (m *QueueAwaitStepRequest) write(w *codec.Writer) {
 		w.U64(m.Timeout)
 		w.Range(&fieldQueueAwaitStepRequest_Timeout, m.Timeout, 0, bounds.QueueRetryDelayMsMax)
 	}
-	if m.HasAny || m.HasResetAttempts {
+	if m.HasAny || m.HasResetAttempts || m.HasCall {
 		w.Bool(m.HasAny)
 	}
 	if m.HasAny {
 		writeStringList(w, &fieldQueueAwaitStepRequest_Any, codec.ListShape{Most: bounds.QueueAnyStepsMax, MostBytes: bounds.QueueAnyBytesMax, MostElement: bounds.QueueAnyBytesMax}, m.Any)
 	}
-	if m.HasResetAttempts {
+	if m.HasResetAttempts || m.HasCall {
 		w.Bool(m.HasResetAttempts)
 	}
 	if m.HasResetAttempts {
 		w.Bool(m.ResetAttempts)
+	}
+	if m.HasCall {
+		w.Bool(m.HasCall)
+	}
+	if m.HasCall {
+		m.Call.write(w)
 	}
 }
 
@@ -10744,6 +11212,8 @@ type QueueAwaitStepRequestView struct {
 	HasAny           bool
 	ResetAttempts    bool
 	HasResetAttempts bool
+	Call             QueueStepCallView
+	HasCall          bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10768,6 +11238,8 @@ func (v *QueueAwaitStepRequestView) Owned() QueueAwaitStepRequest {
 		HasAny:           v.HasAny,
 		ResetAttempts:    v.ResetAttempts,
 		HasResetAttempts: v.HasResetAttempts,
+		Call:             v.Call.Owned(),
+		HasCall:          v.HasCall,
 	}
 }
 
@@ -10791,6 +11263,12 @@ func (v *QueueAwaitStepRequestView) read(r *codec.Reader) {
 	}
 	if v.HasResetAttempts {
 		v.ResetAttempts = r.Bool(&fieldQueueAwaitStepRequest_ResetAttempts)
+	}
+	if r.More() {
+		v.HasCall = r.Bool(&fieldQueueAwaitStepRequest_Call)
+	}
+	if v.HasCall {
+		v.Call.read(r)
 	}
 }
 
@@ -10908,12 +11386,16 @@ type QueueStepsRequest struct {
 	// on the wire only with HasScopeToken.
 	ScopeToken    uint64
 	HasScopeToken bool
+	// For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin; on
+	// the wire only with HasCall.
+	Call    QueueStepCall
+	HasCall bool
 }
 
 // Sizes of a QueueStepsRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStepsRequestMinSize = 14
-	QueueStepsRequestMaxSize = 4387
+	QueueStepsRequestMaxSize = 4530
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10944,23 +11426,29 @@ func (m *QueueStepsRequest) write(w *codec.Writer) {
 	if m.HasAfter {
 		w.String(&fieldQueueStepsRequest_After, m.After, bounds.QueueStepNameBytesMax)
 	}
-	if m.HasFinished || m.HasOmitValues || m.HasScopeToken {
+	if m.HasFinished || m.HasOmitValues || m.HasScopeToken || m.HasCall {
 		w.Bool(m.HasFinished)
 	}
 	if m.HasFinished {
 		w.Bool(m.Finished)
 	}
-	if m.HasOmitValues || m.HasScopeToken {
+	if m.HasOmitValues || m.HasScopeToken || m.HasCall {
 		w.Bool(m.HasOmitValues)
 	}
 	if m.HasOmitValues {
 		w.Bool(m.OmitValues)
 	}
-	if m.HasScopeToken {
+	if m.HasScopeToken || m.HasCall {
 		w.Bool(m.HasScopeToken)
 	}
 	if m.HasScopeToken {
 		w.U64(m.ScopeToken)
+	}
+	if m.HasCall {
+		w.Bool(m.HasCall)
+	}
+	if m.HasCall {
+		m.Call.write(w)
 	}
 }
 
@@ -10978,6 +11466,8 @@ type QueueStepsRequestView struct {
 	HasOmitValues bool
 	ScopeToken    uint64
 	HasScopeToken bool
+	Call          QueueStepCallView
+	HasCall       bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11004,6 +11494,8 @@ func (v *QueueStepsRequestView) Owned() QueueStepsRequest {
 		HasOmitValues: v.HasOmitValues,
 		ScopeToken:    v.ScopeToken,
 		HasScopeToken: v.HasScopeToken,
+		Call:          v.Call.Owned(),
+		HasCall:       v.HasCall,
 	}
 }
 
@@ -11034,6 +11526,12 @@ func (v *QueueStepsRequestView) read(r *codec.Reader) {
 	if v.HasScopeToken {
 		v.ScopeToken = r.U64(&fieldQueueStepsRequest_ScopeToken)
 	}
+	if r.More() {
+		v.HasCall = r.Bool(&fieldQueueStepsRequest_Call)
+	}
+	if v.HasCall {
+		v.Call.read(r)
+	}
 }
 
 // QueueStepsReply is the success of queue.steps (message 237).
@@ -11045,6 +11543,10 @@ type QueueStepsReply struct {
 	HasNext bool
 	// The steps; at most queue_batch_max items, at most reply_value_max bytes.
 	Steps []QueueStep
+	// With scope_token. How much longer than usual this run waits for the calls in the journal; in milliseconds, on the
+	// wire only with HasExtraPatience.
+	ExtraPatience    uint64
+	HasExtraPatience bool
 }
 
 // Sizes of a QueueStepsReply on the wire, in bytes. The largest is derived from the bounds.
@@ -11074,30 +11576,45 @@ func (m *QueueStepsReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	carrierStepsFlowScope := countQueueStepFlowScope(m.Steps)
 	carrierStepsJobHistory := countQueueStepJobHistory(m.Steps)
+	carrierStepsFlowJournal := countQueueStepFlowJournal(m.Steps)
 	w.Bool(m.HasNext)
 	if m.HasNext {
 		w.String(&fieldQueueStepsReply_Next, m.Next, bounds.QueueStepNameBytesMax)
 	}
 	writeQueueStepList(w, &fieldQueueStepsReply_Steps, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Steps)
-	if carrierStepsFlowScope != 0 || carrierStepsJobHistory != 0 {
+	if carrierStepsFlowScope != 0 || carrierStepsJobHistory != 0 || m.HasExtraPatience || carrierStepsFlowJournal != 0 {
 		w.Bool(carrierStepsFlowScope != 0)
 	}
 	if carrierStepsFlowScope != 0 {
 		writeQueueStepFlowScopeList(w, &fieldQueueStepsReply_StepsFlowScope, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Steps, carrierStepsFlowScope)
 	}
-	if carrierStepsJobHistory != 0 {
+	if carrierStepsJobHistory != 0 || m.HasExtraPatience || carrierStepsFlowJournal != 0 {
 		w.Bool(carrierStepsJobHistory != 0)
 	}
 	if carrierStepsJobHistory != 0 {
 		writeQueueStepJobHistoryList(w, &fieldQueueStepsReply_StepsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Steps, carrierStepsJobHistory)
 	}
+	if m.HasExtraPatience || carrierStepsFlowJournal != 0 {
+		w.Bool(m.HasExtraPatience)
+	}
+	if m.HasExtraPatience {
+		w.U64(m.ExtraPatience)
+	}
+	if carrierStepsFlowJournal != 0 {
+		w.Bool(carrierStepsFlowJournal != 0)
+	}
+	if carrierStepsFlowJournal != 0 {
+		writeQueueStepFlowJournalList(w, &fieldQueueStepsReply_StepsFlowJournal, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Steps, carrierStepsFlowJournal)
+	}
 }
 
 // QueueStepsReplyView is a QueueStepsReply whose text, bytes and lists alias the value that it was read from.
 type QueueStepsReplyView struct {
-	Next    []byte
-	HasNext bool
-	Steps   QueueStepList
+	Next             []byte
+	HasNext          bool
+	Steps            QueueStepList
+	ExtraPatience    uint64
+	HasExtraPatience bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11112,9 +11629,11 @@ func (v *QueueStepsReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueStepsReplyView) Owned() QueueStepsReply {
 	return QueueStepsReply{
-		Next:    string(v.Next),
-		HasNext: v.HasNext,
-		Steps:   v.Steps.Owned(),
+		Next:             string(v.Next),
+		HasNext:          v.HasNext,
+		Steps:            v.Steps.Owned(),
+		ExtraPatience:    v.ExtraPatience,
+		HasExtraPatience: v.HasExtraPatience,
 	}
 }
 
@@ -11137,6 +11656,19 @@ func (v *QueueStepsReplyView) read(r *codec.Reader) {
 		carrier.read(r, &fieldQueueStepsReply_StepsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
 		v.Steps.laterJobHistory = carrier.list
 		r.Carrier(&fieldQueueStepsReply_StepsJobHistory, start, v.Steps.fitsJobHistory())
+	}
+	if r.More() {
+		v.HasExtraPatience = r.Bool(&fieldQueueStepsReply_ExtraPatience)
+	}
+	if v.HasExtraPatience {
+		v.ExtraPatience = r.U64(&fieldQueueStepsReply_ExtraPatience)
+	}
+	if r.More() && r.Bool(&fieldQueueStepsReply_StepsFlowJournal) {
+		start := r.Offset()
+		var carrier QueueStepFlowJournalList
+		carrier.read(r, &fieldQueueStepsReply_StepsFlowJournal, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+		v.Steps.laterFlowJournal = carrier.list
+		r.Carrier(&fieldQueueStepsReply_StepsFlowJournal, start, v.Steps.fitsFlowJournal())
 	}
 }
 
@@ -11465,12 +11997,15 @@ type QueueFailStepRequest struct {
 	// HasTrace.
 	Trace    string
 	HasTrace bool
+	// For the scope flow. The call's entry in the journal, in case a failover has lost it; on the wire only with HasCall.
+	Call    QueueStepCall
+	HasCall bool
 }
 
 // Sizes of a QueueFailStepRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueFailStepRequestMinSize = 44
-	QueueFailStepRequestMaxSize = 14778
+	QueueFailStepRequestMaxSize = 14921
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -11500,17 +12035,23 @@ func (m *QueueFailStepRequest) write(w *codec.Writer) {
 	if m.HasFollows {
 		w.String(&fieldQueueFailStepRequest_Follows, m.Follows, bounds.QueueStepNameBytesMax)
 	}
-	if m.HasCauses || m.HasTrace {
+	if m.HasCauses || m.HasTrace || m.HasCall {
 		w.Bool(m.HasCauses)
 	}
 	if m.HasCauses {
 		w.String(&fieldQueueFailStepRequest_Causes, m.Causes, bounds.QueueReasonBytesMax)
 	}
-	if m.HasTrace {
+	if m.HasTrace || m.HasCall {
 		w.Bool(m.HasTrace)
 	}
 	if m.HasTrace {
 		w.String(&fieldQueueFailStepRequest_Trace, m.Trace, bounds.QueueTraceBytesMax)
+	}
+	if m.HasCall {
+		w.Bool(m.HasCall)
+	}
+	if m.HasCall {
+		m.Call.write(w)
 	}
 }
 
@@ -11527,6 +12068,8 @@ type QueueFailStepRequestView struct {
 	HasCauses  bool
 	Trace      []byte
 	HasTrace   bool
+	Call       QueueStepCallView
+	HasCall    bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11552,6 +12095,8 @@ func (v *QueueFailStepRequestView) Owned() QueueFailStepRequest {
 		HasCauses:  v.HasCauses,
 		Trace:      string(v.Trace),
 		HasTrace:   v.HasTrace,
+		Call:       v.Call.Owned(),
+		HasCall:    v.HasCall,
 	}
 }
 
@@ -11575,6 +12120,12 @@ func (v *QueueFailStepRequestView) read(r *codec.Reader) {
 	}
 	if v.HasTrace {
 		v.Trace = r.String(&fieldQueueFailStepRequest_Trace, bounds.QueueTraceBytesMax)
+	}
+	if r.More() {
+		v.HasCall = r.Bool(&fieldQueueFailStepRequest_Call)
+	}
+	if v.HasCall {
+		v.Call.read(r)
 	}
 }
 
@@ -13833,6 +14384,7 @@ type QueueSettlementList struct {
 	laterJobEndings  codec.List
 	laterJobSteering codec.List
 	laterJobHistory  codec.List
+	laterFlowJournal codec.List
 }
 
 // Len returns the number of elements.
@@ -13848,6 +14400,7 @@ func (l QueueSettlementList) All() iter.Seq[QueueSettlementView] {
 		laterJobEndings := l.laterJobEndings.Elements()
 		laterJobSteering := l.laterJobSteering.Elements()
 		laterJobHistory := l.laterJobHistory.Elements()
+		laterFlowJournal := l.laterFlowJournal.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueSettlementView
 			item.read(&r)
@@ -13862,6 +14415,9 @@ func (l QueueSettlementList) All() iter.Seq[QueueSettlementView] {
 			}
 			if laterJobHistory.AtIndex(index) {
 				item.mergeJobHistory(&laterJobHistory)
+			}
+			if laterFlowJournal.AtIndex(index) {
+				item.mergeFlowJournal(&laterFlowJournal)
 			}
 			if !yield(item) {
 				return
@@ -14107,6 +14663,58 @@ func (l *QueueSettlementList) fitsJobHistory() bool {
 		}
 	}
 	return !laterJobHistory.More()
+}
+
+// countQueueSettlementFlowJournal returns the number of items that have any of the carrier's fields.
+func countQueueSettlementFlowJournal(items []QueueSettlement) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasDivergence
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueSettlementFlowJournalList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlement, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := QueueSettlementFlowJournal{Index: uint32(i)}
+		from := &items[i]
+		element.Divergence, element.HasDivergence = from.Divergence, from.HasDivergence
+		if element.HasDivergence {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeFlowJournal reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueSettlementView) mergeFlowJournal(r *codec.Reader) bool {
+	var item QueueSettlementFlowJournalView
+	item.read(r)
+	v.Divergence, v.HasDivergence = item.Divergence, item.HasDivergence
+	return true
+}
+
+// fitsFlowJournal reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueSettlementList) fitsFlowJournal() bool {
+	r, walk := l.list.Walk()
+	laterFlowJournal := l.laterFlowJournal.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueSettlementView
+		item.read(&r)
+		if laterFlowJournal.AtIndex(index) && !item.mergeFlowJournal(&laterFlowJournal) {
+			return false
+		}
+	}
+	return !laterFlowJournal.More()
 }
 
 func writeQueueSettlementList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlement) {
@@ -14642,9 +15250,10 @@ func writeQueueLargeGroupList(w *codec.Writer, f *codec.Field, shape codec.ListS
 
 // QueueStepList is a list inside a received value. It was checked when it was read.
 type QueueStepList struct {
-	list            codec.List
-	laterFlowScope  codec.List
-	laterJobHistory codec.List
+	list             codec.List
+	laterFlowScope   codec.List
+	laterJobHistory  codec.List
+	laterFlowJournal codec.List
 }
 
 // Len returns the number of elements.
@@ -14658,6 +15267,7 @@ func (l QueueStepList) All() iter.Seq[QueueStepView] {
 		r, walk := l.list.Walk()
 		laterFlowScope := l.laterFlowScope.Elements()
 		laterJobHistory := l.laterJobHistory.Elements()
+		laterFlowJournal := l.laterFlowJournal.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueStepView
 			item.read(&r)
@@ -14666,6 +15276,9 @@ func (l QueueStepList) All() iter.Seq[QueueStepView] {
 			}
 			if laterJobHistory.AtIndex(index) {
 				item.mergeJobHistory(&laterJobHistory)
+			}
+			if laterFlowJournal.AtIndex(index) {
+				item.mergeFlowJournal(&laterFlowJournal)
 			}
 			if !yield(item) {
 				return
@@ -14805,6 +15418,60 @@ func (l *QueueStepList) fitsJobHistory() bool {
 		}
 	}
 	return !laterJobHistory.More()
+}
+
+// countQueueStepFlowJournal returns the number of items that have any of the carrier's fields.
+func countQueueStepFlowJournal(items []QueueStep) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasCall || from.HasWaitCall
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueStepFlowJournalList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueStep, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := QueueStepFlowJournal{Index: uint32(i)}
+		from := &items[i]
+		element.Call, element.HasCall = from.Call, from.HasCall
+		element.WaitCall, element.HasWaitCall = from.WaitCall, from.HasWaitCall
+		if element.HasCall || element.HasWaitCall {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeFlowJournal reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueStepView) mergeFlowJournal(r *codec.Reader) bool {
+	var item QueueStepFlowJournalView
+	item.read(r)
+	v.Call, v.HasCall = item.Call, item.HasCall
+	v.WaitCall, v.HasWaitCall = item.WaitCall, item.HasWaitCall
+	return true
+}
+
+// fitsFlowJournal reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueStepList) fitsFlowJournal() bool {
+	r, walk := l.list.Walk()
+	laterFlowJournal := l.laterFlowJournal.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueStepView
+		item.read(&r)
+		if laterFlowJournal.AtIndex(index) && !item.mergeFlowJournal(&laterFlowJournal) {
+			return false
+		}
+	}
+	return !laterFlowJournal.More()
 }
 
 func writeQueueStepList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueStep) {
@@ -15338,6 +16005,51 @@ func (l *QueueSettlementJobHistoryList) read(r *codec.Reader, f *codec.Field, sh
 	l.list = walk.End(r)
 }
 
+// QueueSettlementFlowJournalList is a list inside a received value. It was checked when it was read.
+type QueueSettlementFlowJournalList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueSettlementFlowJournalList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueSettlementFlowJournalList) All() iter.Seq[QueueSettlementFlowJournalView] {
+	return func(yield func(QueueSettlementFlowJournalView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueSettlementFlowJournalView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueSettlementFlowJournalList) Owned() []QueueSettlementFlowJournal {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueSettlementFlowJournal, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueSettlementFlowJournalList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueSettlementFlowJournalMinSize, shape)
+	for walk.Next(r) {
+		var item QueueSettlementFlowJournalView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
 // QueueMessageInfoJobSteeringList is a list inside a received value. It was checked when it was read.
 type QueueMessageInfoJobSteeringList struct {
 	list codec.List
@@ -15513,6 +16225,51 @@ func (l *QueueStepJobHistoryList) read(r *codec.Reader, f *codec.Field, shape co
 	walk := r.List(f, QueueStepJobHistoryMinSize, shape)
 	for walk.Next(r) {
 		var item QueueStepJobHistoryView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+// QueueStepFlowJournalList is a list inside a received value. It was checked when it was read.
+type QueueStepFlowJournalList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueStepFlowJournalList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueStepFlowJournalList) All() iter.Seq[QueueStepFlowJournalView] {
+	return func(yield func(QueueStepFlowJournalView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueStepFlowJournalView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueStepFlowJournalList) Owned() []QueueStepFlowJournal {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueStepFlowJournal, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueStepFlowJournalList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueStepFlowJournalMinSize, shape)
+	for walk.Next(r) {
+		var item QueueStepFlowJournalView
 		item.read(r)
 	}
 	l.list = walk.End(r)

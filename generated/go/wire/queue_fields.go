@@ -220,6 +220,22 @@ var (
 	fieldQueueStep_Value        = codec.Field{Name: "queue.step.value", Bound: "queue_result_bytes_max"}
 )
 
+// Fields of QueueStepCall as errors name them.
+var (
+	valueQueueStepCall             = codec.Field{Name: "queue.step_call"}
+	fieldQueueStepCall_Follows     = codec.Field{Name: "queue.step_call.follows", Bound: "queue_step_name_bytes_max"}
+	fieldQueueStepCall_FollowsWait = codec.Field{Name: "queue.step_call.follows_wait"}
+	fieldQueueStepCall_Threaded    = codec.Field{Name: "queue.step_call.threaded"}
+	fieldQueueStepCall_Late        = codec.Field{Name: "queue.step_call.late", Bound: "queue_retry_delay_ms_max"}
+)
+
+// Fields of QueueDivergence as errors name them.
+var (
+	valueQueueDivergence         = codec.Field{Name: "queue.divergence"}
+	fieldQueueDivergence_Missing = codec.Field{Name: "queue.divergence.missing", Bound: "queue_step_name_bytes_max"}
+	fieldQueueDivergence_Called  = codec.Field{Name: "queue.divergence.called", Bound: "queue_step_name_bytes_max"}
+)
+
 // Fields of QueueStepFailure as errors name them.
 var (
 	valueQueueStepFailure              = codec.Field{Name: "queue.step_failure"}
@@ -318,6 +334,13 @@ var (
 	fieldQueueSettlementJobHistory_ResultDropped = codec.Field{Name: "queue.settlement_job_history.result_dropped"}
 )
 
+// Fields of QueueSettlementFlowJournal as errors name them.
+var (
+	valueQueueSettlementFlowJournal            = codec.Field{Name: "queue.settlement_flow_journal"}
+	fieldQueueSettlementFlowJournal_Index      = codec.Field{Name: "queue.settlement_flow_journal.index"}
+	fieldQueueSettlementFlowJournal_Divergence = codec.Field{Name: "queue.settlement_flow_journal.divergence"}
+)
+
 // Fields of QueueMessageInfoJobSteering as errors name them.
 var (
 	valueQueueMessageInfoJobSteering          = codec.Field{Name: "queue.message_info_job_steering"}
@@ -351,6 +374,14 @@ var (
 	fieldQueueStepJobHistory_CreatedAt = codec.Field{Name: "queue.step_job_history.created_at"}
 	fieldQueueStepJobHistory_DoneAt    = codec.Field{Name: "queue.step_job_history.done_at"}
 	fieldQueueStepJobHistory_ValueFile = codec.Field{Name: "queue.step_job_history.value_file"}
+)
+
+// Fields of QueueStepFlowJournal as errors name them.
+var (
+	valueQueueStepFlowJournal          = codec.Field{Name: "queue.step_flow_journal"}
+	fieldQueueStepFlowJournal_Index    = codec.Field{Name: "queue.step_flow_journal.index"}
+	fieldQueueStepFlowJournal_Call     = codec.Field{Name: "queue.step_flow_journal.call"}
+	fieldQueueStepFlowJournal_WaitCall = codec.Field{Name: "queue.step_flow_journal.wait_call"}
 )
 
 // Fields of QueueStepJobJobHistory as errors name them.
@@ -599,6 +630,7 @@ var (
 	fieldQueueSettleRequest_SettlementsJobEndings  = codec.Field{Name: "queue.settle.settlements_job_endings", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
 	fieldQueueSettleRequest_SettlementsJobSteering = codec.Field{Name: "queue.settle.settlements_job_steering", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
 	fieldQueueSettleRequest_SettlementsJobHistory  = codec.Field{Name: "queue.settle.settlements_job_history", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequest_SettlementsFlowJournal = codec.Field{Name: "queue.settle.settlements_flow_journal", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
 )
 
 const rulesQueueSettleReply = "Q-17, Q-47, Q-48, Q-62, Q-108, Q-200"
@@ -774,6 +806,8 @@ var (
 	fieldQueueInfoReply_GroupBurst        = codec.Field{Name: "queue.info.reply.group_burst", Bound: "queue_rate_max", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_GroupMaxWaiting   = codec.Field{Name: "queue.info.reply.group_max_waiting", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_KeepHistory       = codec.Field{Name: "queue.info.reply.keep_history", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Diverged          = codec.Field{Name: "queue.info.reply.diverged", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Divergence        = codec.Field{Name: "queue.info.reply.divergence", Bound: "queue_reason_bytes_max", Clause: rulesQueueInfoReply}
 )
 
 const rulesQueuePurgeRequest = "Q-63, Q-86"
@@ -915,12 +949,13 @@ const rulesQueueRescheduleRequest = "Q-103, Q-164"
 
 // Fields of QueueRescheduleRequest as errors name them.
 var (
-	valueQueueRescheduleRequest           = codec.Field{Name: "queue.reschedule", Clause: rulesQueueRescheduleRequest}
-	fieldQueueRescheduleRequest_Route     = codec.Field{Name: "queue.reschedule.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRescheduleRequest}
-	fieldQueueRescheduleRequest_MessageID = codec.Field{Name: "queue.reschedule.message_id", Clause: rulesQueueRescheduleRequest}
-	fieldQueueRescheduleRequest_Delay     = codec.Field{Name: "queue.reschedule.delay", Bound: "queue_retry_delay_ms_max", Clause: rulesQueueRescheduleRequest}
-	fieldQueueRescheduleRequest_RunAt     = codec.Field{Name: "queue.reschedule.run_at", Clause: rulesQueueRescheduleRequest}
-	fieldQueueRescheduleRequest_EndWait   = codec.Field{Name: "queue.reschedule.end_wait", Clause: rulesQueueRescheduleRequest}
+	valueQueueRescheduleRequest               = codec.Field{Name: "queue.reschedule", Clause: rulesQueueRescheduleRequest}
+	fieldQueueRescheduleRequest_Route         = codec.Field{Name: "queue.reschedule.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRescheduleRequest}
+	fieldQueueRescheduleRequest_MessageID     = codec.Field{Name: "queue.reschedule.message_id", Clause: rulesQueueRescheduleRequest}
+	fieldQueueRescheduleRequest_Delay         = codec.Field{Name: "queue.reschedule.delay", Bound: "queue_retry_delay_ms_max", Clause: rulesQueueRescheduleRequest}
+	fieldQueueRescheduleRequest_RunAt         = codec.Field{Name: "queue.reschedule.run_at", Clause: rulesQueueRescheduleRequest}
+	fieldQueueRescheduleRequest_EndWait       = codec.Field{Name: "queue.reschedule.end_wait", Clause: rulesQueueRescheduleRequest}
+	fieldQueueRescheduleRequest_ForgetJournal = codec.Field{Name: "queue.reschedule.forget_journal", Clause: rulesQueueRescheduleRequest}
 )
 
 const rulesQueueRescheduleReply = "Q-103, Q-164"
@@ -971,18 +1006,20 @@ const rulesQueueRetryNowRequest = "Q-104"
 
 // Fields of QueueRetryNowRequest as errors name them.
 var (
-	valueQueueRetryNowRequest       = codec.Field{Name: "queue.retry_now", Clause: rulesQueueRetryNowRequest}
-	fieldQueueRetryNowRequest_Route = codec.Field{Name: "queue.retry_now.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRetryNowRequest}
-	fieldQueueRetryNowRequest_Group = codec.Field{Name: "queue.retry_now.group", Bound: "queue_group_bytes_max", Clause: rulesQueueRetryNowRequest}
+	valueQueueRetryNowRequest               = codec.Field{Name: "queue.retry_now", Clause: rulesQueueRetryNowRequest}
+	fieldQueueRetryNowRequest_Route         = codec.Field{Name: "queue.retry_now.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRetryNowRequest}
+	fieldQueueRetryNowRequest_Group         = codec.Field{Name: "queue.retry_now.group", Bound: "queue_group_bytes_max", Clause: rulesQueueRetryNowRequest}
+	fieldQueueRetryNowRequest_ForgetJournal = codec.Field{Name: "queue.retry_now.forget_journal", Clause: rulesQueueRetryNowRequest}
 )
 
 const rulesQueueRetryNowReply = "Q-104"
 
 // Fields of QueueRetryNowReply as errors name them.
 var (
-	valueQueueRetryNowReply       = codec.Field{Name: "queue.retry_now.reply", Clause: rulesQueueRetryNowReply}
-	statusQueueRetryNowReply      = codec.Field{Name: "queue.retry_now.reply.status", Clause: rulesQueueRetryNowReply}
-	fieldQueueRetryNowReply_Count = codec.Field{Name: "queue.retry_now.reply.count", Clause: rulesQueueRetryNowReply}
+	valueQueueRetryNowReply           = codec.Field{Name: "queue.retry_now.reply", Clause: rulesQueueRetryNowReply}
+	statusQueueRetryNowReply          = codec.Field{Name: "queue.retry_now.reply.status", Clause: rulesQueueRetryNowReply}
+	fieldQueueRetryNowReply_Count     = codec.Field{Name: "queue.retry_now.reply.count", Clause: rulesQueueRetryNowReply}
+	fieldQueueRetryNowReply_Forgotten = codec.Field{Name: "queue.retry_now.reply.forgotten", Clause: rulesQueueRetryNowReply}
 )
 
 const rulesQueuePauseRequest = "Q-107"
@@ -1049,6 +1086,7 @@ var (
 	fieldQueueSetStepRequest_Name      = codec.Field{Name: "queue.set_step.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueSetStepRequest}
 	fieldQueueSetStepRequest_Value     = codec.Field{Name: "queue.set_step.value", Bound: "queue_result_bytes_max", Clause: rulesQueueSetStepRequest}
 	fieldQueueSetStepRequest_ValueFile = codec.Field{Name: "queue.set_step.value_file", Clause: rulesQueueSetStepRequest}
+	fieldQueueSetStepRequest_Call      = codec.Field{Name: "queue.set_step.call", Clause: rulesQueueSetStepRequest}
 )
 
 const rulesQueueSetStepReply = "Q-130, Q-131, Q-143"
@@ -1075,6 +1113,7 @@ var (
 	fieldQueueAwaitStepRequest_Timeout       = codec.Field{Name: "queue.await_step.timeout", Bound: "queue_retry_delay_ms_max", Clause: rulesQueueAwaitStepRequest}
 	fieldQueueAwaitStepRequest_Any           = codec.Field{Name: "queue.await_step.any", Bound: "queue_any_steps_max", BytesBound: "queue_any_bytes_max", Clause: rulesQueueAwaitStepRequest}
 	fieldQueueAwaitStepRequest_ResetAttempts = codec.Field{Name: "queue.await_step.reset_attempts", Clause: rulesQueueAwaitStepRequest}
+	fieldQueueAwaitStepRequest_Call          = codec.Field{Name: "queue.await_step.call", Clause: rulesQueueAwaitStepRequest}
 )
 
 const rulesQueueAwaitStepReply = "Q-132, Q-133, Q-137, Q-139, Q-162, Q-163"
@@ -1100,18 +1139,21 @@ var (
 	fieldQueueStepsRequest_Finished   = codec.Field{Name: "queue.steps.finished", Clause: rulesQueueStepsRequest}
 	fieldQueueStepsRequest_OmitValues = codec.Field{Name: "queue.steps.omit_values", Clause: rulesQueueStepsRequest}
 	fieldQueueStepsRequest_ScopeToken = codec.Field{Name: "queue.steps.scope_token", Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_Call       = codec.Field{Name: "queue.steps.call", Clause: rulesQueueStepsRequest}
 )
 
 const rulesQueueStepsReply = "Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210"
 
 // Fields of QueueStepsReply as errors name them.
 var (
-	valueQueueStepsReply                 = codec.Field{Name: "queue.steps.reply", Clause: rulesQueueStepsReply}
-	statusQueueStepsReply                = codec.Field{Name: "queue.steps.reply.status", Clause: rulesQueueStepsReply}
-	fieldQueueStepsReply_Next            = codec.Field{Name: "queue.steps.reply.next", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsReply}
-	fieldQueueStepsReply_Steps           = codec.Field{Name: "queue.steps.reply.steps", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
-	fieldQueueStepsReply_StepsFlowScope  = codec.Field{Name: "queue.steps.reply.steps_flow_scope", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
-	fieldQueueStepsReply_StepsJobHistory = codec.Field{Name: "queue.steps.reply.steps_job_history", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
+	valueQueueStepsReply                  = codec.Field{Name: "queue.steps.reply", Clause: rulesQueueStepsReply}
+	statusQueueStepsReply                 = codec.Field{Name: "queue.steps.reply.status", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_Next             = codec.Field{Name: "queue.steps.reply.next", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_Steps            = codec.Field{Name: "queue.steps.reply.steps", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_StepsFlowScope   = codec.Field{Name: "queue.steps.reply.steps_flow_scope", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_StepsJobHistory  = codec.Field{Name: "queue.steps.reply.steps_job_history", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_ExtraPatience    = codec.Field{Name: "queue.steps.reply.extra_patience", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_StepsFlowJournal = codec.Field{Name: "queue.steps.reply.steps_flow_journal", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
 )
 
 const rulesQueueStepJobsRequest = "Q-134, Q-138, Q-208"
@@ -1165,6 +1207,7 @@ var (
 	fieldQueueFailStepRequest_Follows   = codec.Field{Name: "queue.fail_step.follows", Bound: "queue_step_name_bytes_max", Clause: rulesQueueFailStepRequest}
 	fieldQueueFailStepRequest_Causes    = codec.Field{Name: "queue.fail_step.causes", Bound: "queue_reason_bytes_max", Clause: rulesQueueFailStepRequest}
 	fieldQueueFailStepRequest_Trace     = codec.Field{Name: "queue.fail_step.trace", Bound: "queue_trace_bytes_max", Clause: rulesQueueFailStepRequest}
+	fieldQueueFailStepRequest_Call      = codec.Field{Name: "queue.fail_step.call", Clause: rulesQueueFailStepRequest}
 )
 
 const rulesQueueFailStepReply = "Q-160"

@@ -698,7 +698,7 @@ var layoutQueueJobWait = codec.Layout{
 			Name:     "cause",
 			Field:    &fieldQueueJobWait_Cause,
 			Type:     codec.TypeString,
-			Doc:      "One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes.",
+			Doc:      "One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes.",
 			MaxBytes: bounds.QueueWaitCauseBytesMax,
 		},
 		{
@@ -969,6 +969,64 @@ var layoutQueueStep = codec.Layout{
 			Doc:      "Its value, if one was set. It may be empty.",
 			MaxBytes: bounds.QueueResultBytesMax,
 			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueStepCall = codec.Layout{
+	Name:  "queue.step_call",
+	Doc:   "An entry of a flow's journal. It says when a handler has made a call.",
+	Value: &valueQueueStepCall,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "follows",
+			Field:    &fieldQueueStepCall_Follows,
+			Type:     codec.TypeString,
+			Doc:      "The step whose result the handler had got last, or empty.",
+			MaxBytes: bounds.QueueStepNameBytesMax,
+		},
+		{
+			Name:  "follows_wait",
+			Field: &fieldQueueStepCall_FollowsWait,
+			Type:  codec.TypeBool,
+			Doc:   "Whether a wait had returned that result.",
+		},
+		{
+			Name:  "threaded",
+			Field: &fieldQueueStepCall_Threaded,
+			Type:  codec.TypeBool,
+			Doc:   "Whether another goroutine or thread than the flow's own has made the call.",
+		},
+		{
+			Name:   "late",
+			Field:  &fieldQueueStepCall_Late,
+			Type:   codec.TypeU64,
+			Doc:    "The age of the run if a timer may have caused the call, and otherwise 0.",
+			Unit:   "ms",
+			Ranged: true,
+			Most:   bounds.QueueRetryDelayMsMax,
+		},
+	},
+}
+
+var layoutQueueDivergence = codec.Layout{
+	Name:  "queue.divergence",
+	Doc:   "How a run of a flow differs from its journal.",
+	Value: &valueQueueDivergence,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "missing",
+			Field:    &fieldQueueDivergence_Missing,
+			Type:     codec.TypeString,
+			Doc:      "The step that an earlier run has called, and this one has not.",
+			MaxBytes: bounds.QueueStepNameBytesMax,
+		},
+		{
+			Name:     "called",
+			Field:    &fieldQueueDivergence_Called,
+			Type:     codec.TypeString,
+			Doc:      "The step that this run has called instead, or empty if it has ended.",
+			MaxBytes: bounds.QueueStepNameBytesMax,
 		},
 	},
 }
@@ -1387,6 +1445,28 @@ var layoutQueueSettlementJobHistory = codec.Layout{
 	},
 }
 
+var layoutQueueSettlementFlowJournal = codec.Layout{
+	Name:  "queue.settlement_flow_journal",
+	Doc:   "The fields of one settlement that need flow_journal.",
+	Value: &valueQueueSettlementFlowJournal,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueSettlementFlowJournal_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "divergence",
+			Field:    &fieldQueueSettlementFlowJournal_Divergence,
+			Type:     codec.TypePart,
+			Doc:      "For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error with which the run has ended.",
+			Part:     &layoutQueueDivergence,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutQueueMessageInfoJobSteering = codec.Layout{
 	Name:  "queue.message_info_job_steering",
 	Doc:   "The fields of one message_info that need job_steering.",
@@ -1522,6 +1602,36 @@ var layoutQueueStepJobHistory = codec.Layout{
 			Type:     codec.TypePart,
 			Doc:      "A value above queue_result_bytes_max, in place of value.",
 			Part:     &layoutQueueValueFile,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueStepFlowJournal = codec.Layout{
+	Name:  "queue.step_flow_journal",
+	Doc:   "The fields of one step that need flow_journal.",
+	Value: &valueQueueStepFlowJournal,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueStepFlowJournal_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "call",
+			Field:    &fieldQueueStepFlowJournal_Call,
+			Type:     codec.TypePart,
+			Doc:      "The journal's entry for the call of step or send that has begun it. It is listed only with scope_token.",
+			Part:     &layoutQueueStepCall,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "wait_call",
+			Field:    &fieldQueueStepFlowJournal_WaitCall,
+			Type:     codec.TypePart,
+			Doc:      "The journal's entry for the call that has waited for it. It is listed only with scope_token.",
+			Part:     &layoutQueueStepCall,
 			Presence: codec.Flagged,
 		},
 	},
@@ -2500,6 +2610,17 @@ var layoutQueueSettleRequest = codec.Layout{
 			Carrier:  true,
 			Extends:  1,
 		},
+		{
+			Name:     "settlements_flow_journal",
+			Field:    &fieldQueueSettleRequest_SettlementsFlowJournal,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of settlements, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "settlements_flow_journal", Field: &fieldQueueSettleRequest_SettlementsFlowJournal, Type: codec.TypePart, Doc: "The later fields of settlements, for each item that has any, by rising index.", Part: &layoutQueueSettlementFlowJournal},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  1,
+		},
 	},
 }
 
@@ -3248,6 +3369,21 @@ var layoutQueueInfoReply = codec.Layout{
 			Doc:      "Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it can be inspected and run again. Without any keep_finished, the record stays for a day.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "diverged",
+			Field:    &fieldQueueInfoReply_Diverged,
+			Type:     codec.TypeU64,
+			Doc:      "How many jobs are flows whose last run has diverged from their journal, if any.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "divergence",
+			Field:    &fieldQueueInfoReply_Divergence,
+			Type:     codec.TypeString,
+			Doc:      "The ID and the error of one of them.",
+			MaxBytes: bounds.QueueReasonBytesMax,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -3668,6 +3804,13 @@ var layoutQueueRescheduleRequest = codec.Layout{
 			Doc:      "If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "forget_journal",
+			Field:    &fieldQueueRescheduleRequest_ForgetJournal,
+			Type:     codec.TypeBool,
+			Doc:      "Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect. A suspended job or a dead letter stays as it is otherwise.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -3799,6 +3942,13 @@ var layoutQueueRetryNowRequest = codec.Layout{
 			MaxBytes: bounds.QueueGroupBytesMax,
 			Presence: codec.Flagged,
 		},
+		{
+			Name:     "forget_journal",
+			Field:    &fieldQueueRetryNowRequest_ForgetJournal,
+			Type:     codec.TypeBool,
+			Doc:      "Also delete the journals of all flows that are not running, so that changed code continues them unchecked and may repeat an effect.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -3819,6 +3969,13 @@ var layoutQueueRetryNowReply = codec.Layout{
 			Field: &fieldQueueRetryNowReply_Count,
 			Type:  codec.TypeU64,
 			Doc:   "How many jobs became due.",
+		},
+		{
+			Name:     "forgotten",
+			Field:    &fieldQueueRetryNowReply_Forgotten,
+			Type:     codec.TypeU64,
+			Doc:      "With forget_journal, how many journals were deleted.",
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -4005,6 +4162,14 @@ var layoutQueueSetStepRequest = codec.Layout{
 			Part:     &layoutQueueValueFile,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "call",
+			Field:    &fieldQueueSetStepRequest_Call,
+			Type:     codec.TypePart,
+			Doc:      "For the scope flow. The call's entry in the journal, in case a failover has lost it.",
+			Part:     &layoutQueueStepCall,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -4108,6 +4273,14 @@ var layoutQueueAwaitStepRequest = codec.Layout{
 			Doc:      "If the job is suspended, it gets back its used attempts, and its backoff starts again.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "call",
+			Field:    &fieldQueueAwaitStepRequest_Call,
+			Type:     codec.TypePart,
+			Doc:      "For the scope flow. The wait's entry in the journal.",
+			Part:     &layoutQueueStepCall,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -4205,6 +4378,14 @@ var layoutQueueStepsRequest = codec.Layout{
 			Doc:      "The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it stores.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "call",
+			Field:    &fieldQueueStepsRequest_Call,
+			Type:     codec.TypePart,
+			Doc:      "For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin.",
+			Part:     &layoutQueueStepCall,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -4254,6 +4435,25 @@ var layoutQueueStepsReply = codec.Layout{
 			Doc:      "The later fields of steps, for each item that has any, by rising index.",
 			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
 			Elem:     &codec.LayoutField{Name: "steps_job_history", Field: &fieldQueueStepsReply_StepsJobHistory, Type: codec.TypePart, Doc: "The later fields of steps, for each item that has any, by rising index.", Part: &layoutQueueStepJobHistory},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  2,
+		},
+		{
+			Name:     "extra_patience",
+			Field:    &fieldQueueStepsReply_ExtraPatience,
+			Type:     codec.TypeU64,
+			Doc:      "With scope_token. How much longer than usual this run waits for the calls in the journal.",
+			Unit:     "ms",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "steps_flow_journal",
+			Field:    &fieldQueueStepsReply_StepsFlowJournal,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of steps, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:     &codec.LayoutField{Name: "steps_flow_journal", Field: &fieldQueueStepsReply_StepsFlowJournal, Type: codec.TypePart, Doc: "The later fields of steps, for each item that has any, by rising index.", Part: &layoutQueueStepFlowJournal},
 			Presence: codec.TailFlagged,
 			Carrier:  true,
 			Extends:  2,
@@ -4428,6 +4628,14 @@ var layoutQueueFailStepRequest = codec.Layout{
 			Type:     codec.TypeString,
 			Doc:      "The stack trace. It is stored among the job's failures.",
 			MaxBytes: bounds.QueueTraceBytesMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "call",
+			Field:    &fieldQueueFailStepRequest_Call,
+			Type:     codec.TypePart,
+			Doc:      "For the scope flow. The call's entry in the journal, in case a failover has lost it.",
+			Part:     &layoutQueueStepCall,
 			Presence: codec.TailFlagged,
 		},
 	},

@@ -16,7 +16,7 @@ func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds
 	if t == TypeQueueInfo && !wanted.Has(CapJobHistory|CapJobStates) {
 		return restrictQueueInfoReply(wanted, value)
 	}
-	if t == TypeQueueSteps && !wanted.Has(CapFlowScope|CapJobHistory) {
+	if t == TypeQueueSteps && !wanted.Has(CapFlowJournal|CapFlowScope|CapJobHistory) {
 		return restrictQueueStepsReply(wanted, value)
 	}
 	if t == TypeQueueStepJobs && !wanted.Has(CapJobHistory) {
@@ -102,7 +102,7 @@ func restrictQueueInfoReply(wanted Capabilities, value []byte) []byte {
 
 func restrictQueueStepsReply(wanted Capabilities, value []byte) []byte {
 	var v QueueStepsReplyView
-	if v.DecodeValue(value) != nil || !v.Steps.laterFlowScope.Present() && !v.Steps.laterJobHistory.Present() {
+	if v.DecodeValue(value) != nil || !v.Steps.laterFlowScope.Present() && !v.Steps.laterJobHistory.Present() && !v.Steps.laterFlowJournal.Present() {
 		return value
 	}
 	m := v.Owned()
@@ -118,6 +118,12 @@ func restrictQueueStepsReply(wanted Capabilities, value []byte) []byte {
 			m.Steps[i].HasCreatedAt = false
 			m.Steps[i].HasDoneAt = false
 			m.Steps[i].HasValueFile = false
+		}
+	}
+	if !wanted.Has(CapFlowJournal) {
+		for i := range m.Steps {
+			m.Steps[i].HasCall = false
+			m.Steps[i].HasWaitCall = false
 		}
 	}
 	restricted, _ := m.AppendValue(nil) // it was just decoded

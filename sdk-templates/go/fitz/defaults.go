@@ -64,6 +64,9 @@ const (
 	DefaultFlowAbandonedGrace          = 30 * time.Second
 	DefaultFlowRaceTime                = 250 * time.Millisecond
 	DefaultFlowReactionPause           = 50 * time.Millisecond
+	DefaultFlowPatience                = 4 * time.Second
+	DefaultFlowPromptTime              = 250 * time.Millisecond
+	DefaultFlowResultGap               = 1 * time.Millisecond
 	DefaultFlowSwallowedErrorsMax      = bounds.QueueStepsMax
 	DefaultFlowTestTimeout             = 30 * time.Second
 	DefaultFlowTestPoll                = 10 * time.Millisecond

@@ -552,6 +552,10 @@ type QueueInfo struct {
 	// can be inspected and run again. Without any keep_finished, the record stays for a day. The broker may leave it
 	// unset.
 	KeepHistory *bool
+	// How many jobs are flows whose last run has diverged from their journal, if any. The broker may leave it unset.
+	Diverged *uint64
+	// The ID and the error of one of them. The broker may leave it unset.
+	Divergence *string
 }
 
 func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
@@ -642,6 +646,12 @@ func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
 	if r.HasKeepHistory {
 		v.KeepHistory = decodePresent(r.KeepHistory)
 	}
+	if r.HasDiverged {
+		v.Diverged = decodePresent(r.Diverged)
+	}
+	if r.HasDivergence {
+		v.Divergence = decodePresent(r.Divergence)
+	}
 	return v
 }
 
@@ -681,8 +691,8 @@ var _numbersOfQueueJobState = map[QueueJobState]wire.QueueJobState{
 
 // QueueJobWait is one cause for which a job waits.
 type QueueJobWait struct {
-	// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
-	// concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
+	// One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover,
+	// paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
 	// (queue_wait_cause_bytes_max).
 	Cause string
 	// The ID of the job that it waits for, if there is one. The default is unset.
@@ -862,6 +872,35 @@ func _decodeQueueStepValue(r wire.QueueSetStepReply) (v QueueStepValue) {
 	return v
 }
 
+// QueueStepCall is an entry of a flow's journal. It says when a handler has made a call.
+type QueueStepCall struct {
+	// The step whose result the handler had got last, or empty. The limit is 128 bytes (queue_step_name_bytes_max).
+	Follows string
+	// Whether a wait had returned that result.
+	FollowsWait bool
+	// Whether another goroutine or thread than the flow's own has made the call.
+	Threaded bool
+	// The age of the run if a timer may have caused the call, and otherwise 0. It is a whole number of milliseconds and
+	// is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max).
+	Late time.Duration
+}
+
+func (v QueueStepCall) encode(e *encoder) (w wire.QueueStepCall) {
+	w.Follows = v.Follows
+	w.FollowsWait = v.FollowsWait
+	w.Threaded = v.Threaded
+	w.Late = encodeDuration[uint64](e, "late", v.Late, 1)
+	return w
+}
+
+func _decodeQueueStepCall(r wire.QueueStepCall) (v QueueStepCall) {
+	v.Follows = r.Follows
+	v.FollowsWait = r.FollowsWait
+	v.Threaded = r.Threaded
+	v.Late = sdk.Time(r.Late, 1)
+	return v
+}
+
 // QueueAwaitState is the result of waiting for a step.
 type QueueAwaitState string
 
@@ -973,6 +1012,12 @@ type QueueStep struct {
 	// When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
 	// milliseconds. The default is unset.
 	DoneAt time.Time
+	// The journal's entry for the call of step or send that has begun it. It is listed only with scope_token. The
+	// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+	Call *QueueStepCall
+	// The journal's entry for the call that has waited for it. It is listed only with scope_token. The default is
+	// unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+	WaitCall *QueueStepCall
 }
 
 func _decodeQueueStep(r wire.QueueStep) (v QueueStep) {
@@ -1004,6 +1049,12 @@ func _decodeQueueStep(r wire.QueueStep) (v QueueStep) {
 	}
 	if r.HasDoneAt {
 		v.DoneAt = decodeInstant(r.DoneAt)
+	}
+	if r.HasCall {
+		v.Call = decodePresent(_decodeQueueStepCall(r.Call))
+	}
+	if r.HasWaitCall {
+		v.WaitCall = decodePresent(_decodeQueueStepCall(r.WaitCall))
 	}
 	return v
 }
@@ -2391,6 +2442,10 @@ type QueueRescheduleOptions struct {
 	// If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at. The default
 	// is false.
 	EndWait bool
+	// Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect.
+	// A suspended job or a dead letter stays as it is otherwise. The default is false. Setting it fails with
+	// conn.unsupported if the broker lacks the capability flow_journal.
+	ForgetJournal bool
 }
 
 // Reschedule replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without
@@ -2416,6 +2471,9 @@ func (c *QueueClient) Reschedule(ctx context.Context, route string, messageID ui
 	}
 	if o.EndWait {
 		request.EndWait, request.HasEndWait = o.EndWait, true
+	}
+	if o.ForgetJournal {
+		request.ForgetJournal, request.HasForgetJournal = o.ForgetJournal, true
 	}
 	return c.ask(ctx, &e, &request, &wire.QueueRescheduleReply{})
 }
@@ -2475,6 +2533,10 @@ func (c *QueueClient) DeadLetter(ctx context.Context, route string, messageID ui
 type QueueRetryNowOptions struct {
 	// Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
 	Group string
+	// Also delete the journals of all flows that are not running, so that changed code continues them unchecked and may
+	// repeat an effect. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+	// flow_journal.
+	ForgetJournal bool
 }
 
 // RetryNow makes every job that waits out a backoff or snooze due now, and returns their number once that is
@@ -2490,6 +2552,9 @@ func (c *QueueClient) RetryNow(ctx context.Context, route string, o *QueueRetryN
 	request.Route = route
 	if o.Group != "" {
 		request.Group, request.HasGroup = o.Group, true
+	}
+	if o.ForgetJournal {
+		request.ForgetJournal, request.HasForgetJournal = o.ForgetJournal, true
 	}
 	var r wire.QueueRetryNowReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
@@ -2580,6 +2645,9 @@ func (c *QueueClient) StoppedGroups(ctx context.Context, route string, o *QueueS
 
 // QueueSetStepOptions are the options of SetStep. Nil and the zero value mean the defaults.
 type QueueSetStepOptions struct {
+	// For the scope flow. The call's entry in the journal, in case a failover has lost it. The default is unset.
+	// Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+	Call *QueueStepCall
 }
 
 // SetStep gives a step of a job its value, and returns once that is durable. A job that waits for the step
@@ -2597,12 +2665,16 @@ type QueueSetStepOptions struct {
 //
 // value: The value. It may be empty. The limit is queue_value_bytes_max.
 func (c *QueueClient) SetStep(ctx context.Context, route string, messageID uint64, name string, value []byte, o *QueueSetStepOptions) (v QueueStepValue, err error) {
+	o = cmp.Or(o, &QueueSetStepOptions{})
 	e := encoder{op: &sdk.QueueSetStepOperation, route: route}
 	var request wire.QueueSetStepRequest
 	request.Route = route
 	request.MessageID = messageID
 	request.Name = name
 	request.Value = value
+	if o.Call != nil {
+		request.Call, request.HasCall = QueueStepCall.encode(*o.Call, &e), true
+	}
 	var r wire.QueueSetStepReply
 	if err := c.askWithValue(ctx, &e, &request, &r, valueFields{&request.Value, &request.ValueFile, &request.HasValueFile}); err != nil {
 		return v, err
@@ -2625,6 +2697,9 @@ type QueueAwaitStepOptions struct {
 	Any []string
 	// If the job is suspended, it gets back its used attempts, and its backoff starts again. The default is false.
 	ResetAttempts bool
+	// For the scope flow. The wait's entry in the journal. The default is unset. Setting it fails with conn.unsupported
+	// if the broker lacks the capability flow_journal.
+	Call *QueueStepCall
 }
 
 // AwaitStep returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and
@@ -2658,6 +2733,9 @@ func (c *QueueClient) AwaitStep(ctx context.Context, route string, messageID uin
 	if o.ResetAttempts {
 		request.ResetAttempts, request.HasResetAttempts = o.ResetAttempts, true
 	}
+	if o.Call != nil {
+		request.Call, request.HasCall = QueueStepCall.encode(*o.Call, &e), true
+	}
 	var r wire.QueueAwaitStepReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
@@ -2683,6 +2761,9 @@ type QueueStepsOptions struct {
 	// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
 	// stores. The default is unset.
 	ScopeToken *uint64
+	// For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin.
+	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+	Call *QueueStepCall
 }
 
 // Steps yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
@@ -2712,6 +2793,9 @@ func (c *QueueClient) Steps(ctx context.Context, route string, messageID uint64,
 	}
 	if o.ScopeToken != nil {
 		request.ScopeToken, request.HasScopeToken = *o.ScopeToken, true
+	}
+	if o.Call != nil {
+		request.Call, request.HasCall = QueueStepCall.encode(*o.Call, &e), true
 	}
 	listing := paged(&e, func(cursor string, resumed bool) (listingPage[wire.QueueStep, string], error) {
 		request := request // each loop over the result starts from the first page

@@ -632,6 +632,15 @@ pub const QUEUE_UNCONFIRMED_MAX: u64 = 3;
 /// Ms, per job without a limit of attempts that its workers cannot decode.
 pub const QUEUE_UNDECODABLE_MS: u64 = 3600000;
 
+/// Ms, per first delay of a job whose flow has diverged.
+pub const QUEUE_DIVERGED_FIRST_MS: u64 = 5000;
+
+/// Ms, per delay of a job whose flow has diverged.
+pub const QUEUE_DIVERGED_LONGEST_MS: u64 = 300000;
+
+/// Ms, per least extra patience of a run after divergences.
+pub const QUEUE_PATIENCE_STEP_MS: u64 = 8000;
+
 /// 0 for off, 1 for on, per loss on a message's last attempt.
 pub const QUEUE_LENIENT_LOSSES: u64 = 0;
 

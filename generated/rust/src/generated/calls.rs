@@ -256,6 +256,7 @@ async fn method_queue_reschedule(client: &crate::Client, v: &NamedValue) -> Resu
     let out = match v.get("delay") { Some(x) => out.delay(std::time::Duration::from_millis(x.parse()?)), None => out };
     let out = match v.get("run_at") { Some(x) => out.run_at(crate::core::method::decode_instant(x.parse()?)), None => out };
     let out = match v.get("end_wait") { Some(x) => out.end_wait(x.parse::<bool>()?), None => out };
+    let out = match v.get("forget_journal") { Some(x) => out.forget_journal(x.parse::<bool>()?), None => out };
     client.queue().reschedule(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
 }
 
@@ -273,6 +274,7 @@ async fn method_queue_dead_letter(client: &crate::Client, v: &NamedValue) -> Res
 async fn method_queue_retry_now(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueRetryNowOptions::default();
     let out = match v.get("group") { Some(x) => out.group(x.parse::<String>()?), None => out };
+    let out = match v.get("forget_journal") { Some(x) => out.forget_journal(x.parse::<bool>()?), None => out };
     let r = client.queue().retry_now(v.field("route")?.parse::<String>()?, out).await?;
     Ok(NamedValue::text(r))
 }
@@ -298,6 +300,7 @@ async fn method_queue_stopped_groups(client: &crate::Client, v: &NamedValue) -> 
 
 async fn method_queue_set_step(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueSetStepOptions::default();
+    let out = match v.get("call") { Some(x) => out.call(parse_queue_step_call(x)?), None => out };
     client.queue().set_step(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, v.field("name")?.parse::<String>()?, v.field("value")?.parse::<String>()?.into_bytes(), out).await.map(show_queue_step_value)
 }
 
@@ -306,6 +309,7 @@ async fn method_queue_await_step(client: &crate::Client, v: &NamedValue) -> Resu
     let out = match v.get("timeout") { Some(x) => out.timeout(std::time::Duration::from_millis(x.parse()?)), None => out };
     let out = match v.get("any") { Some(x) => out.any(crate::core::method::encode_items(x.items()?, |one| Ok(one.parse::<String>()?))?), None => out };
     let out = match v.get("reset_attempts") { Some(x) => out.reset_attempts(x.parse::<bool>()?), None => out };
+    let out = match v.get("call") { Some(x) => out.call(parse_queue_step_call(x)?), None => out };
     client.queue().await_step(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, v.field("token")?.parse::<u64>()?, v.field("name")?.parse::<String>()?, out).await.map(show_queue_awaited_step)
 }
 
@@ -315,6 +319,7 @@ async fn method_queue_steps(client: &crate::Client, v: &NamedValue) -> Result<Na
     let out = match v.get("finished") { Some(x) => out.finished(x.parse::<bool>()?), None => out };
     let out = match v.get("omit_values") { Some(x) => out.omit_values(x.parse::<bool>()?), None => out };
     let out = match v.get("scope_token") { Some(x) => out.scope_token(x.parse::<u64>()?), None => out };
+    let out = match v.get("call") { Some(x) => out.call(parse_queue_step_call(x)?), None => out };
     let (mut items, mut all) = (client.queue().steps(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out), Vec::new());
     while let Some(one) = items.next().await.transpose()? {
         all.push(show_queue_step(one));
@@ -717,6 +722,8 @@ fn show_queue_info(r: crate::QueueInfo) -> NamedValue {
         ("group_burst", r.group_burst.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("group_max_waiting", r.group_max_waiting.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("keep_history", r.keep_history.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("diverged", r.diverged.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("divergence", r.divergence.map_or(NamedValue::Null, |one| NamedValue::text(one))),
     ])
 }
 
@@ -792,6 +799,20 @@ fn show_queue_step_value(r: crate::QueueStepValue) -> NamedValue {
     ])
 }
 
+fn parse_queue_step_call(v: &NamedValue) -> Result<crate::QueueStepCall, Error> {
+    let out = crate::QueueStepCall::new(v.field("follows")?.parse::<String>()?, v.field("follows_wait")?.parse::<bool>()?, v.field("threaded")?.parse::<bool>()?, std::time::Duration::from_millis(v.field("late")?.parse()?));
+    Ok(out)
+}
+
+fn show_queue_step_call(r: crate::QueueStepCall) -> NamedValue {
+    NamedValue::record([
+        ("follows", NamedValue::text(r.follows)),
+        ("follows_wait", NamedValue::text(r.follows_wait)),
+        ("threaded", NamedValue::text(r.threaded)),
+        ("late", NamedValue::text(r.late.as_millis())),
+    ])
+}
+
 fn show_queue_await_state(r: crate::QueueAwaitState) -> NamedValue {
     NamedValue::text(match r {
         crate::QueueAwaitState::Done => "done",
@@ -842,6 +863,8 @@ fn show_queue_step(r: crate::QueueStep) -> NamedValue {
         ("any", NamedValue::List(r.any.into_iter().map(|one| NamedValue::text(one)).collect())),
         ("created_at", r.created_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
         ("done_at", r.done_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
+        ("call", r.call.map_or(NamedValue::Null, |one| show_queue_step_call(one))),
+        ("wait_call", r.wait_call.map_or(NamedValue::Null, |one| show_queue_step_call(one))),
     ])
 }
 

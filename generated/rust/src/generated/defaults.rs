@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.6.0";
-pub const SPEC_FINGERPRINT: u64 = 0xfbc0e1dab5165f6d;
+pub const SPEC_FINGERPRINT: u64 = 0x1c23127b1f6757e2;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -76,6 +76,9 @@ pub const FLOW_STEP_BACKOFF: Backoff = Backoff { first: Duration::from_millis(50
 pub const FLOW_ABANDONED_GRACE: Duration = Duration::from_millis(30000); // Q-173
 pub const FLOW_RACE_TIME: Duration = Duration::from_millis(250); // Q-173
 pub const FLOW_REACTION_PAUSE: Duration = Duration::from_millis(50); // Q-172
+pub const FLOW_PATIENCE: Duration = Duration::from_millis(4000); // Q-231
+pub const FLOW_PROMPT_TIME: Duration = Duration::from_millis(250); // Q-230
+pub const FLOW_RESULT_GAP: Duration = Duration::from_millis(1); // Q-232
 pub const FLOW_SWALLOWED_ERRORS_MAX: u32 = 1024; // queue_steps_max
 pub const FLOW_TEST_TIMEOUT: Duration = Duration::from_millis(30000); // Q-179
 pub const FLOW_TEST_POLL: Duration = Duration::from_millis(10); // Q-179
@@ -105,6 +108,11 @@ pub const FLOW_RESULTS_TOO_EARLY_MESSAGE: &str = "has no final results before it
 pub const FLOW_OTHER_KIND_MESSAGE: &str = "has the name of another kind of call, as when a step and a wait share one. Give this call another name";
 pub const FLOW_NOT_ABANDONED_MESSAGE: &str = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it";
 pub const FLOW_OPENED_TWICE_MESSAGE: &str = "a handler opens one flow. Put all steps into that flow";
+pub const FLOW_DIVERGED_MESSAGE: &str = "was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step";
+pub const FLOW_WAIT_AFTER_REMOVED_MESSAGE: &str = "has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name";
+pub const FLOW_FAILED_GATHER_MESSAGE: &str = "would begin in a branch of a gather that has already failed, so an undo would miss it. Let all branches end first, with a TaskGroup or return_exceptions=True";
+pub const FLOW_TIMER_BESIDE_WAIT_MESSAGE: &str = "would suspend the job under a timer or beside a pause, but no code runs while it is suspended. Remove the timer or the pause, and use the wait's timeout";
+pub const FLOW_UNHANDLED_FAILURE_MESSAGE: &str = "has failed, and nothing awaits that failure. Await every step, or catch its failure";
 pub const FLOW_STORED_FAILURE_MESSAGE: &str = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace";
 pub const FLOW_FAILURE_HELD_MESSAGE: &str = "still runs, and the failure of another step waits for it. Give it a timeout";
 pub const FLOW_STILL_RUNNING_MESSAGE: &str = "Its function did not return when it was cancelled, so its effect may yet happen";

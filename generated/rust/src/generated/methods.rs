@@ -794,6 +794,10 @@ pub struct QueueInfo {
     /// it can be inspected and run again. Without any keep_finished, the record stays for a day. The broker may leave
     /// it unset.
     pub keep_history: Option<bool>,
+    /// How many jobs are flows whose last run has diverged from their journal, if any. The broker may leave it unset.
+    pub diverged: Option<u64>,
+    /// The ID and the error of one of them. The broker may leave it unset.
+    pub divergence: Option<String>,
 }
 
 pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
@@ -833,6 +837,8 @@ pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
         group_burst: r.group_burst,
         group_max_waiting: r.group_max_waiting,
         keep_history: r.keep_history,
+        diverged: r.diverged,
+        divergence: r.divergence,
     }
 }
 
@@ -890,9 +896,9 @@ fn decode_queue_job_state(v: super::queue::QueueJobState) -> QueueJobState {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct QueueJobWait {
-    /// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
-    /// concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
-    /// (queue_wait_cause_bytes_max).
+    /// One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover,
+    /// paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32
+    /// bytes (queue_wait_cause_bytes_max).
     pub cause: String,
     /// The ID of the job that it waits for, if there is one. The default is unset.
     pub held_by: Option<u64>,
@@ -1191,6 +1197,48 @@ pub(crate) fn decode_queue_step_value(r: super::queue::QueueSetStepReply) -> Que
     }
 }
 
+/// An entry of a flow's journal. It says when a handler has made a call.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueStepCall {
+    /// The step whose result the handler had got last, or empty. The limit is 128 bytes (queue_step_name_bytes_max).
+    pub follows: String,
+    /// Whether a wait had returned that result.
+    pub follows_wait: bool,
+    /// Whether another goroutine or thread than the flow's own has made the call.
+    pub threaded: bool,
+    /// The age of the run if a timer may have caused the call, and otherwise 0. It is a whole number of milliseconds
+    /// and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max).
+    pub late: std::time::Duration,
+}
+
+impl QueueStepCall {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(follows: impl Into<String>, follows_wait: bool, threaded: bool, late: std::time::Duration) -> Self {
+        Self { follows: follows.into(), follows_wait: follows_wait, threaded: threaded, late: late }
+    }
+}
+
+pub(crate) fn encode_queue_step_call(v: QueueStepCall) -> Result<super::queue::QueueStepCall, Error> {
+    Ok(super::queue::QueueStepCall {
+        follows: v.follows,
+        follows_wait: v.follows_wait,
+        threaded: v.threaded,
+        late: crate::core::options::units::<u64>("late", v.late, 1)?,
+        _extensible: (),
+    })
+}
+
+pub(crate) fn decode_queue_step_call(r: super::queue::QueueStepCall) -> QueueStepCall {
+    QueueStepCall {
+        follows: r.follows,
+        follows_wait: r.follows_wait,
+        threaded: r.threaded,
+        late: crate::core::options::time(r.late, 1),
+    }
+}
+
 /// The result of waiting for a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -1340,13 +1388,19 @@ pub struct QueueStep {
     /// When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
     /// milliseconds. The default is unset.
     pub done_at: Option<std::time::SystemTime>,
+    /// The journal's entry for the call of step or send that has begun it. It is listed only with scope_token. The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    pub call: Option<QueueStepCall>,
+    /// The journal's entry for the call that has waited for it. It is listed only with scope_token. The default is
+    /// unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    pub wait_call: Option<QueueStepCall>,
 }
 
 impl QueueStep {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(name: impl Into<String>, state: QueueStepState, timed_out: bool, awaited: bool, allow_failure: bool, jobs: u32, completed: u32, failed: u32) -> Self {
-        Self { name: name.into(), state: state, timed_out: timed_out, awaited: awaited, allow_failure: allow_failure, jobs: jobs, completed: completed, failed: failed, deadline: Default::default(), value: Default::default(), closed: Default::default(), failure: Default::default(), any: Default::default(), created_at: Default::default(), done_at: Default::default() }
+        Self { name: name.into(), state: state, timed_out: timed_out, awaited: awaited, allow_failure: allow_failure, jobs: jobs, completed: completed, failed: failed, deadline: Default::default(), value: Default::default(), closed: Default::default(), failure: Default::default(), any: Default::default(), created_at: Default::default(), done_at: Default::default(), call: Default::default(), wait_call: Default::default() }
     }
 
     /// When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset.
@@ -1400,6 +1454,22 @@ impl QueueStep {
         self.done_at = Some(done_at);
         self
     }
+
+    /// The journal's entry for the call of step or send that has begun it. It is listed only with scope_token. The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn call(mut self, call: QueueStepCall) -> Self {
+        self.call = Some(call);
+        self
+    }
+
+    /// The journal's entry for the call that has waited for it. It is listed only with scope_token. The default is
+    /// unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn wait_call(mut self, wait_call: QueueStepCall) -> Self {
+        self.wait_call = Some(wait_call);
+        self
+    }
 }
 
 pub(crate) fn decode_queue_step(r: super::queue::QueueStep) -> QueueStep {
@@ -1419,6 +1489,8 @@ pub(crate) fn decode_queue_step(r: super::queue::QueueStep) -> QueueStep {
         any: r.any.unwrap_or_default(),
         created_at: r.created_at.map(|one| crate::core::method::decode_instant(one)),
         done_at: r.done_at.map(|one| crate::core::method::decode_instant(one)),
+        call: r.call.map(|one| self::decode_queue_step_call(one)),
+        wait_call: r.wait_call.map(|one| self::decode_queue_step_call(one)),
     }
 }
 
@@ -3425,6 +3497,7 @@ pub struct QueueRescheduleOptions {
     pub(crate) delay: std::time::Duration,
     pub(crate) run_at: Option<std::time::SystemTime>,
     pub(crate) end_wait: bool,
+    pub(crate) forget_journal: bool,
 }
 
 impl QueueRescheduleOptions {
@@ -3451,6 +3524,15 @@ impl QueueRescheduleOptions {
         self.end_wait = end_wait;
         self
     }
+
+    /// Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect.
+    /// A suspended job or a dead letter stays as it is otherwise. The default is false. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn forget_journal(mut self, forget_journal: bool) -> Self {
+        self.forget_journal = forget_journal;
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -3474,6 +3556,7 @@ impl crate::QueueClient {
                 delay: crate::core::method::unless_zero(crate::core::options::units::<u64>("delay", options.delay, 1)?),
                 run_at: match options.run_at { Some(one) => Some(crate::core::method::encode_instant("run_at", one)?), None => None },
                 end_wait: crate::core::method::unless_zero(options.end_wait),
+                forget_journal: crate::core::method::unless_zero(options.forget_journal),
                 ..Default::default()
             })
         });
@@ -3559,6 +3642,7 @@ impl crate::QueueClient {
 #[derive(Clone, Debug, Default)]
 pub struct QueueRetryNowOptions {
     pub(crate) group: String,
+    pub(crate) forget_journal: bool,
 }
 
 impl QueueRetryNowOptions {
@@ -3566,6 +3650,15 @@ impl QueueRetryNowOptions {
     #[must_use]
     pub fn group(mut self, group: impl Into<String>) -> Self {
         self.group = group.into();
+        self
+    }
+
+    /// Also delete the journals of all flows that are not running, so that changed code continues them unchecked and
+    /// may repeat an effect. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability flow_journal.
+    #[must_use]
+    pub fn forget_journal(mut self, forget_journal: bool) -> Self {
+        self.forget_journal = forget_journal;
         self
     }
 }
@@ -3585,6 +3678,7 @@ impl crate::QueueClient {
             Ok(super::queue::QueueRetryNowRequest {
                 route: route.as_ref().to_owned(),
                 group: crate::core::method::unless_zero(options.group),
+                forget_journal: crate::core::method::unless_zero(options.forget_journal),
                 ..Default::default()
             })
         });
@@ -3717,7 +3811,17 @@ impl crate::QueueClient {
 /// The options of queue.set_step.
 #[derive(Clone, Debug, Default)]
 pub struct QueueSetStepOptions {
-    _private: (),
+    pub(crate) call: Option<QueueStepCall>,
+}
+
+impl QueueSetStepOptions {
+    /// For the scope flow. The call's entry in the journal, in case a failover has lost it. The default is unset.
+    /// Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn call(mut self, call: QueueStepCall) -> Self {
+        self.call = Some(call);
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -3737,13 +3841,14 @@ impl crate::QueueClient {
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error,
     /// storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full, attachment.unsupported.
-    pub async fn set_step(&self, route: impl AsRef<str>, message_id: u64, name: impl AsRef<str>, value: impl AsRef<[u8]>, _options: QueueSetStepOptions) -> Result<QueueStepValue, Error> {
+    pub async fn set_step(&self, route: impl AsRef<str>, message_id: u64, name: impl AsRef<str>, value: impl AsRef<[u8]>, options: QueueSetStepOptions) -> Result<QueueStepValue, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_SET_STEP, route.as_ref(), || {
             Ok(super::queue::QueueSetStepRequest {
                 route: route.as_ref().to_owned(),
                 message_id: message_id,
                 name: name.as_ref().to_owned(),
                 value: value.as_ref().to_vec(),
+                call: match options.call { Some(one) => Some(self::encode_queue_step_call(one)?), None => None },
                 ..Default::default()
             })
         });
@@ -3763,6 +3868,7 @@ pub struct QueueAwaitStepOptions {
     pub(crate) timeout: Option<std::time::Duration>,
     pub(crate) any: Vec<String>,
     pub(crate) reset_attempts: bool,
+    pub(crate) call: Option<QueueStepCall>,
 }
 
 impl QueueAwaitStepOptions {
@@ -3787,6 +3893,14 @@ impl QueueAwaitStepOptions {
     #[must_use]
     pub fn reset_attempts(mut self, reset_attempts: bool) -> Self {
         self.reset_attempts = reset_attempts;
+        self
+    }
+
+    /// For the scope flow. The wait's entry in the journal. The default is unset. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn call(mut self, call: QueueStepCall) -> Self {
+        self.call = Some(call);
         self
     }
 }
@@ -3819,6 +3933,7 @@ impl crate::QueueClient {
                 timeout: match options.timeout { Some(one) => Some(crate::core::options::units::<u64>("timeout", one, 1)?), None => None },
                 any: crate::core::method::unless_zero(options.any),
                 reset_attempts: crate::core::method::unless_zero(options.reset_attempts),
+                call: match options.call { Some(one) => Some(self::encode_queue_step_call(one)?), None => None },
                 ..Default::default()
             })
         });
@@ -3838,6 +3953,7 @@ pub struct QueueStepsOptions {
     pub(crate) finished: bool,
     pub(crate) omit_values: bool,
     pub(crate) scope_token: Option<u64>,
+    pub(crate) call: Option<QueueStepCall>,
 }
 
 impl QueueStepsOptions {
@@ -3870,6 +3986,15 @@ impl QueueStepsOptions {
         self.scope_token = Some(scope_token);
         self
     }
+
+    /// For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to
+    /// begin. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// flow_journal.
+    #[must_use]
+    pub fn call(mut self, call: QueueStepCall) -> Self {
+        self.call = Some(call);
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -3896,6 +4021,7 @@ impl crate::QueueClient {
                 finished: crate::core::method::unless_zero(options.finished),
                 omit_values: crate::core::method::unless_zero(options.omit_values),
                 scope_token: options.scope_token,
+                call: match options.call { Some(one) => Some(self::encode_queue_step_call(one)?), None => None },
                 ..Default::default()
             })
         });

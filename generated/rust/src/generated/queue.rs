@@ -569,6 +569,9 @@ pub struct QueueSettlement {
     pub result_file: Option<QueueValueFile>,
     /// For complete. The handler had a result, and storage had no room for its file.
     pub result_dropped: Option<bool>,
+    /// For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error
+    /// with which the run has ended.
+    pub divergence: Option<QueueDivergence>,
     pub _extensible: (),
 }
 
@@ -601,6 +604,9 @@ impl Record for QueueSettlement {
         if let Some(v) = QueueSettlementJobHistory::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = QueueSettlementFlowJournal::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -610,7 +616,7 @@ impl Record for QueueSettlement {
         let outcome = r.known()?;
         let delay = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into())?) } else { None };
         let reason = if r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
-        Ok(Self { message_id, token, sent_at, outcome, delay, reason, result: None, unstarted: None, undecodable: None, pause: None, pause_queue: None, causes: None, trace: None, result_file: None, result_dropped: None, _extensible: () })
+        Ok(Self { message_id, token, sent_at, outcome, delay, reason, result: None, unstarted: None, undecodable: None, pause: None, pause_queue: None, causes: None, trace: None, result_file: None, result_dropped: None, divergence: None, _extensible: () })
     }
 }
 
@@ -1021,8 +1027,8 @@ impl Record for QueueJobRecord {
 /// One cause for which a job waits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueJobWait {
-    /// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
-    /// concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
+    /// One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover,
+    /// paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
     /// queue_wait_cause_bytes_max bytes.
     pub cause: String,
     /// The ID of the job that it waits for, if there is one.
@@ -1254,6 +1260,10 @@ pub struct QueueStep {
     pub done_at: Option<u64>,
     /// A value above queue_result_bytes_max, in place of value.
     pub value_file: Option<QueueValueFile>,
+    /// The journal's entry for the call of step or send that has begun it. It is listed only with scope_token.
+    pub call: Option<QueueStepCall>,
+    /// The journal's entry for the call that has waited for it. It is listed only with scope_token.
+    pub wait_call: Option<QueueStepCall>,
     pub _extensible: (),
 }
 
@@ -1284,6 +1294,9 @@ impl Record for QueueStep {
         if let Some(v) = QueueStepJobHistory::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = QueueStepFlowJournal::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1297,7 +1310,62 @@ impl Record for QueueStep {
         let failed = r.u32()?;
         let deadline = if r.flag()? { Some(r.u64()?) } else { None };
         let value = if r.flag()? { Some(r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?) } else { None };
-        Ok(Self { name, state, timed_out, awaited, allow_failure, jobs, completed, failed, deadline, value, closed: None, failure: None, any: None, created_at: None, done_at: None, value_file: None, _extensible: () })
+        Ok(Self { name, state, timed_out, awaited, allow_failure, jobs, completed, failed, deadline, value, closed: None, failure: None, any: None, created_at: None, done_at: None, value_file: None, call: None, wait_call: None, _extensible: () })
+    }
+}
+
+/// An entry of a flow's journal. It says when a handler has made a call.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueStepCall {
+    /// The step whose result the handler had got last, or empty; at most queue_step_name_bytes_max bytes.
+    pub follows: String,
+    /// Whether a wait had returned that result.
+    pub follows_wait: bool,
+    /// Whether another goroutine or thread than the flow's own has made the call.
+    pub threaded: bool,
+    /// The age of the run if a timer may have caused the call, and otherwise 0; in milliseconds, at most
+    /// queue_retry_delay_ms_max.
+    pub late: u64,
+    pub _extensible: (),
+}
+
+impl Record for QueueStepCall {
+    fn write(&self, w: &mut Writer) {
+        w.field("follows", "queue_step_name_bytes_max").text(&self.follows, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
+        w.flag(self.follows_wait);
+        w.flag(self.threaded);
+        w.field("late", "queue_retry_delay_ms_max").ranged(self.late, 0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into());
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let follows = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
+        let follows_wait = r.flag()?;
+        let threaded = r.flag()?;
+        let late = r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into())?;
+        Ok(Self { follows, follows_wait, threaded, late, _extensible: () })
+    }
+}
+
+/// How a run of a flow differs from its journal.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueDivergence {
+    /// The step that an earlier run has called, and this one has not; at most queue_step_name_bytes_max bytes.
+    pub missing: String,
+    /// The step that this run has called instead, or empty if it has ended; at most queue_step_name_bytes_max bytes.
+    pub called: String,
+    pub _extensible: (),
+}
+
+impl Record for QueueDivergence {
+    fn write(&self, w: &mut Writer) {
+        w.field("missing", "queue_step_name_bytes_max").text(&self.missing, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
+        w.field("called", "queue_step_name_bytes_max").text(&self.called, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let missing = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
+        let called = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
+        Ok(Self { missing, called, _extensible: () })
     }
 }
 
@@ -1728,6 +1796,33 @@ impl Record for QueueSettlementJobHistory {
     }
 }
 
+/// The fields of one settlement that need flow_journal.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueSettlementFlowJournal {
+    /// The item, from 0.
+    pub index: u32,
+    /// For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error
+    /// with which the run has ended.
+    pub divergence: Option<QueueDivergence>,
+    pub _extensible: (),
+}
+
+impl Record for QueueSettlementFlowJournal {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.divergence.is_some());
+        if let Some(v) = &self.divergence {
+            v.write(w);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let divergence = if r.flag()? { Some(QueueDivergence::read(r)?) } else { None };
+        Ok(Self { index, divergence, _extensible: () })
+    }
+}
+
 /// The fields of one message_info that need job_steering.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueMessageInfoJobSteering {
@@ -1879,6 +1974,39 @@ impl Record for QueueStepJobHistory {
         let done_at = if r.flag()? { Some(r.u64()?) } else { None };
         let value_file = if r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
         Ok(Self { index, created_at, done_at, value_file, _extensible: () })
+    }
+}
+
+/// The fields of one step that need flow_journal.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueStepFlowJournal {
+    /// The item, from 0.
+    pub index: u32,
+    /// The journal's entry for the call of step or send that has begun it. It is listed only with scope_token.
+    pub call: Option<QueueStepCall>,
+    /// The journal's entry for the call that has waited for it. It is listed only with scope_token.
+    pub wait_call: Option<QueueStepCall>,
+    pub _extensible: (),
+}
+
+impl Record for QueueStepFlowJournal {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.call.is_some());
+        if let Some(v) = &self.call {
+            v.write(w);
+        }
+        w.flag(self.wait_call.is_some());
+        if let Some(v) = &self.wait_call {
+            v.write(w);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let call = if r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
+        let wait_call = if r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
+        Ok(Self { index, call, wait_call, _extensible: () })
     }
 }
 
@@ -2797,37 +2925,44 @@ impl Record for QueueSettleRequest {
         let carrier_settlements_job_endings = QueueSettlementJobEndings::carrier(&self.settlements);
         let carrier_settlements_job_steering = QueueSettlementJobSteering::carrier(&self.settlements);
         let carrier_settlements_job_history = QueueSettlementJobHistory::carrier(&self.settlements);
+        let carrier_settlements_flow_journal = QueueSettlementFlowJournal::carrier(&self.settlements);
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.list_field("settlements", "queue_batch_max", "record_value_max").list(Ends::Count(32), &self.settlements, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
-        if self.unconfirmed.is_some() || carrier_settlements_job_control.is_some() || carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() {
+        if self.unconfirmed.is_some() || carrier_settlements_job_control.is_some() || carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() || carrier_settlements_flow_journal.is_some() {
             w.flag(self.unconfirmed.is_some());
         }
         if let Some(v) = &self.unconfirmed {
             w.field("unconfirmed", "queue_batch_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| w.field("unconfirmed", "").u64(*v));
         }
-        if carrier_settlements_job_control.is_some() || carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() {
+        if carrier_settlements_job_control.is_some() || carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() || carrier_settlements_flow_journal.is_some() {
             w.flag(carrier_settlements_job_control.is_some());
         }
         if let Some(v) = &carrier_settlements_job_control {
             w.list_field("settlements_job_control", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() {
+        if carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() || carrier_settlements_flow_journal.is_some() {
             w.flag(carrier_settlements_job_endings.is_some());
         }
         if let Some(v) = &carrier_settlements_job_endings {
             w.list_field("settlements_job_endings", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() {
+        if carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() || carrier_settlements_flow_journal.is_some() {
             w.flag(carrier_settlements_job_steering.is_some());
         }
         if let Some(v) = &carrier_settlements_job_steering {
             w.list_field("settlements_job_steering", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_settlements_job_history.is_some() {
+        if carrier_settlements_job_history.is_some() || carrier_settlements_flow_journal.is_some() {
             w.flag(carrier_settlements_job_history.is_some());
         }
         if let Some(v) = &carrier_settlements_job_history {
             w.list_field("settlements_job_history", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_settlements_flow_journal.is_some() {
+            w.flag(carrier_settlements_flow_journal.is_some());
+        }
+        if let Some(v) = &carrier_settlements_flow_journal {
+            w.list_field("settlements_flow_journal", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -2846,6 +2981,9 @@ impl Record for QueueSettleRequest {
         }
         if r.more() && r.flag()? {
             r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 8, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobHistory::read(r)))?;
+        }
+        if r.more() && r.flag()? {
+            r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementFlowJournal::read(r)))?;
         }
         Ok(Self { route, settlements, unconfirmed, _extensible: () })
     }
@@ -3431,6 +3569,10 @@ pub struct QueueInfoReply {
     /// Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that
     /// it can be inspected and run again. Without any keep_finished, the record stays for a day.
     pub keep_history: Option<bool>,
+    /// How many jobs are flows whose last run has diverged from their journal, if any.
+    pub diverged: Option<u64>,
+    /// The ID and the error of one of them; at most queue_reason_bytes_max bytes.
+    pub divergence: Option<String>,
     pub _extensible: (),
 }
 
@@ -3458,143 +3600,155 @@ impl Record for QueueInfoReply {
         if let Some(v) = &self.held_for {
             w.field("held_for", "").u64(*v);
         }
-        if self.oldest.is_some() || self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.oldest.is_some() || self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.oldest.is_some());
         }
         if let Some(v) = &self.oldest {
             w.field("oldest", "").u64(*v);
         }
-        if self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.ready_stall.is_some());
         }
         if let Some(v) = &self.ready_stall {
             v.write(w);
         }
-        if self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.blocked_stall.is_some());
         }
         if let Some(v) = &self.blocked_stall {
             v.write(w);
         }
-        if self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.held_slots.is_some());
         }
         if let Some(v) = &self.held_slots {
             w.field("held_slots", "").u64(*v);
         }
-        if self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.held_slot.is_some());
         }
         if let Some(v) = &self.held_slot {
             v.write(w);
         }
-        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.group_rate.is_some());
         }
         if let Some(v) = &self.group_rate {
             w.field("group_rate", "").u32(*v);
         }
-        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.group_rate_period.is_some());
         }
         if let Some(v) = &self.group_rate_period {
             w.field("group_rate_period", "").u64(*v);
         }
-        if self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.hold_on_dead.is_some());
         }
         if let Some(v) = &self.hold_on_dead {
             w.flag(*v);
         }
-        if self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.endings.is_some());
         }
         if let Some(v) = &self.endings {
             w.field("endings", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
         }
-        if self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.paused_until.is_some());
         }
         if let Some(v) = &self.paused_until {
             w.field("paused_until", "").u64(*v);
         }
-        if self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.paused_groups.is_some());
         }
         if let Some(v) = &self.paused_groups {
             w.field("paused_groups", "").u64(*v);
         }
-        if self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.dead_held_groups.is_some());
         }
         if let Some(v) = &self.dead_held_groups {
             w.field("dead_held_groups", "").u64(*v);
         }
-        if self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.rate_limited_groups.is_some());
         }
         if let Some(v) = &self.rate_limited_groups {
             w.field("rate_limited_groups", "").u64(*v);
         }
-        if self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.pending_endings.is_some());
         }
         if let Some(v) = &self.pending_endings {
             w.field("pending_endings", "").u64(*v);
         }
-        if self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.ending_gaps.is_some());
         }
         if let Some(v) = &self.ending_gaps {
             w.field("ending_gaps", "").u64(*v);
         }
-        if self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.ending_gap_at.is_some());
         }
         if let Some(v) = &self.ending_gap_at {
             w.field("ending_gap_at", "").u64(*v);
         }
-        if self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.ending_gap_cause.is_some());
         }
         if let Some(v) = &self.ending_gap_cause {
             w.field("ending_gap_cause", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
         }
-        if self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.suspended.is_some());
         }
         if let Some(v) = &self.suspended {
             w.field("suspended", "").u64(*v);
         }
-        if self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.waiting_for_room.is_some());
         }
         if let Some(v) = &self.waiting_for_room {
             w.field("waiting_for_room", "").u64(*v);
         }
-        if self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.room_cause.is_some());
         }
         if let Some(v) = &self.room_cause {
             w.field("room_cause", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
         }
-        if self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.group_burst.is_some() || self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.group_burst.is_some());
         }
         if let Some(v) = &self.group_burst {
             w.field("group_burst", "queue_rate_max").ranged(*v, 0, bounds::QUEUE_RATE_MAX.into());
         }
-        if self.group_max_waiting.is_some() || self.keep_history.is_some() {
+        if self.group_max_waiting.is_some() || self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.group_max_waiting.is_some());
         }
         if let Some(v) = &self.group_max_waiting {
             w.field("group_max_waiting", "").u32(*v);
         }
-        if self.keep_history.is_some() {
+        if self.keep_history.is_some() || self.diverged.is_some() || self.divergence.is_some() {
             w.flag(self.keep_history.is_some());
         }
         if let Some(v) = &self.keep_history {
             w.flag(*v);
+        }
+        if self.diverged.is_some() || self.divergence.is_some() {
+            w.flag(self.diverged.is_some());
+        }
+        if let Some(v) = &self.diverged {
+            w.field("diverged", "").u64(*v);
+        }
+        if self.divergence.is_some() {
+            w.flag(self.divergence.is_some());
+        }
+        if let Some(v) = &self.divergence {
+            w.field("divergence", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
         }
     }
 
@@ -3635,7 +3789,9 @@ impl Record for QueueInfoReply {
         let group_burst = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_RATE_MAX.into())?) } else { None };
         let group_max_waiting = if r.more() && r.flag()? { Some(r.u32()?) } else { None };
         let keep_history = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, oldest, ready_stall, blocked_stall, held_slots, held_slot, group_rate, group_rate_period, hold_on_dead, endings, paused_until, paused_groups, dead_held_groups, rate_limited_groups, pending_endings, ending_gaps, ending_gap_at, ending_gap_cause, suspended, waiting_for_room, room_cause, group_burst, group_max_waiting, keep_history, _extensible: () })
+        let diverged = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        let divergence = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
+        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, oldest, ready_stall, blocked_stall, held_slots, held_slot, group_rate, group_rate_period, hold_on_dead, endings, paused_until, paused_groups, dead_held_groups, rate_limited_groups, pending_endings, ending_gaps, ending_gap_at, ending_gap_cause, suspended, waiting_for_room, room_cause, group_burst, group_max_waiting, keep_history, diverged, divergence, _extensible: () })
     }
 }
 
@@ -4047,6 +4203,9 @@ pub struct QueueRescheduleRequest {
     pub run_at: Option<u64>,
     /// If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at.
     pub end_wait: Option<bool>,
+    /// Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect.
+    /// A suspended job or a dead letter stays as it is otherwise.
+    pub forget_journal: Option<bool>,
     pub _extensible: (),
 }
 
@@ -4062,10 +4221,16 @@ impl Record for QueueRescheduleRequest {
         if let Some(v) = &self.run_at {
             w.field("run_at", "").u64(*v);
         }
-        if self.end_wait.is_some() {
+        if self.end_wait.is_some() || self.forget_journal.is_some() {
             w.flag(self.end_wait.is_some());
         }
         if let Some(v) = &self.end_wait {
+            w.flag(*v);
+        }
+        if self.forget_journal.is_some() {
+            w.flag(self.forget_journal.is_some());
+        }
+        if let Some(v) = &self.forget_journal {
             w.flag(*v);
         }
     }
@@ -4076,7 +4241,8 @@ impl Record for QueueRescheduleRequest {
         let delay = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into())?) } else { None };
         let run_at = if r.flag()? { Some(r.u64()?) } else { None };
         let end_wait = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { route, message_id, delay, run_at, end_wait, _extensible: () })
+        let forget_journal = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, delay, run_at, end_wait, forget_journal, _extensible: () })
     }
 }
 
@@ -4201,6 +4367,9 @@ pub struct QueueRetryNowRequest {
     pub route: String,
     /// Only the jobs of this group; at most queue_group_bytes_max bytes.
     pub group: Option<String>,
+    /// Also delete the journals of all flows that are not running, so that changed code continues them unchecked and
+    /// may repeat an effect.
+    pub forget_journal: Option<bool>,
     pub _extensible: (),
 }
 
@@ -4211,12 +4380,19 @@ impl Record for QueueRetryNowRequest {
         if let Some(v) = &self.group {
             w.field("group", "queue_group_bytes_max").text(v, bounds::QUEUE_GROUP_BYTES_MAX, false);
         }
+        if self.forget_journal.is_some() {
+            w.flag(self.forget_journal.is_some());
+        }
+        if let Some(v) = &self.forget_journal {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let group = if r.flag()? { Some(r.text(bounds::QUEUE_GROUP_BYTES_MAX, false)?) } else { None };
-        Ok(Self { route, group, _extensible: () })
+        let forget_journal = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, group, forget_journal, _extensible: () })
     }
 }
 
@@ -4226,6 +4402,8 @@ impl Record for QueueRetryNowRequest {
 pub struct QueueRetryNowReply {
     /// How many jobs became due.
     pub count: u64,
+    /// With forget_journal, how many journals were deleted.
+    pub forgotten: Option<u64>,
     pub _extensible: (),
 }
 
@@ -4233,12 +4411,19 @@ impl Record for QueueRetryNowReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         w.field("count", "").u64(self.count);
+        if self.forgotten.is_some() {
+            w.flag(self.forgotten.is_some());
+        }
+        if let Some(v) = &self.forgotten {
+            w.field("forgotten", "").u64(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let count = r.u64()?;
-        Ok(Self { count, _extensible: () })
+        let forgotten = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { count, forgotten, _extensible: () })
     }
 }
 
@@ -4406,6 +4591,8 @@ pub struct QueueSetStepRequest {
     pub value: Vec<u8>,
     /// A value above queue_result_bytes_max, in place of value.
     pub value_file: Option<QueueValueFile>,
+    /// For the scope flow. The call's entry in the journal, in case a failover has lost it.
+    pub call: Option<QueueStepCall>,
     pub _extensible: (),
 }
 
@@ -4415,10 +4602,16 @@ impl Record for QueueSetStepRequest {
         w.field("message_id", "").u64(self.message_id);
         w.field("name", "queue_step_name_bytes_max").text(&self.name, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         w.field("value", "queue_result_bytes_max").blob(&self.value, bounds::QUEUE_RESULT_BYTES_MAX, false);
-        if self.value_file.is_some() {
+        if self.value_file.is_some() || self.call.is_some() {
             w.flag(self.value_file.is_some());
         }
         if let Some(v) = &self.value_file {
+            v.write(w);
+        }
+        if self.call.is_some() {
+            w.flag(self.call.is_some());
+        }
+        if let Some(v) = &self.call {
             v.write(w);
         }
     }
@@ -4429,7 +4622,8 @@ impl Record for QueueSetStepRequest {
         let name = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
         let value = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
         let value_file = if r.more() && r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
-        Ok(Self { route, message_id, name, value, value_file, _extensible: () })
+        let call = if r.more() && r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
+        Ok(Self { route, message_id, name, value, value_file, call, _extensible: () })
     }
 }
 
@@ -4492,6 +4686,8 @@ pub struct QueueAwaitStepRequest {
     pub any: Option<Vec<String>>,
     /// If the job is suspended, it gets back its used attempts, and its backoff starts again.
     pub reset_attempts: Option<bool>,
+    /// For the scope flow. The wait's entry in the journal.
+    pub call: Option<QueueStepCall>,
     pub _extensible: (),
 }
 
@@ -4505,17 +4701,23 @@ impl Record for QueueAwaitStepRequest {
         if let Some(v) = &self.timeout {
             w.field("timeout", "queue_retry_delay_ms_max").ranged(*v, 0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into());
         }
-        if self.any.is_some() || self.reset_attempts.is_some() {
+        if self.any.is_some() || self.reset_attempts.is_some() || self.call.is_some() {
             w.flag(self.any.is_some());
         }
         if let Some(v) = &self.any {
             w.list_field("any", "queue_any_steps_max", "queue_any_bytes_max").list(Ends::Count(32), v, bounds::QUEUE_ANY_STEPS_MAX, bounds::QUEUE_ANY_BYTES_MAX, |w, v| w.field("any", "queue_any_bytes_max").text(v, bounds::QUEUE_ANY_BYTES_MAX, false));
         }
-        if self.reset_attempts.is_some() {
+        if self.reset_attempts.is_some() || self.call.is_some() {
             w.flag(self.reset_attempts.is_some());
         }
         if let Some(v) = &self.reset_attempts {
             w.flag(*v);
+        }
+        if self.call.is_some() {
+            w.flag(self.call.is_some());
+        }
+        if let Some(v) = &self.call {
+            v.write(w);
         }
     }
 
@@ -4527,7 +4729,8 @@ impl Record for QueueAwaitStepRequest {
         let timeout = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into())?) } else { None };
         let any = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 4, bounds::QUEUE_ANY_STEPS_MAX, bounds::QUEUE_ANY_BYTES_MAX, |r| r.text(bounds::QUEUE_ANY_BYTES_MAX, false))?) } else { None };
         let reset_attempts = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { route, message_id, token, name, timeout, any, reset_attempts, _extensible: () })
+        let call = if r.more() && r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
+        Ok(Self { route, message_id, token, name, timeout, any, reset_attempts, call, _extensible: () })
     }
 }
 
@@ -4585,6 +4788,9 @@ pub struct QueueStepsRequest {
     /// The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
     /// stores.
     pub scope_token: Option<u64>,
+    /// For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to
+    /// begin.
+    pub call: Option<QueueStepCall>,
     pub _extensible: (),
 }
 
@@ -4600,23 +4806,29 @@ impl Record for QueueStepsRequest {
         if let Some(v) = &self.after {
             w.field("after", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
-        if self.finished.is_some() || self.omit_values.is_some() || self.scope_token.is_some() {
+        if self.finished.is_some() || self.omit_values.is_some() || self.scope_token.is_some() || self.call.is_some() {
             w.flag(self.finished.is_some());
         }
         if let Some(v) = &self.finished {
             w.flag(*v);
         }
-        if self.omit_values.is_some() || self.scope_token.is_some() {
+        if self.omit_values.is_some() || self.scope_token.is_some() || self.call.is_some() {
             w.flag(self.omit_values.is_some());
         }
         if let Some(v) = &self.omit_values {
             w.flag(*v);
         }
-        if self.scope_token.is_some() {
+        if self.scope_token.is_some() || self.call.is_some() {
             w.flag(self.scope_token.is_some());
         }
         if let Some(v) = &self.scope_token {
             w.field("scope_token", "").u64(*v);
+        }
+        if self.call.is_some() {
+            w.flag(self.call.is_some());
+        }
+        if let Some(v) = &self.call {
+            v.write(w);
         }
     }
 
@@ -4628,7 +4840,8 @@ impl Record for QueueStepsRequest {
         let finished = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let omit_values = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let scope_token = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { route, message_id, name, after, finished, omit_values, scope_token, _extensible: () })
+        let call = if r.more() && r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
+        Ok(Self { route, message_id, name, after, finished, omit_values, scope_token, call, _extensible: () })
     }
 }
 
@@ -4640,6 +4853,8 @@ pub struct QueueStepsReply {
     pub next: Option<String>,
     /// The steps; at most queue_batch_max items, at most reply_value_max bytes.
     pub steps: Vec<QueueStep>,
+    /// With scope_token. How much longer than usual this run waits for the calls in the journal; in milliseconds.
+    pub extra_patience: Option<u64>,
     pub _extensible: (),
 }
 
@@ -4648,22 +4863,35 @@ impl Record for QueueStepsReply {
         w.u8(0);
         let carrier_steps_flow_scope = QueueStepFlowScope::carrier(&self.steps);
         let carrier_steps_job_history = QueueStepJobHistory::carrier(&self.steps);
+        let carrier_steps_flow_journal = QueueStepFlowJournal::carrier(&self.steps);
         w.flag(self.next.is_some());
         if let Some(v) = &self.next {
             w.field("next", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
         w.list_field("steps", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.steps, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
-        if carrier_steps_flow_scope.is_some() || carrier_steps_job_history.is_some() {
+        if carrier_steps_flow_scope.is_some() || carrier_steps_job_history.is_some() || self.extra_patience.is_some() || carrier_steps_flow_journal.is_some() {
             w.flag(carrier_steps_flow_scope.is_some());
         }
         if let Some(v) = &carrier_steps_flow_scope {
             w.list_field("steps_flow_scope", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_steps_job_history.is_some() {
+        if carrier_steps_job_history.is_some() || self.extra_patience.is_some() || carrier_steps_flow_journal.is_some() {
             w.flag(carrier_steps_job_history.is_some());
         }
         if let Some(v) = &carrier_steps_job_history {
             w.list_field("steps_job_history", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        }
+        if self.extra_patience.is_some() || carrier_steps_flow_journal.is_some() {
+            w.flag(self.extra_patience.is_some());
+        }
+        if let Some(v) = &self.extra_patience {
+            w.field("extra_patience", "").u64(*v);
+        }
+        if carrier_steps_flow_journal.is_some() {
+            w.flag(carrier_steps_flow_journal.is_some());
+        }
+        if let Some(v) = &carrier_steps_flow_journal {
+            w.list_field("steps_flow_journal", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -4677,7 +4905,11 @@ impl Record for QueueStepsReply {
         if r.more() && r.flag()? {
             r.carrier(&mut steps, |r| r.list(Ends::Count(32), 7, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepJobHistory::read(r)))?;
         }
-        Ok(Self { next, steps, _extensible: () })
+        let extra_patience = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        if r.more() && r.flag()? {
+            r.carrier(&mut steps, |r| r.list(Ends::Count(32), 6, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepFlowJournal::read(r)))?;
+        }
+        Ok(Self { next, steps, extra_patience, _extensible: () })
     }
 }
 
@@ -4822,6 +5054,8 @@ pub struct QueueFailStepRequest {
     pub causes: Option<String>,
     /// The stack trace. It is stored among the job's failures; at most queue_trace_bytes_max bytes.
     pub trace: Option<String>,
+    /// For the scope flow. The call's entry in the journal, in case a failover has lost it.
+    pub call: Option<QueueStepCall>,
     pub _extensible: (),
 }
 
@@ -4836,17 +5070,23 @@ impl Record for QueueFailStepRequest {
         if let Some(v) = &self.follows {
             w.field("follows", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
-        if self.causes.is_some() || self.trace.is_some() {
+        if self.causes.is_some() || self.trace.is_some() || self.call.is_some() {
             w.flag(self.causes.is_some());
         }
         if let Some(v) = &self.causes {
             w.field("causes", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
         }
-        if self.trace.is_some() {
+        if self.trace.is_some() || self.call.is_some() {
             w.flag(self.trace.is_some());
         }
         if let Some(v) = &self.trace {
             w.field("trace", "queue_trace_bytes_max").text(v, bounds::QUEUE_TRACE_BYTES_MAX, false);
+        }
+        if self.call.is_some() {
+            w.flag(self.call.is_some());
+        }
+        if let Some(v) = &self.call {
+            v.write(w);
         }
     }
 
@@ -4859,7 +5099,8 @@ impl Record for QueueFailStepRequest {
         let follows = if r.flag()? { Some(r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?) } else { None };
         let causes = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
         let trace = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_TRACE_BYTES_MAX, false)?) } else { None };
-        Ok(Self { route, message_id, token, name, failure, follows, causes, trace, _extensible: () })
+        let call = if r.more() && r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
+        Ok(Self { route, message_id, token, name, failure, follows, causes, trace, call, _extensible: () })
     }
 }
 
@@ -5545,6 +5786,33 @@ impl Later for QueueSettlementJobHistory {
     }
 }
 
+impl Later for QueueSettlementFlowJournal {
+    type Item = QueueSettlement;
+
+    fn of(index: u32, item: &QueueSettlement) -> Option<Self> {
+        match item {
+            v => (v.divergence.is_some()).then(|| Self {
+                index,
+                divergence: v.divergence.clone(),
+                ..Self::default()
+            }),
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut QueueSettlement) -> bool {
+        match item {
+            v => {
+                v.divergence = self.divergence;
+                true
+            }
+        }
+    }
+}
+
 impl Later for QueueMessageInfoJobSteering {
     type Item = QueueMessageInfo;
 
@@ -5661,6 +5929,35 @@ impl Later for QueueStepJobHistory {
                 v.created_at = self.created_at;
                 v.done_at = self.done_at;
                 v.value_file = self.value_file;
+                true
+            }
+        }
+    }
+}
+
+impl Later for QueueStepFlowJournal {
+    type Item = QueueStep;
+
+    fn of(index: u32, item: &QueueStep) -> Option<Self> {
+        match item {
+            v => (v.call.is_some() || v.wait_call.is_some()).then(|| Self {
+                index,
+                call: v.call.clone(),
+                wait_call: v.wait_call.clone(),
+                ..Self::default()
+            }),
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut QueueStep) -> bool {
+        match item {
+            v => {
+                v.call = self.call;
+                v.wait_call = self.wait_call;
                 true
             }
         }
@@ -6112,6 +6409,7 @@ impl Request for QueueSettleRequest {
             | (if self.settlements.iter().any(|v| v.trace.is_some()) { super::session::capability::JOB_HISTORY } else { 0 })
             | (if self.settlements.iter().any(|v| v.result_file.is_some()) { super::session::capability::JOB_HISTORY } else { 0 })
             | (if self.settlements.iter().any(|v| v.result_dropped.is_some()) { super::session::capability::JOB_HISTORY } else { 0 })
+            | (if self.settlements.iter().any(|v| v.divergence.is_some()) { super::session::capability::FLOW_JOURNAL } else { 0 })
     }
 }
 
@@ -6467,6 +6765,7 @@ impl Request for QueueRescheduleRequest {
     fn needs(&self) -> u64 {
         super::session::capability::JOB_STEERING
             | (if self.end_wait.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
+            | (if self.forget_journal.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
     }
 }
 
@@ -6536,6 +6835,7 @@ impl Request for QueueRetryNowRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::JOB_STEERING
+            | (if self.forget_journal.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
     }
 }
 
@@ -6628,6 +6928,7 @@ impl Request for QueueSetStepRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::FLOWS
+            | (if self.call.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
             | (if self.value_file.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
@@ -6658,6 +6959,7 @@ impl Request for QueueAwaitStepRequest {
         super::session::capability::FLOWS
             | (if self.any.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
             | (if self.reset_attempts.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
+            | (if self.call.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
     }
 }
 
@@ -6684,6 +6986,7 @@ impl Request for QueueStepsRequest {
             | (if self.finished.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
             | (if self.omit_values.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
             | (if self.scope_token.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
+            | (if self.call.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
     }
 }
 

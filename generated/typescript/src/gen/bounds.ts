@@ -633,6 +633,15 @@ export const queueUnconfirmedMax = 3;
 /** Ms, per job without a limit of attempts that its workers cannot decode. */
 export const queueUndecodableMs = 3600000;
 
+/** Ms, per first delay of a job whose flow has diverged. */
+export const queueDivergedFirstMs = 5000;
+
+/** Ms, per delay of a job whose flow has diverged. */
+export const queueDivergedLongestMs = 300000;
+
+/** Ms, per least extra patience of a run after divergences. */
+export const queuePatienceStepMs = 8000;
+
 /** 0 for off, 1 for on, per loss on a message's last attempt. */
 export const queueLenientLosses = 0;
 

@@ -30,6 +30,7 @@ import type {
   QueueSignalReceipt,
   QueueStall,
   QueueStep,
+  QueueStepCall,
   QueueStepFailure,
   QueueStepJob,
   QueueStepValue,
@@ -121,7 +122,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return String(r);
   }
   if (name === 'queue.reschedule') {
-    await $queue(client).reschedule(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'delay') ? { delayMs: Number(v['delay']) } : {}), ...(Object.hasOwn(v, 'run_at') ? { runAt: new Date(Number(v['run_at'])) } : {}), ...(Object.hasOwn(v, 'end_wait') ? { endWait: v['end_wait'] === 'true' } : {}), signal });
+    await $queue(client).reschedule(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'delay') ? { delayMs: Number(v['delay']) } : {}), ...(Object.hasOwn(v, 'run_at') ? { runAt: new Date(Number(v['run_at'])) } : {}), ...(Object.hasOwn(v, 'end_wait') ? { endWait: v['end_wait'] === 'true' } : {}), ...(Object.hasOwn(v, 'forget_journal') ? { forgetJournal: v['forget_journal'] === 'true' } : {}), signal });
     return null;
   }
   if (name === 'queue.set_priority') {
@@ -133,7 +134,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return null;
   }
   if (name === 'queue.retry_now') {
-    const r = await $queue(client).retryNow(v['route'] as string, { ...(Object.hasOwn(v, 'group') ? { group: v['group'] as string } : {}), signal });
+    const r = await $queue(client).retryNow(v['route'] as string, { ...(Object.hasOwn(v, 'group') ? { group: v['group'] as string } : {}), ...(Object.hasOwn(v, 'forget_journal') ? { forgetJournal: v['forget_journal'] === 'true' } : {}), signal });
     return String(r);
   }
   if (name === 'queue.pause') {
@@ -148,14 +149,14 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return showQueueStoppedGroups(await $queue(client).stoppedGroups(v['route'] as string, { signal }));
   }
   if (name === 'queue.set_step') {
-    return showQueueStepValue(await $queue(client).setStep(v['route'] as string, BigInt(String(v['message_id'])), v['name'] as string, new TextEncoder().encode(String(v['value'])), { signal }));
+    return showQueueStepValue(await $queue(client).setStep(v['route'] as string, BigInt(String(v['message_id'])), v['name'] as string, new TextEncoder().encode(String(v['value'])), { ...(Object.hasOwn(v, 'call') ? { call: parseQueueStepCall(v['call'] as Values) } : {}), signal }));
   }
   if (name === 'queue.await_step') {
-    return showQueueAwaitedStep(await $queue(client).awaitStep(v['route'] as string, BigInt(String(v['message_id'])), BigInt(String(v['token'])), v['name'] as string, { ...(Object.hasOwn(v, 'timeout') ? { timeoutMs: Number(v['timeout']) } : {}), ...(Object.hasOwn(v, 'any') ? { any: (v['any'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'reset_attempts') ? { resetAttempts: v['reset_attempts'] === 'true' } : {}), signal }));
+    return showQueueAwaitedStep(await $queue(client).awaitStep(v['route'] as string, BigInt(String(v['message_id'])), BigInt(String(v['token'])), v['name'] as string, { ...(Object.hasOwn(v, 'timeout') ? { timeoutMs: Number(v['timeout']) } : {}), ...(Object.hasOwn(v, 'any') ? { any: (v['any'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'reset_attempts') ? { resetAttempts: v['reset_attempts'] === 'true' } : {}), ...(Object.hasOwn(v, 'call') ? { call: parseQueueStepCall(v['call'] as Values) } : {}), signal }));
   }
   if (name === 'queue.steps') {
     const all: unknown[] = [];
-    for await (const one of $queue(client).steps(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'name') ? { name: v['name'] as string } : {}), ...(Object.hasOwn(v, 'finished') ? { finished: v['finished'] === 'true' } : {}), ...(Object.hasOwn(v, 'omit_values') ? { omitValues: v['omit_values'] === 'true' } : {}), ...(Object.hasOwn(v, 'scope_token') ? { scopeToken: BigInt(String(v['scope_token'])) } : {}), signal })) all.push(showQueueStep(one));
+    for await (const one of $queue(client).steps(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'name') ? { name: v['name'] as string } : {}), ...(Object.hasOwn(v, 'finished') ? { finished: v['finished'] === 'true' } : {}), ...(Object.hasOwn(v, 'omit_values') ? { omitValues: v['omit_values'] === 'true' } : {}), ...(Object.hasOwn(v, 'scope_token') ? { scopeToken: BigInt(String(v['scope_token'])) } : {}), ...(Object.hasOwn(v, 'call') ? { call: parseQueueStepCall(v['call'] as Values) } : {}), signal })) all.push(showQueueStep(one));
     return all;
   }
   if (name === 'queue.step_jobs') {
@@ -408,6 +409,8 @@ function showQueueInfo(r: QueueInfo): unknown {
     group_burst: r.groupBurst === undefined ? null : String(r.groupBurst),
     group_max_waiting: r.groupMaxWaiting === undefined ? null : String(r.groupMaxWaiting),
     keep_history: r.keepHistory === undefined ? null : String(r.keepHistory),
+    diverged: r.diverged === undefined ? null : String(r.diverged),
+    divergence: r.divergence === undefined ? null : String(r.divergence),
   };
 }
 
@@ -470,6 +473,20 @@ function showQueueStepValue(r: QueueStepValue): unknown {
   };
 }
 
+/** Reads a QueueStepCall from the form that the driver protocol gives it. */
+export function parseQueueStepCall(v: Values): QueueStepCall {
+  return { follows: v['follows'] as string, followsWait: v['follows_wait'] === 'true', threaded: v['threaded'] === 'true', lateMs: Number(v['late']), };
+}
+
+function showQueueStepCall(r: QueueStepCall): unknown {
+  return {
+    follows: String(r.follows),
+    follows_wait: String(r.followsWait),
+    threaded: String(r.threaded),
+    late: String(r.lateMs),
+  };
+}
+
 function showQueueAwaitedStep(r: QueueAwaitedStep): unknown {
   return {
     state: String(r.state),
@@ -505,6 +522,8 @@ function showQueueStep(r: QueueStep<Uint8Array>): unknown {
     any: r.any === undefined ? null : r.any.map((one) => String(one)),
     created_at: r.createdAt === undefined ? null : String(r.createdAt.getTime()),
     done_at: r.doneAt === undefined ? null : String(r.doneAt.getTime()),
+    call: r.call === undefined ? null : showQueueStepCall(r.call),
+    wait_call: r.waitCall === undefined ? null : showQueueStepCall(r.waitCall),
   };
 }
 

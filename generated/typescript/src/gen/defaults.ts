@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0xfbc0e1dab5165f6dn;
+export const specFingerprint = 0x1c23127b1f6757e2n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -73,6 +73,9 @@ export const flowStepBackoff: Backoff = { firstMs: 500, capMs: 30000, factor: 2 
 export const flowAbandonedGraceMs = 30000; // Q-173
 export const flowRaceTimeMs = 250; // Q-173
 export const flowReactionPauseMs = 50; // Q-172
+export const flowPatienceMs = 4000; // Q-231
+export const flowPromptTimeMs = 250; // Q-230
+export const flowResultGapMs = 1; // Q-232
 export const flowSwallowedErrorsMax = 1024; // queue_steps_max
 export const flowTestTimeoutMs = 30000; // Q-179
 export const flowTestPollMs = 10; // Q-179
@@ -102,6 +105,11 @@ export const flowResultsTooEarlyMessage = 'has no final results before its wait.
 export const flowOtherKindMessage = 'has the name of another kind of call, as when a step and a wait share one. Give this call another name';
 export const flowNotAbandonedMessage = 'was cancelled in an earlier run, and not in this one. Use the step\'s timeout instead of cancelling it';
 export const flowOpenedTwiceMessage = 'a handler opens one flow. Put all steps into that flow';
+export const flowDivergedMessage = 'was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step';
+export const flowWaitAfterRemovedMessage = 'has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name';
+export const flowFailedGatherMessage = 'would begin in a branch of a gather that has already failed, so an undo would miss it. Let all branches end first, with a TaskGroup or return_exceptions=True';
+export const flowTimerBesideWaitMessage = 'would suspend the job under a timer or beside a pause, but no code runs while it is suspended. Remove the timer or the pause, and use the wait\'s timeout';
+export const flowUnhandledFailureMessage = 'has failed, and nothing awaits that failure. Await every step, or catch its failure';
 export const flowStoredFailureMessage = 'The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace';
 export const flowFailureHeldMessage = 'still runs, and the failure of another step waits for it. Give it a timeout';
 export const flowStillRunningMessage = 'Its function did not return when it was cancelled, so its effect may yet happen';

@@ -442,6 +442,11 @@ export interface QueueSettlement {
   readonly resultFile?: QueueValueFile | undefined;
   /** For complete. The handler had a result, and storage had no room for its file. */
   readonly resultDropped?: boolean | undefined;
+  /**
+   * For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error
+   * with which the run has ended.
+   */
+  readonly divergence?: QueueDivergence | undefined;
 }
 
 export function writeQueueSettlement(w: Writer, v: QueueSettlement): void {
@@ -464,7 +469,7 @@ export function readQueueSettlement(r: Reader): QueueSettlement {
   const $outcome = r.known(r.u8(), QueueOutcome);
   const $delay = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
   const $reason = r.bool() ? r.text(queueReasonBytesMax) : undefined;
-  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason, result: undefined, unstarted: undefined, undecodable: undefined, pause: undefined, pauseQueue: undefined, causes: undefined, trace: undefined, resultFile: undefined, resultDropped: undefined };
+  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason, result: undefined, unstarted: undefined, undecodable: undefined, pause: undefined, pauseQueue: undefined, causes: undefined, trace: undefined, resultFile: undefined, resultDropped: undefined, divergence: undefined };
 }
 
 /** A message as it was at one moment. */
@@ -840,8 +845,8 @@ export function readQueueJobRecord(r: Reader): QueueJobRecord {
 /** One cause for which a job waits. */
 export interface QueueJobWait {
   /**
-   * One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
-   * concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
+   * One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover,
+   * paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
    * queue_wait_cause_bytes_max bytes.
    */
   readonly cause: string;
@@ -1048,6 +1053,10 @@ export interface QueueStep {
   readonly doneAt?: bigint | undefined;
   /** A value above queue_result_bytes_max, in place of value. */
   readonly valueFile?: QueueValueFile | undefined;
+  /** The journal's entry for the call of step or send that has begun it. It is listed only with scope_token. */
+  readonly call?: QueueStepCall | undefined;
+  /** The journal's entry for the call that has waited for it. It is listed only with scope_token. */
+  readonly waitCall?: QueueStepCall | undefined;
 }
 
 export function writeQueueStep(w: Writer, v: QueueStep): void {
@@ -1078,7 +1087,56 @@ export function readQueueStep(r: Reader): QueueStep {
   const $failed = r.u32();
   const $deadline = r.bool() ? r.u64() : undefined;
   const $value = r.bool() ? r.bytes(queueResultBytesMax) : undefined;
-  return { name: $name, state: $state, timedOut: $timedOut, awaited: $awaited, allowFailure: $allowFailure, jobs: $jobs, completed: $completed, failed: $failed, deadline: $deadline, value: $value, closed: undefined, failure: undefined, any: undefined, createdAt: undefined, doneAt: undefined, valueFile: undefined };
+  return { name: $name, state: $state, timedOut: $timedOut, awaited: $awaited, allowFailure: $allowFailure, jobs: $jobs, completed: $completed, failed: $failed, deadline: $deadline, value: $value, closed: undefined, failure: undefined, any: undefined, createdAt: undefined, doneAt: undefined, valueFile: undefined, call: undefined, waitCall: undefined };
+}
+
+/** An entry of a flow's journal. It says when a handler has made a call. */
+export interface QueueStepCall {
+  /** The step whose result the handler had got last, or empty; at most queue_step_name_bytes_max bytes. */
+  readonly follows: string;
+  /** Whether a wait had returned that result. */
+  readonly followsWait: boolean;
+  /** Whether another goroutine or thread than the flow's own has made the call. */
+  readonly threaded: boolean;
+  /**
+   * The age of the run if a timer may have caused the call, and otherwise 0; in milliseconds, at most
+   * queue_retry_delay_ms_max.
+   */
+  readonly late: bigint;
+}
+
+export function writeQueueStepCall(w: Writer, v: QueueStepCall): void {
+  w.field('follows', 'queue_step_name_bytes_max').text(v.follows, queueStepNameBytesMax);
+  w.bool(v.followsWait);
+  w.bool(v.threaded);
+  w.field('late', 'queue_retry_delay_ms_max').u64(w.range(v.late, 0, queueRetryDelayMsMax));
+}
+
+export function readQueueStepCall(r: Reader): QueueStepCall {
+  const $follows = r.text(queueStepNameBytesMax);
+  const $followsWait = r.bool();
+  const $threaded = r.bool();
+  const $late = r.range(r.u64(), 0, queueRetryDelayMsMax);
+  return { follows: $follows, followsWait: $followsWait, threaded: $threaded, late: $late };
+}
+
+/** How a run of a flow differs from its journal. */
+export interface QueueDivergence {
+  /** The step that an earlier run has called, and this one has not; at most queue_step_name_bytes_max bytes. */
+  readonly missing: string;
+  /** The step that this run has called instead, or empty if it has ended; at most queue_step_name_bytes_max bytes. */
+  readonly called: string;
+}
+
+export function writeQueueDivergence(w: Writer, v: QueueDivergence): void {
+  w.field('missing', 'queue_step_name_bytes_max').text(v.missing, queueStepNameBytesMax);
+  w.field('called', 'queue_step_name_bytes_max').text(v.called, queueStepNameBytesMax);
+}
+
+export function readQueueDivergence(r: Reader): QueueDivergence {
+  const $missing = r.text(queueStepNameBytesMax);
+  const $called = r.text(queueStepNameBytesMax);
+  return { missing: $missing, called: $called };
 }
 
 /** Why a step's function has failed. */
@@ -1459,6 +1517,30 @@ export function readQueueSettlementJobHistory(r: Reader): QueueSettlementJobHist
   return { index: $index, causes: $causes, trace: $trace, resultFile: $resultFile, resultDropped: $resultDropped };
 }
 
+/** The fields of one settlement that need flow_journal. */
+export interface QueueSettlementFlowJournal {
+  /** The item, from 0. */
+  readonly index: number;
+  /**
+   * For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error
+   * with which the run has ended.
+   */
+  readonly divergence?: QueueDivergence | undefined;
+}
+
+export function writeQueueSettlementFlowJournal(w: Writer, v: QueueSettlementFlowJournal): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.divergence)) {
+    writeQueueDivergence(w, v.divergence);
+  }
+}
+
+export function readQueueSettlementFlowJournal(r: Reader): QueueSettlementFlowJournal {
+  const $index = r.u32();
+  const $divergence = r.bool() ? readQueueDivergence(r) : undefined;
+  return { index: $index, divergence: $divergence };
+}
+
 /** The fields of one message_info that need job_steering. */
 export interface QueueMessageInfoJobSteering {
   /** The item, from 0. */
@@ -1588,6 +1670,33 @@ export function readQueueStepJobHistory(r: Reader): QueueStepJobHistory {
   const $doneAt = r.bool() ? r.u64() : undefined;
   const $valueFile = r.bool() ? readQueueValueFile(r) : undefined;
   return { index: $index, createdAt: $createdAt, doneAt: $doneAt, valueFile: $valueFile };
+}
+
+/** The fields of one step that need flow_journal. */
+export interface QueueStepFlowJournal {
+  /** The item, from 0. */
+  readonly index: number;
+  /** The journal's entry for the call of step or send that has begun it. It is listed only with scope_token. */
+  readonly call?: QueueStepCall | undefined;
+  /** The journal's entry for the call that has waited for it. It is listed only with scope_token. */
+  readonly waitCall?: QueueStepCall | undefined;
+}
+
+export function writeQueueStepFlowJournal(w: Writer, v: QueueStepFlowJournal): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.call)) {
+    writeQueueStepCall(w, v.call);
+  }
+  if (w.flag(v.waitCall)) {
+    writeQueueStepCall(w, v.waitCall);
+  }
+}
+
+export function readQueueStepFlowJournal(r: Reader): QueueStepFlowJournal {
+  const $index = r.u32();
+  const $call = r.bool() ? readQueueStepCall(r) : undefined;
+  const $waitCall = r.bool() ? readQueueStepCall(r) : undefined;
+  return { index: $index, call: $call, waitCall: $waitCall };
 }
 
 /** The fields of one step_job that need job_history. */
@@ -2533,43 +2642,53 @@ function writeQueueSettleRequest(w: Writer, v: QueueSettleRequest): void {
     resultFile: item.resultFile,
     resultDropped: item.resultDropped,
   }));
+  const $settlementsFlowJournal = carry(v.settlements, (item) => ({
+    divergence: item.divergence,
+  }));
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('settlements', 'queue_batch_max', 'record_value_max');
   w.u32(v.settlements.length);
   w.list(v.settlements, queueBatchMax, recordValueMax, writeQueueSettlement);
-  if (v.unconfirmed !== undefined || $settlementsJobControl !== undefined || $settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined) {
+  if (v.unconfirmed !== undefined || $settlementsJobControl !== undefined || $settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined || $settlementsFlowJournal !== undefined) {
     if (w.flag(v.unconfirmed)) {
       w.field('unconfirmed', 'queue_batch_max');
       w.u32(v.unconfirmed.length);
       w.list(v.unconfirmed, queueBatchMax, recordValueMax, (w, v) => w.field('unconfirmed').u64(v));
     }
   }
-  if ($settlementsJobControl !== undefined || $settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined) {
+  if ($settlementsJobControl !== undefined || $settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined || $settlementsFlowJournal !== undefined) {
     if (w.flag($settlementsJobControl)) {
       w.field('settlements_job_control', 'queue_batch_max', 'record_value_max');
       w.u32($settlementsJobControl.length);
       w.list($settlementsJobControl, queueBatchMax, recordValueMax, writeQueueSettlementJobControl);
     }
   }
-  if ($settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined) {
+  if ($settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined || $settlementsFlowJournal !== undefined) {
     if (w.flag($settlementsJobEndings)) {
       w.field('settlements_job_endings', 'queue_batch_max', 'record_value_max');
       w.u32($settlementsJobEndings.length);
       w.list($settlementsJobEndings, queueBatchMax, recordValueMax, writeQueueSettlementJobEndings);
     }
   }
-  if ($settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined) {
+  if ($settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined || $settlementsFlowJournal !== undefined) {
     if (w.flag($settlementsJobSteering)) {
       w.field('settlements_job_steering', 'queue_batch_max', 'record_value_max');
       w.u32($settlementsJobSteering.length);
       w.list($settlementsJobSteering, queueBatchMax, recordValueMax, writeQueueSettlementJobSteering);
     }
   }
-  if ($settlementsJobHistory !== undefined) {
+  if ($settlementsJobHistory !== undefined || $settlementsFlowJournal !== undefined) {
     if (w.flag($settlementsJobHistory)) {
       w.field('settlements_job_history', 'queue_batch_max', 'record_value_max');
       w.u32($settlementsJobHistory.length);
       w.list($settlementsJobHistory, queueBatchMax, recordValueMax, writeQueueSettlementJobHistory);
+    }
+  }
+  if ($settlementsFlowJournal !== undefined) {
+    if (w.flag($settlementsFlowJournal)) {
+      w.field('settlements_flow_journal', 'queue_batch_max', 'record_value_max');
+      w.u32($settlementsFlowJournal.length);
+      w.list($settlementsFlowJournal, queueBatchMax, recordValueMax, writeQueueSettlementFlowJournal);
     }
   }
 }
@@ -2593,6 +2712,10 @@ function readQueueSettleRequest(r: Reader): QueueSettleRequest {
   const $settlementsJobHistory = r.more && r.bool() ? r.list(r.u32(), 8, queueBatchMax, recordValueMax, readQueueSettlementJobHistory) : undefined;
   merge(r, $settlements, $settlementsJobHistory, (item, later) => {
     return { ...item, causes: later.causes, trace: later.trace, resultFile: later.resultFile, resultDropped: later.resultDropped };
+  });
+  const $settlementsFlowJournal = r.more && r.bool() ? r.list(r.u32(), 5, queueBatchMax, recordValueMax, readQueueSettlementFlowJournal) : undefined;
+  merge(r, $settlements, $settlementsFlowJournal, (item, later) => {
+    return { ...item, divergence: later.divergence };
   });
   return { route: $route, settlements: $settlements, unconfirmed: $unconfirmed };
 }
@@ -3178,6 +3301,10 @@ export interface QueueInfoReply {
    * can be inspected and run again. Without any keep_finished, the record stays for a day.
    */
   readonly keepHistory?: boolean | undefined;
+  /** How many jobs are flows whose last run has diverged from their journal, if any. */
+  readonly diverged?: bigint | undefined;
+  /** The ID and the error of one of them; at most queue_reason_bytes_max bytes. */
+  readonly divergence?: string | undefined;
 }
 
 function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
@@ -3200,119 +3327,129 @@ function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
   if (w.flag(v.heldFor)) {
     w.field('held_for').u64(v.heldFor);
   }
-  if (v.oldest !== undefined || v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.oldest !== undefined || v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.oldest)) {
       w.field('oldest').u64(v.oldest);
     }
   }
-  if (v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.readyStall)) {
       writeQueueStall(w, v.readyStall);
     }
   }
-  if (v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.blockedStall)) {
       writeQueueStall(w, v.blockedStall);
     }
   }
-  if (v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.heldSlots)) {
       w.field('held_slots').u64(v.heldSlots);
     }
   }
-  if (v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.heldSlot)) {
       writeQueueHeldSlot(w, v.heldSlot);
     }
   }
-  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.groupRate)) {
       w.field('group_rate').u32(v.groupRate);
     }
   }
-  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.groupRatePeriod)) {
       w.field('group_rate_period').u64(v.groupRatePeriod);
     }
   }
-  if (v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.holdOnDead)) {
       w.bool(v.holdOnDead);
     }
   }
-  if (v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.endings)) {
       w.field('endings', 'route_bytes_max').text(v.endings, routeBytesMax);
     }
   }
-  if (v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.pausedUntil)) {
       w.field('paused_until').u64(v.pausedUntil);
     }
   }
-  if (v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.pausedGroups)) {
       w.field('paused_groups').u64(v.pausedGroups);
     }
   }
-  if (v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.deadHeldGroups)) {
       w.field('dead_held_groups').u64(v.deadHeldGroups);
     }
   }
-  if (v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.rateLimitedGroups)) {
       w.field('rate_limited_groups').u64(v.rateLimitedGroups);
     }
   }
-  if (v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.pendingEndings)) {
       w.field('pending_endings').u64(v.pendingEndings);
     }
   }
-  if (v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.endingGaps)) {
       w.field('ending_gaps').u64(v.endingGaps);
     }
   }
-  if (v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.endingGapAt)) {
       w.field('ending_gap_at').u64(v.endingGapAt);
     }
   }
-  if (v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.endingGapCause)) {
       w.field('ending_gap_cause', 'queue_reason_bytes_max').text(v.endingGapCause, queueReasonBytesMax);
     }
   }
-  if (v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.suspended)) {
       w.field('suspended').u64(v.suspended);
     }
   }
-  if (v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.waitingForRoom)) {
       w.field('waiting_for_room').u64(v.waitingForRoom);
     }
   }
-  if (v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.roomCause)) {
       w.field('room_cause', 'queue_reason_bytes_max').text(v.roomCause, queueReasonBytesMax);
     }
   }
-  if (v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.groupBurst !== undefined || v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.groupBurst)) {
       w.field('group_burst', 'queue_rate_max').u32(w.range(v.groupBurst, 0, queueRateMax));
     }
   }
-  if (v.groupMaxWaiting !== undefined || v.keepHistory !== undefined) {
+  if (v.groupMaxWaiting !== undefined || v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.groupMaxWaiting)) {
       w.field('group_max_waiting').u32(v.groupMaxWaiting);
     }
   }
-  if (v.keepHistory !== undefined) {
+  if (v.keepHistory !== undefined || v.diverged !== undefined || v.divergence !== undefined) {
     if (w.flag(v.keepHistory)) {
       w.bool(v.keepHistory);
+    }
+  }
+  if (v.diverged !== undefined || v.divergence !== undefined) {
+    if (w.flag(v.diverged)) {
+      w.field('diverged').u64(v.diverged);
+    }
+  }
+  if (v.divergence !== undefined) {
+    if (w.flag(v.divergence)) {
+      w.field('divergence', 'queue_reason_bytes_max').text(v.divergence, queueReasonBytesMax);
     }
   }
 }
@@ -3354,7 +3491,9 @@ function readQueueInfoReply(r: Reader): QueueInfoReply {
   const $groupBurst = r.more && r.bool() ? r.range(r.u32(), 0, queueRateMax) : undefined;
   const $groupMaxWaiting = r.more && r.bool() ? r.u32() : undefined;
   const $keepHistory = r.more && r.bool() ? r.bool() : undefined;
-  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor, oldest: $oldest, readyStall: $readyStall, blockedStall: $blockedStall, heldSlots: $heldSlots, heldSlot: $heldSlot, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, pausedUntil: $pausedUntil, pausedGroups: $pausedGroups, deadHeldGroups: $deadHeldGroups, rateLimitedGroups: $rateLimitedGroups, pendingEndings: $pendingEndings, endingGaps: $endingGaps, endingGapAt: $endingGapAt, endingGapCause: $endingGapCause, suspended: $suspended, waitingForRoom: $waitingForRoom, roomCause: $roomCause, groupBurst: $groupBurst, groupMaxWaiting: $groupMaxWaiting, keepHistory: $keepHistory };
+  const $diverged = r.more && r.bool() ? r.u64() : undefined;
+  const $divergence = r.more && r.bool() ? r.text(queueReasonBytesMax) : undefined;
+  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor, oldest: $oldest, readyStall: $readyStall, blockedStall: $blockedStall, heldSlots: $heldSlots, heldSlot: $heldSlot, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, pausedUntil: $pausedUntil, pausedGroups: $pausedGroups, deadHeldGroups: $deadHeldGroups, rateLimitedGroups: $rateLimitedGroups, pendingEndings: $pendingEndings, endingGaps: $endingGaps, endingGapAt: $endingGapAt, endingGapCause: $endingGapCause, suspended: $suspended, waitingForRoom: $waitingForRoom, roomCause: $roomCause, groupBurst: $groupBurst, groupMaxWaiting: $groupMaxWaiting, keepHistory: $keepHistory, diverged: $diverged, divergence: $divergence };
 }
 
 /**
@@ -3739,6 +3878,11 @@ export interface QueueRescheduleRequest {
   readonly runAt?: bigint | undefined;
   /** If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at. */
   readonly endWait?: boolean | undefined;
+  /**
+   * Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect. A
+   * suspended job or a dead letter stays as it is otherwise.
+   */
+  readonly forgetJournal?: boolean | undefined;
 }
 
 function writeQueueRescheduleRequest(w: Writer, v: QueueRescheduleRequest): void {
@@ -3750,9 +3894,14 @@ function writeQueueRescheduleRequest(w: Writer, v: QueueRescheduleRequest): void
   if (w.flag(v.runAt)) {
     w.field('run_at').u64(v.runAt);
   }
-  if (v.endWait !== undefined) {
+  if (v.endWait !== undefined || v.forgetJournal !== undefined) {
     if (w.flag(v.endWait)) {
       w.bool(v.endWait);
+    }
+  }
+  if (v.forgetJournal !== undefined) {
+    if (w.flag(v.forgetJournal)) {
+      w.bool(v.forgetJournal);
     }
   }
 }
@@ -3763,7 +3912,8 @@ function readQueueRescheduleRequest(r: Reader): QueueRescheduleRequest {
   const $delay = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
   const $runAt = r.bool() ? r.u64() : undefined;
   const $endWait = r.more && r.bool() ? r.bool() : undefined;
-  return { route: $route, messageId: $messageId, delay: $delay, runAt: $runAt, endWait: $endWait };
+  const $forgetJournal = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, delay: $delay, runAt: $runAt, endWait: $endWait, forgetJournal: $forgetJournal };
 }
 
 /**
@@ -3877,6 +4027,11 @@ export interface QueueRetryNowRequest {
   readonly route: string;
   /** Only the jobs of this group; at most queue_group_bytes_max bytes. */
   readonly group?: string | undefined;
+  /**
+   * Also delete the journals of all flows that are not running, so that changed code continues them unchecked and may
+   * repeat an effect.
+   */
+  readonly forgetJournal?: boolean | undefined;
 }
 
 function writeQueueRetryNowRequest(w: Writer, v: QueueRetryNowRequest): void {
@@ -3884,12 +4039,18 @@ function writeQueueRetryNowRequest(w: Writer, v: QueueRetryNowRequest): void {
   if (w.flag(v.group)) {
     w.field('group', 'queue_group_bytes_max').text(v.group, queueGroupBytesMax);
   }
+  if (v.forgetJournal !== undefined) {
+    if (w.flag(v.forgetJournal)) {
+      w.bool(v.forgetJournal);
+    }
+  }
 }
 
 function readQueueRetryNowRequest(r: Reader): QueueRetryNowRequest {
   const $route = r.route(routeBytesMax);
   const $group = r.bool() ? r.text(queueGroupBytesMax) : undefined;
-  return { route: $route, group: $group };
+  const $forgetJournal = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, group: $group, forgetJournal: $forgetJournal };
 }
 
 /**
@@ -3899,17 +4060,25 @@ function readQueueRetryNowRequest(r: Reader): QueueRetryNowRequest {
 export interface QueueRetryNowReply {
   /** How many jobs became due. */
   readonly count: bigint;
+  /** With forget_journal, how many journals were deleted. */
+  readonly forgotten?: bigint | undefined;
 }
 
 function writeQueueRetryNowReply(w: Writer, v: QueueRetryNowReply): void {
   w.u8(0);
   w.field('count').u64(v.count);
+  if (v.forgotten !== undefined) {
+    if (w.flag(v.forgotten)) {
+      w.field('forgotten').u64(v.forgotten);
+    }
+  }
 }
 
 function readQueueRetryNowReply(r: Reader): QueueRetryNowReply {
   r.constant(r.u8(), 0);
   const $count = r.u64();
-  return { count: $count };
+  const $forgotten = r.more && r.bool() ? r.u64() : undefined;
+  return { count: $count, forgotten: $forgotten };
 }
 
 /**
@@ -4063,6 +4232,8 @@ export interface QueueSetStepRequest {
   readonly value: Uint8Array;
   /** A value above queue_result_bytes_max, in place of value. */
   readonly valueFile?: QueueValueFile | undefined;
+  /** For the scope flow. The call's entry in the journal, in case a failover has lost it. */
+  readonly call?: QueueStepCall | undefined;
 }
 
 function writeQueueSetStepRequest(w: Writer, v: QueueSetStepRequest): void {
@@ -4070,9 +4241,14 @@ function writeQueueSetStepRequest(w: Writer, v: QueueSetStepRequest): void {
   w.field('message_id').u64(v.messageId);
   w.field('name', 'queue_step_name_bytes_max').text(v.name, queueStepNameBytesMax);
   w.field('value', 'queue_result_bytes_max').bytes(v.value, queueResultBytesMax);
-  if (v.valueFile !== undefined) {
+  if (v.valueFile !== undefined || v.call !== undefined) {
     if (w.flag(v.valueFile)) {
       writeQueueValueFile(w, v.valueFile);
+    }
+  }
+  if (v.call !== undefined) {
+    if (w.flag(v.call)) {
+      writeQueueStepCall(w, v.call);
     }
   }
 }
@@ -4083,7 +4259,8 @@ function readQueueSetStepRequest(r: Reader): QueueSetStepRequest {
   const $name = r.text(queueStepNameBytesMax);
   const $value = r.bytes(queueResultBytesMax);
   const $valueFile = r.more && r.bool() ? readQueueValueFile(r) : undefined;
-  return { route: $route, messageId: $messageId, name: $name, value: $value, valueFile: $valueFile };
+  const $call = r.more && r.bool() ? readQueueStepCall(r) : undefined;
+  return { route: $route, messageId: $messageId, name: $name, value: $value, valueFile: $valueFile, call: $call };
 }
 
 /**
@@ -4147,6 +4324,8 @@ export interface QueueAwaitStepRequest {
   readonly any?: readonly string[] | undefined;
   /** If the job is suspended, it gets back its used attempts, and its backoff starts again. */
   readonly resetAttempts?: boolean | undefined;
+  /** For the scope flow. The wait's entry in the journal. */
+  readonly call?: QueueStepCall | undefined;
 }
 
 function writeQueueAwaitStepRequest(w: Writer, v: QueueAwaitStepRequest): void {
@@ -4157,16 +4336,21 @@ function writeQueueAwaitStepRequest(w: Writer, v: QueueAwaitStepRequest): void {
   if (w.flag(v.timeout)) {
     w.field('timeout', 'queue_retry_delay_ms_max').u64(w.range(v.timeout, 0, queueRetryDelayMsMax));
   }
-  if (v.any !== undefined || v.resetAttempts !== undefined) {
+  if (v.any !== undefined || v.resetAttempts !== undefined || v.call !== undefined) {
     if (w.flag(v.any)) {
       w.field('any', 'queue_any_steps_max', 'queue_any_bytes_max');
       w.u32(v.any.length);
       w.list(v.any, queueAnyStepsMax, queueAnyBytesMax, (w, v) => w.field('any', 'queue_any_bytes_max').text(v, queueAnyBytesMax));
     }
   }
-  if (v.resetAttempts !== undefined) {
+  if (v.resetAttempts !== undefined || v.call !== undefined) {
     if (w.flag(v.resetAttempts)) {
       w.bool(v.resetAttempts);
+    }
+  }
+  if (v.call !== undefined) {
+    if (w.flag(v.call)) {
+      writeQueueStepCall(w, v.call);
     }
   }
 }
@@ -4179,7 +4363,8 @@ function readQueueAwaitStepRequest(r: Reader): QueueAwaitStepRequest {
   const $timeout = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
   const $any = r.more && r.bool() ? r.list(r.u32(), 4, queueAnyStepsMax, queueAnyBytesMax, (r) => r.text(queueAnyBytesMax)) : undefined;
   const $resetAttempts = r.more && r.bool() ? r.bool() : undefined;
-  return { route: $route, messageId: $messageId, token: $token, name: $name, timeout: $timeout, any: $any, resetAttempts: $resetAttempts };
+  const $call = r.more && r.bool() ? readQueueStepCall(r) : undefined;
+  return { route: $route, messageId: $messageId, token: $token, name: $name, timeout: $timeout, any: $any, resetAttempts: $resetAttempts, call: $call };
 }
 
 /**
@@ -4235,6 +4420,10 @@ export interface QueueStepsRequest {
    * The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it stores.
    */
   readonly scopeToken?: bigint | undefined;
+  /**
+   * For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin.
+   */
+  readonly call?: QueueStepCall | undefined;
 }
 
 function writeQueueStepsRequest(w: Writer, v: QueueStepsRequest): void {
@@ -4246,19 +4435,24 @@ function writeQueueStepsRequest(w: Writer, v: QueueStepsRequest): void {
   if (w.flag(v.after)) {
     w.field('after', 'queue_step_name_bytes_max').text(v.after, queueStepNameBytesMax);
   }
-  if (v.finished !== undefined || v.omitValues !== undefined || v.scopeToken !== undefined) {
+  if (v.finished !== undefined || v.omitValues !== undefined || v.scopeToken !== undefined || v.call !== undefined) {
     if (w.flag(v.finished)) {
       w.bool(v.finished);
     }
   }
-  if (v.omitValues !== undefined || v.scopeToken !== undefined) {
+  if (v.omitValues !== undefined || v.scopeToken !== undefined || v.call !== undefined) {
     if (w.flag(v.omitValues)) {
       w.bool(v.omitValues);
     }
   }
-  if (v.scopeToken !== undefined) {
+  if (v.scopeToken !== undefined || v.call !== undefined) {
     if (w.flag(v.scopeToken)) {
       w.field('scope_token').u64(v.scopeToken);
+    }
+  }
+  if (v.call !== undefined) {
+    if (w.flag(v.call)) {
+      writeQueueStepCall(w, v.call);
     }
   }
 }
@@ -4271,7 +4465,8 @@ function readQueueStepsRequest(r: Reader): QueueStepsRequest {
   const $finished = r.more && r.bool() ? r.bool() : undefined;
   const $omitValues = r.more && r.bool() ? r.bool() : undefined;
   const $scopeToken = r.more && r.bool() ? r.u64() : undefined;
-  return { route: $route, messageId: $messageId, name: $name, after: $after, finished: $finished, omitValues: $omitValues, scopeToken: $scopeToken };
+  const $call = r.more && r.bool() ? readQueueStepCall(r) : undefined;
+  return { route: $route, messageId: $messageId, name: $name, after: $after, finished: $finished, omitValues: $omitValues, scopeToken: $scopeToken, call: $call };
 }
 
 /**
@@ -4283,6 +4478,8 @@ export interface QueueStepsReply {
   readonly next?: string | undefined;
   /** The steps; at most queue_batch_max items, at most reply_value_max bytes. */
   readonly steps: readonly QueueStep[];
+  /** With scope_token. How much longer than usual this run waits for the calls in the journal; in milliseconds. */
+  readonly extraPatience?: bigint | undefined;
 }
 
 function writeQueueStepsReply(w: Writer, v: QueueStepsReply): void {
@@ -4297,24 +4494,40 @@ function writeQueueStepsReply(w: Writer, v: QueueStepsReply): void {
     doneAt: item.doneAt,
     valueFile: item.valueFile,
   }));
+  const $stepsFlowJournal = carry(v.steps, (item) => ({
+    call: item.call,
+    waitCall: item.waitCall,
+  }));
   if (w.flag(v.next)) {
     w.field('next', 'queue_step_name_bytes_max').text(v.next, queueStepNameBytesMax);
   }
   w.field('steps', 'queue_batch_max', 'reply_value_max');
   w.u32(v.steps.length);
   w.list(v.steps, queueBatchMax, replyValueMax, writeQueueStep);
-  if ($stepsFlowScope !== undefined || $stepsJobHistory !== undefined) {
+  if ($stepsFlowScope !== undefined || $stepsJobHistory !== undefined || v.extraPatience !== undefined || $stepsFlowJournal !== undefined) {
     if (w.flag($stepsFlowScope)) {
       w.field('steps_flow_scope', 'queue_batch_max', 'reply_value_max');
       w.u32($stepsFlowScope.length);
       w.list($stepsFlowScope, queueBatchMax, replyValueMax, writeQueueStepFlowScope);
     }
   }
-  if ($stepsJobHistory !== undefined) {
+  if ($stepsJobHistory !== undefined || v.extraPatience !== undefined || $stepsFlowJournal !== undefined) {
     if (w.flag($stepsJobHistory)) {
       w.field('steps_job_history', 'queue_batch_max', 'reply_value_max');
       w.u32($stepsJobHistory.length);
       w.list($stepsJobHistory, queueBatchMax, replyValueMax, writeQueueStepJobHistory);
+    }
+  }
+  if (v.extraPatience !== undefined || $stepsFlowJournal !== undefined) {
+    if (w.flag(v.extraPatience)) {
+      w.field('extra_patience').u64(v.extraPatience);
+    }
+  }
+  if ($stepsFlowJournal !== undefined) {
+    if (w.flag($stepsFlowJournal)) {
+      w.field('steps_flow_journal', 'queue_batch_max', 'reply_value_max');
+      w.u32($stepsFlowJournal.length);
+      w.list($stepsFlowJournal, queueBatchMax, replyValueMax, writeQueueStepFlowJournal);
     }
   }
 }
@@ -4331,7 +4544,12 @@ function readQueueStepsReply(r: Reader): QueueStepsReply {
   merge(r, $steps, $stepsJobHistory, (item, later) => {
     return { ...item, createdAt: later.createdAt, doneAt: later.doneAt, valueFile: later.valueFile };
   });
-  return { next: $next, steps: $steps };
+  const $extraPatience = r.more && r.bool() ? r.u64() : undefined;
+  const $stepsFlowJournal = r.more && r.bool() ? r.list(r.u32(), 6, queueBatchMax, replyValueMax, readQueueStepFlowJournal) : undefined;
+  merge(r, $steps, $stepsFlowJournal, (item, later) => {
+    return { ...item, call: later.call, waitCall: later.waitCall };
+  });
+  return { next: $next, steps: $steps, extraPatience: $extraPatience };
 }
 
 /**
@@ -4473,6 +4691,8 @@ export interface QueueFailStepRequest {
   readonly causes?: string | undefined;
   /** The stack trace. It is stored among the job's failures; at most queue_trace_bytes_max bytes. */
   readonly trace?: string | undefined;
+  /** For the scope flow. The call's entry in the journal, in case a failover has lost it. */
+  readonly call?: QueueStepCall | undefined;
 }
 
 function writeQueueFailStepRequest(w: Writer, v: QueueFailStepRequest): void {
@@ -4484,14 +4704,19 @@ function writeQueueFailStepRequest(w: Writer, v: QueueFailStepRequest): void {
   if (w.flag(v.follows)) {
     w.field('follows', 'queue_step_name_bytes_max').text(v.follows, queueStepNameBytesMax);
   }
-  if (v.causes !== undefined || v.trace !== undefined) {
+  if (v.causes !== undefined || v.trace !== undefined || v.call !== undefined) {
     if (w.flag(v.causes)) {
       w.field('causes', 'queue_reason_bytes_max').text(v.causes, queueReasonBytesMax);
     }
   }
-  if (v.trace !== undefined) {
+  if (v.trace !== undefined || v.call !== undefined) {
     if (w.flag(v.trace)) {
       w.field('trace', 'queue_trace_bytes_max').text(v.trace, queueTraceBytesMax);
+    }
+  }
+  if (v.call !== undefined) {
+    if (w.flag(v.call)) {
+      writeQueueStepCall(w, v.call);
     }
   }
 }
@@ -4505,7 +4730,8 @@ function readQueueFailStepRequest(r: Reader): QueueFailStepRequest {
   const $follows = r.bool() ? r.text(queueStepNameBytesMax) : undefined;
   const $causes = r.more && r.bool() ? r.text(queueReasonBytesMax) : undefined;
   const $trace = r.more && r.bool() ? r.text(queueTraceBytesMax) : undefined;
-  return { route: $route, messageId: $messageId, token: $token, name: $name, failure: $failure, follows: $follows, causes: $causes, trace: $trace };
+  const $call = r.more && r.bool() ? readQueueStepCall(r) : undefined;
+  return { route: $route, messageId: $messageId, token: $token, name: $name, failure: $failure, follows: $follows, causes: $causes, trace: $trace, call: $call };
 }
 
 /**
@@ -5078,7 +5304,7 @@ export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   priority: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobs | (request.settlements.some((item) => item.result !== undefined) ? Capability.jobControl : 0n) | (request.settlements.some((item) => item.unstarted !== undefined || item.undecodable !== undefined) ? Capability.jobEndings : 0n) | (request.settlements.some((item) => item.pause !== undefined || item.pauseQueue !== undefined) ? Capability.jobSteering : 0n) | (request.settlements.some((item) => item.causes !== undefined || item.trace !== undefined || item.resultFile !== undefined || item.resultDropped !== undefined) ? Capability.jobHistory : 0n),
+  needs: (request) => Capability.jobs | (request.settlements.some((item) => item.result !== undefined) ? Capability.jobControl : 0n) | (request.settlements.some((item) => item.unstarted !== undefined || item.undecodable !== undefined) ? Capability.jobEndings : 0n) | (request.settlements.some((item) => item.pause !== undefined || item.pauseQueue !== undefined) ? Capability.jobSteering : 0n) | (request.settlements.some((item) => item.causes !== undefined || item.trace !== undefined || item.resultFile !== undefined || item.resultDropped !== undefined) ? Capability.jobHistory : 0n) | (request.settlements.some((item) => item.divergence !== undefined) ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueSettleRequest, readQueueSettleRequest),
   reply: /* @__PURE__ */ codec(writeQueueSettleReply, readQueueSettleReply),
 };
@@ -5326,7 +5552,7 @@ export const queueReschedule: Operation<QueueRescheduleRequest, QueueRescheduleR
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobSteering | (request.endWait !== undefined ? Capability.flowScope : 0n),
+  needs: (request) => Capability.jobSteering | (request.endWait !== undefined ? Capability.flowScope : 0n) | (request.forgetJournal !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueRescheduleRequest, readQueueRescheduleRequest),
   reply: /* @__PURE__ */ codec(writeQueueRescheduleReply, readQueueRescheduleReply),
 };
@@ -5379,7 +5605,7 @@ export const queueRetryNow: Operation<QueueRetryNowRequest, QueueRetryNowReply> 
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: () => Capability.jobSteering,
+  needs: (request) => Capability.jobSteering | (request.forgetJournal !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueRetryNowRequest, readQueueRetryNowRequest),
   reply: /* @__PURE__ */ codec(writeQueueRetryNowReply, readQueueRetryNowReply),
 };
@@ -5449,7 +5675,7 @@ export const queueSetStep: Operation<QueueSetStepRequest, QueueSetStepReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: () => Capability.flows,
+  needs: (request) => Capability.flows | (request.call !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueSetStepRequest, readQueueSetStepRequest),
   reply: /* @__PURE__ */ codec(writeQueueSetStepReply, readQueueSetStepReply),
 };
@@ -5468,7 +5694,7 @@ export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepRepl
   priority: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.flows | (request.any !== undefined || request.resetAttempts !== undefined ? Capability.flowScope : 0n),
+  needs: (request) => Capability.flows | (request.any !== undefined || request.resetAttempts !== undefined ? Capability.flowScope : 0n) | (request.call !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueAwaitStepRequest, readQueueAwaitStepRequest),
   reply: /* @__PURE__ */ codec(writeQueueAwaitStepReply, readQueueAwaitStepReply),
 };
@@ -5486,7 +5712,7 @@ export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
   readOnly: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.flows | (request.finished !== undefined || request.omitValues !== undefined ? Capability.jobHistory : 0n) | (request.scopeToken !== undefined ? Capability.flowScope : 0n),
+  needs: (request) => Capability.flows | (request.finished !== undefined || request.omitValues !== undefined ? Capability.jobHistory : 0n) | (request.scopeToken !== undefined ? Capability.flowScope : 0n) | (request.call !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueStepsRequest, readQueueStepsRequest),
   reply: /* @__PURE__ */ codec(writeQueueStepsReply, readQueueStepsReply),
 };

@@ -75,6 +75,7 @@ import {
   type QueueSignalRequest,
   type QueueStall as Wire_QueueStall,
   type QueueStep as Wire_QueueStep,
+  type QueueStepCall as Wire_QueueStepCall,
   type QueueStepFailure as Wire_QueueStepFailure,
   type QueueStepJob as Wire_QueueStepJob,
   type QueueStepJobsRequest,
@@ -610,6 +611,10 @@ export interface QueueInfo {
    * unset.
    */
   readonly keepHistory: boolean | undefined;
+  /** How many jobs are flows whose last run has diverged from their journal, if any. The broker may leave it unset. */
+  readonly diverged: bigint | undefined;
+  /** The ID and the error of one of them. The broker may leave it unset. */
+  readonly divergence: string | undefined;
 }
 
 /** @internal */
@@ -650,6 +655,8 @@ export function decodeQueueInfo($engine: Engine, $r: Wire_QueueInfoReply): Queue
     groupBurst: $r.groupBurst,
     groupMaxWaiting: $r.groupMaxWaiting,
     keepHistory: $r.keepHistory,
+    diverged: $r.diverged,
+    divergence: $r.divergence,
   });
 }
 
@@ -672,8 +679,8 @@ export const numbersOfQueueJobState = { unknown: 0, ready: 1, delayed: 2, blocke
 /** One cause for which a job waits. */
 export interface QueueJobWait {
   /**
-   * One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
-   * concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
+   * One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover,
+   * paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
    * (queue_wait_cause_bytes_max).
    */
   readonly cause: string;
@@ -853,6 +860,42 @@ export function decodeQueueStepValue($engine: Engine, $r: Wire_QueueSetStepReply
   });
 }
 
+/** An entry of a flow's journal. It says when a handler has made a call. */
+export interface QueueStepCall {
+  /** The step whose result the handler had got last, or empty. The limit is 128 bytes (queue_step_name_bytes_max). */
+  readonly follows: string;
+  /** Whether a wait had returned that result. */
+  readonly followsWait: boolean;
+  /** Whether another goroutine or thread than the flow's own has made the call. */
+  readonly threaded: boolean;
+  /**
+   * The age of the run if a timer may have caused the call, and otherwise 0. It is a whole number of milliseconds and
+   * is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max).
+   */
+  readonly lateMs: number;
+}
+
+/** @internal */
+export function encodeQueueStepCall(v: QueueStepCall): Wire_QueueStepCall {
+  checkOptions(v, ['follows', 'followsWait', 'threaded', 'lateMs']);
+  return {
+    follows: v.follows,
+    followsWait: v.followsWait,
+    threaded: v.threaded,
+    late: BigInt(units('lateMs', v.lateMs, 1)),
+  };
+}
+
+/** @internal */
+export function decodeQueueStepCall($engine: Engine, $r: Wire_QueueStepCall): QueueStepCall {
+  return stringifiable($engine, {
+    follows: $r.follows,
+    followsWait: $r.followsWait,
+    threaded: $r.threaded,
+    lateMs: Number($r.late) * 1,
+  });
+}
+
 /**
  * The result of waiting for a step.
  * done: The step has a value or its jobs have ended, and the handler continues.
@@ -962,6 +1005,16 @@ export interface QueueStep<Payload = Uint8Array | string> {
    * The default is unset.
    */
   readonly doneAt?: Date | undefined;
+  /**
+   * The journal's entry for the call of step or send that has begun it. It is listed only with scope_token. The default
+   * is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly call?: QueueStepCall | undefined;
+  /**
+   * The journal's entry for the call that has waited for it. It is listed only with scope_token. The default is unset.
+   * Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly waitCall?: QueueStepCall | undefined;
 }
 
 /** @internal */
@@ -982,6 +1035,8 @@ export function decodeQueueStep($engine: Engine, $r: Wire_QueueStep): Required<Q
     any: $r.any === undefined ? [] : $r.any,
     createdAt: $r.createdAt === undefined ? undefined : decodeInstant($r.createdAt),
     doneAt: $r.doneAt === undefined ? undefined : decodeInstant($r.doneAt),
+    call: $r.call === undefined ? undefined : decodeQueueStepCall($engine, $r.call),
+    waitCall: $r.waitCall === undefined ? undefined : decodeQueueStepCall($engine, $r.waitCall),
   });
 }
 
@@ -1574,6 +1629,12 @@ export interface QueueRescheduleOptions extends CallOptions {
    * false.
    */
   readonly endWait?: boolean | undefined;
+  /**
+   * Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect. A
+   * suspended job or a dead letter stays as it is otherwise. The default is false. Setting it fails with
+   * conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly forgetJournal?: boolean | undefined;
 }
 
 /** The options of queue.set_priority. */
@@ -1590,6 +1651,12 @@ export interface QueueDeadLetterOptions extends CallOptions {
 export interface QueueRetryNowOptions extends CallOptions {
   /** Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty. */
   readonly group?: string | undefined;
+  /**
+   * Also delete the journals of all flows that are not running, so that changed code continues them unchecked and may
+   * repeat an effect. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+   * flow_journal.
+   */
+  readonly forgetJournal?: boolean | undefined;
 }
 
 /** The options of queue.pause. */
@@ -1620,6 +1687,11 @@ export interface QueueStoppedGroupsOptions extends CallOptions {
 
 /** The options of queue.set_step. */
 export interface QueueSetStepOptions extends CallOptions {
+  /**
+   * For the scope flow. The call's entry in the journal, in case a failover has lost it. The default is unset. Setting
+   * it fails with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly call?: QueueStepCall | undefined;
 }
 
 /** The options of queue.await_step. */
@@ -1636,6 +1708,11 @@ export interface QueueAwaitStepOptions extends CallOptions {
   readonly any?: readonly string[] | undefined;
   /** If the job is suspended, it gets back its used attempts, and its backoff starts again. The default is false. */
   readonly resetAttempts?: boolean | undefined;
+  /**
+   * For the scope flow. The wait's entry in the journal. The default is unset. Setting it fails with conn.unsupported
+   * if the broker lacks the capability flow_journal.
+   */
+  readonly call?: QueueStepCall | undefined;
 }
 
 /** The options of queue.steps. */
@@ -1654,6 +1731,11 @@ export interface QueueStepsOptions extends CallOptions {
    * The default is unset.
    */
   readonly scopeToken?: bigint | string | undefined;
+  /**
+   * For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin.
+   * The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly call?: QueueStepCall | undefined;
 }
 
 /** The options of queue.step_jobs. */
@@ -2076,13 +2158,14 @@ export class QueueMethods {
    * messageId: The ID that sending returned.
    */
   async reschedule(route: string, messageId: bigint | string, options: QueueRescheduleOptions = {}): Promise<void> {
-    checkOptions(options, ['delayMs', 'runAt', 'endWait', 'signal']);
+    checkOptions(options, ['delayMs', 'runAt', 'endWait', 'forgetJournal', 'signal']);
     const $request = (): QueueRescheduleRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
       delay: options.delayMs === undefined ? undefined : unlessZero(BigInt(units('delayMs', options.delayMs, 1))),
       runAt: options.runAt === undefined ? undefined : encodeInstant('runAt', options.runAt),
       endWait: options.endWait === undefined ? undefined : unlessZero(options.endWait),
+      forgetJournal: options.forgetJournal === undefined ? undefined : unlessZero(options.forgetJournal),
     });
     await ask(this.#engine, queueReschedule, route, $request, options.signal);
   }
@@ -2130,10 +2213,11 @@ export class QueueMethods {
    * route: The queue.
    */
   async retryNow(route: string, options: QueueRetryNowOptions = {}): Promise<bigint> {
-    checkOptions(options, ['group', 'signal']);
+    checkOptions(options, ['group', 'forgetJournal', 'signal']);
     const $request = (): QueueRetryNowRequest => ({
       route: route,
       group: options.group === undefined ? undefined : unlessZero(options.group),
+      forgetJournal: options.forgetJournal === undefined ? undefined : unlessZero(options.forgetJournal),
     });
     const $r = await ask(this.#engine, queueRetryNow, route, $request, options.signal);
     return $r.count;
@@ -2197,12 +2281,13 @@ export class QueueMethods {
    * value: The value. It may be empty. The limit is queue_value_bytes_max.
    */
   async setStep(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSetStepOptions = {}): Promise<QueueStepValue> {
-    checkOptions(options, ['signal']);
+    checkOptions(options, ['call', 'signal']);
     const $request = (): QueueSetStepRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
       name: name,
       value: copyOf(value, 'value'),
+      call: options.call === undefined ? undefined : encodeQueueStepCall(options.call),
     });
     return decodeQueueStepValue(this.#engine, await withValue(this.#engine, route, await askWithValue(this.#engine, queueSetStep, route, $request, options.signal, 'value', exchangeKeyed), 'value', options.signal));
   }
@@ -2219,7 +2304,7 @@ export class QueueMethods {
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
    */
   async awaitStep(route: string, messageId: bigint | string, token: bigint, name: string, options: QueueAwaitStepOptions = {}): Promise<QueueAwaitedStep> {
-    checkOptions(options, ['timeoutMs', 'any', 'resetAttempts', 'signal']);
+    checkOptions(options, ['timeoutMs', 'any', 'resetAttempts', 'call', 'signal']);
     const $request = (): QueueAwaitStepRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2228,6 +2313,7 @@ export class QueueMethods {
       timeout: options.timeoutMs === undefined ? undefined : BigInt(units('timeoutMs', options.timeoutMs, 1)),
       any: options.any === undefined ? undefined : unlessZero(options.any.map((one) => one)),
       resetAttempts: options.resetAttempts === undefined ? undefined : unlessZero(options.resetAttempts),
+      call: options.call === undefined ? undefined : encodeQueueStepCall(options.call),
     });
     const $r = await withValue(this.#engine, route, await askResending(this.#engine, queueAwaitStep, route, $request, options.signal), 'value', options.signal);
     if ($r.state === 2) throw named('queue.await_step', route, failure('job.suspended', 'the job waits for the step, so its reservation has ended. Stop without an outcome'));
@@ -2244,7 +2330,7 @@ export class QueueMethods {
    * messageId: The ID of the job.
    */
   steps(route: string, messageId: bigint | string, options: QueueStepsOptions = {}): AsyncIterableIterator<Required<QueueStep<Uint8Array>>> {
-    checkOptions(options, ['name', 'finished', 'omitValues', 'scopeToken', 'signal']);
+    checkOptions(options, ['name', 'finished', 'omitValues', 'scopeToken', 'call', 'signal']);
     const $request = (): QueueStepsRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2252,6 +2338,7 @@ export class QueueMethods {
       finished: options.finished === undefined ? undefined : unlessZero(options.finished),
       omitValues: options.omitValues === undefined ? undefined : unlessZero(options.omitValues),
       scopeToken: options.scopeToken === undefined ? undefined : encodeId('scopeToken', options.scopeToken),
+      call: options.call === undefined ? undefined : encodeQueueStepCall(options.call),
     });
     return paged(this.#engine, queueSteps, route, $request, options.signal, {
       items: ($r, $signal) => withValues(this.#engine, route, $r.steps, 'value', $signal, (one) => decodeQueueStep(this.#engine, one)),

@@ -110,6 +110,8 @@ export const Capability = {
    * running one again, and large values of steps, signals and results.
    */
   jobHistory: 4398046511104n,
+  /** The journal of a flow's calls, and jobs that are delayed because a run has diverged from it. */
+  flowJournal: 8796093022208n,
 };
 
 /** The capabilities without which the SDK does not connect. */

@@ -646,6 +646,15 @@ internal static class Bounds
     /// <summary>Ms, per job without a limit of attempts that its workers cannot decode.</summary>
     public const int QueueUndecodableMs = 3600000;
 
+    /// <summary>Ms, per first delay of a job whose flow has diverged.</summary>
+    public const int QueueDivergedFirstMs = 5000;
+
+    /// <summary>Ms, per delay of a job whose flow has diverged.</summary>
+    public const int QueueDivergedLongestMs = 300000;
+
+    /// <summary>Ms, per least extra patience of a run after divergences.</summary>
+    public const int QueuePatienceStepMs = 8000;
+
     /// <summary>0 for off, 1 for on, per loss on a message's last attempt.</summary>
     public const int QueueLenientLosses = 0;
 

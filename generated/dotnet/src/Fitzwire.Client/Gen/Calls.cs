@@ -102,7 +102,7 @@ public static partial class Methods
         }
         if (name == "queue.reschedule")
         {
-            await client.Queue.RescheduleAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueRescheduleOptions { Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : default(TimeSpan), RunAt = v["run_at"] is { } _someRunAt ? Conversions.Instant(Parse<ulong>(_someRunAt)) : default(DateTimeOffset?), EndWait = v["end_wait"] is { } _someEndWait ? Parse<bool>(_someEndWait) : default(bool) }, cancellationToken).ConfigureAwait(false);
+            await client.Queue.RescheduleAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueRescheduleOptions { Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : default(TimeSpan), RunAt = v["run_at"] is { } _someRunAt ? Conversions.Instant(Parse<ulong>(_someRunAt)) : default(DateTimeOffset?), EndWait = v["end_wait"] is { } _someEndWait ? Parse<bool>(_someEndWait) : default(bool), ForgetJournal = v["forget_journal"] is { } _someForgetJournal ? Parse<bool>(_someForgetJournal) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return null;
         }
         if (name == "queue.set_priority")
@@ -117,7 +117,7 @@ public static partial class Methods
         }
         if (name == "queue.retry_now")
         {
-            var r = await client.Queue.RetryNowAsync(Parse<string>(v["route"]!), new QueueRetryNowOptions { Group = v["group"] is { } _someGroup ? Parse<string>(_someGroup) : "" }, cancellationToken).ConfigureAwait(false);
+            var r = await client.Queue.RetryNowAsync(Parse<string>(v["route"]!), new QueueRetryNowOptions { Group = v["group"] is { } _someGroup ? Parse<string>(_someGroup) : "", ForgetJournal = v["forget_journal"] is { } _someForgetJournal ? Parse<bool>(_someForgetJournal) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return ShowValue(r);
         }
         if (name == "queue.pause")
@@ -136,16 +136,16 @@ public static partial class Methods
         }
         if (name == "queue.set_step")
         {
-            return Show(await client.Queue.SetStepAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<string>(v["name"]!), ParseBytes(v["value"]!), new QueueSetStepOptions {  }, cancellationToken).ConfigureAwait(false));
+            return Show(await client.Queue.SetStepAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<string>(v["name"]!), ParseBytes(v["value"]!), new QueueSetStepOptions { Call = v["call"] is { } _someCall ? ParseQueueStepCall(_someCall) : default(QueueStepCall?) }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "queue.await_step")
         {
-            return Show(await client.Queue.AwaitStepAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<ulong>(v["token"]!), Parse<string>(v["name"]!), new QueueAwaitStepOptions { Timeout = v["timeout"] is { } _someTimeout ? Units.Time(Parse<ulong>(_someTimeout), 1) : default(TimeSpan?), Any = v["any"] is { } _someAny ? _someAny.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], ResetAttempts = v["reset_attempts"] is { } _someResetAttempts ? Parse<bool>(_someResetAttempts) : default(bool) }, cancellationToken).ConfigureAwait(false));
+            return Show(await client.Queue.AwaitStepAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<ulong>(v["token"]!), Parse<string>(v["name"]!), new QueueAwaitStepOptions { Timeout = v["timeout"] is { } _someTimeout ? Units.Time(Parse<ulong>(_someTimeout), 1) : default(TimeSpan?), Any = v["any"] is { } _someAny ? _someAny.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], ResetAttempts = v["reset_attempts"] is { } _someResetAttempts ? Parse<bool>(_someResetAttempts) : default(bool), Call = v["call"] is { } _someCall ? ParseQueueStepCall(_someCall) : default(QueueStepCall?) }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "queue.steps")
         {
             List<JsonNode?> all = [];
-            await foreach (var item in client.Queue.StepsAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueStepsOptions { Name = v["name"] is { } _someName ? Parse<string>(_someName) : "", Finished = v["finished"] is { } _someFinished ? Parse<bool>(_someFinished) : default(bool), OmitValues = v["omit_values"] is { } _someOmitValues ? Parse<bool>(_someOmitValues) : default(bool), ScopeToken = v["scope_token"] is { } _someScopeToken ? Parse<ulong>(_someScopeToken) : default(ulong?) }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
+            await foreach (var item in client.Queue.StepsAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueStepsOptions { Name = v["name"] is { } _someName ? Parse<string>(_someName) : "", Finished = v["finished"] is { } _someFinished ? Parse<bool>(_someFinished) : default(bool), OmitValues = v["omit_values"] is { } _someOmitValues ? Parse<bool>(_someOmitValues) : default(bool), ScopeToken = v["scope_token"] is { } _someScopeToken ? Parse<ulong>(_someScopeToken) : default(ulong?), Call = v["call"] is { } _someCall ? ParseQueueStepCall(_someCall) : default(QueueStepCall?) }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
             return ShowList(all);
         }
         if (name == "queue.step_jobs")
@@ -464,6 +464,8 @@ public static partial class Methods
         ["group_burst"] = r.GroupBurst is { } _someGroupBurst ? ShowValue(_someGroupBurst) : null,
         ["group_max_waiting"] = r.GroupMaxWaiting is { } _someGroupMaxWaiting ? ShowValue(_someGroupMaxWaiting) : null,
         ["keep_history"] = r.KeepHistory is { } _someKeepHistory ? ShowValue(_someKeepHistory) : null,
+        ["diverged"] = r.Diverged is { } _someDiverged ? ShowValue(_someDiverged) : null,
+        ["divergence"] = r.Divergence is { } _someDivergence ? ShowValue(_someDivergence) : null,
     };
 
     private static readonly Dictionary<QueueJobState, string> WordsOfQueueJobState = new()
@@ -532,6 +534,17 @@ public static partial class Methods
         ["timed_out"] = ShowValue(r.TimedOut),
     };
 
+    private static QueueStepCall ParseQueueStepCall(JsonNode v) =>
+        new QueueStepCall(Parse<string>(v["follows"]!), Parse<bool>(v["follows_wait"]!), Parse<bool>(v["threaded"]!), Units.Time(Parse<ulong>(v["late"]!), 1)) {  };
+
+    private static JsonNode Show(QueueStepCall r) => new JsonObject
+    {
+        ["follows"] = ShowValue(r.Follows),
+        ["follows_wait"] = ShowValue(r.FollowsWait),
+        ["threaded"] = ShowValue(r.Threaded),
+        ["late"] = ShowValue(r.Late),
+    };
+
     private static readonly Dictionary<QueueAwaitState, string> WordsOfQueueAwaitState = new()
     {
         [QueueAwaitState.Done] = "done",
@@ -578,6 +591,8 @@ public static partial class Methods
         ["any"] = ShowList(r.Any.Select(each => ShowValue(each))),
         ["created_at"] = r.CreatedAt is { } _someCreatedAt ? ShowValue(_someCreatedAt) : null,
         ["done_at"] = r.DoneAt is { } _someDoneAt ? ShowValue(_someDoneAt) : null,
+        ["call"] = r.Call is { } _someCall ? Show(_someCall) : null,
+        ["wait_call"] = r.WaitCall is { } _someWaitCall ? Show(_someWaitCall) : null,
     };
 
     private static JsonNode Show(QueueStepJob r) => new JsonObject

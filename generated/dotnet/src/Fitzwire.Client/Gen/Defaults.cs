@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0xfbc0e1dab5165f6d;
+    public const ulong SpecFingerprint = 0x1c23127b1f6757e2;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -87,6 +87,9 @@ internal static class Defaults
     public static readonly TimeSpan FlowAbandonedGrace = TimeSpan.FromMilliseconds(30000);
     public static readonly TimeSpan FlowRaceTime = TimeSpan.FromMilliseconds(250);
     public static readonly TimeSpan FlowReactionPause = TimeSpan.FromMilliseconds(50);
+    public static readonly TimeSpan FlowPatience = TimeSpan.FromMilliseconds(4000);
+    public static readonly TimeSpan FlowPromptTime = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan FlowResultGap = TimeSpan.FromMilliseconds(1);
     public const int FlowSwallowedErrorsMax = 1024; // queue_steps_max
     public static readonly TimeSpan FlowTestTimeout = TimeSpan.FromMilliseconds(30000);
     public static readonly TimeSpan FlowTestPoll = TimeSpan.FromMilliseconds(10);
@@ -116,6 +119,11 @@ internal static class Defaults
     public const string FlowOtherKindMessage = "has the name of another kind of call, as when a step and a wait share one. Give this call another name";
     public const string FlowNotAbandonedMessage = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it";
     public const string FlowOpenedTwiceMessage = "a handler opens one flow. Put all steps into that flow";
+    public const string FlowDivergedMessage = "was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step";
+    public const string FlowWaitAfterRemovedMessage = "has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name";
+    public const string FlowFailedGatherMessage = "would begin in a branch of a gather that has already failed, so an undo would miss it. Let all branches end first, with a TaskGroup or return_exceptions=True";
+    public const string FlowTimerBesideWaitMessage = "would suspend the job under a timer or beside a pause, but no code runs while it is suspended. Remove the timer or the pause, and use the wait's timeout";
+    public const string FlowUnhandledFailureMessage = "has failed, and nothing awaits that failure. Await every step, or catch its failure";
     public const string FlowStoredFailureMessage = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace";
     public const string FlowFailureHeldMessage = "still runs, and the failure of another step waits for it. Give it a timeout";
     public const string FlowStillRunningMessage = "Its function did not return when it was cancelled, so its effect may yet happen";

@@ -455,6 +455,14 @@ public sealed record QueueInfo
     /// it unset.
     /// </summary>
     public bool? KeepHistory { get; init; }
+
+    /// <summary>
+    /// How many jobs are flows whose last run has diverged from their journal, if any. The broker may leave it unset.
+    /// </summary>
+    public ulong? Diverged { get; init; }
+
+    /// <summary>The ID and the error of one of them. The broker may leave it unset.</summary>
+    public string? Divergence { get; init; }
 }
 
 /// <summary>What has become of a job.</summary>
@@ -486,7 +494,7 @@ public enum QueueJobState : byte
 }
 
 /// <summary>One cause for which a job waits.</summary>
-/// <param name="Cause">One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes (queue_wait_cause_bytes_max).</param>
+/// <param name="Cause">One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes (queue_wait_cause_bytes_max).</param>
 public sealed record QueueJobWait(string Cause)
 {
     /// <summary>The ID of the job that it waits for, if there is one. The default is unset.</summary>
@@ -606,6 +614,15 @@ public sealed record QueueStepValue
     public required bool TimedOut { get; init; }
 }
 
+/// <summary>An entry of a flow's journal. It says when a handler has made a call.</summary>
+/// <param name="Follows">The step whose result the handler had got last, or empty. The limit is 128 bytes (queue_step_name_bytes_max).</param>
+/// <param name="FollowsWait">Whether a wait had returned that result.</param>
+/// <param name="Threaded">Whether another goroutine or thread than the flow's own has made the call.</param>
+/// <param name="Late">The age of the run if a timer may have caused the call, and otherwise 0. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max).</param>
+public sealed record QueueStepCall(string Follows, bool FollowsWait, bool Threaded, TimeSpan Late)
+{
+}
+
 /// <summary>The result of waiting for a step.</summary>
 public enum QueueAwaitState : byte
 {
@@ -694,6 +711,18 @@ public sealed record QueueStep(string Name, QueueStepState State, bool TimedOut,
     /// milliseconds. The default is unset.
     /// </summary>
     public DateTimeOffset? DoneAt { get; init; }
+
+    /// <summary>
+    /// The journal's entry for the call of step or send that has begun it. It is listed only with scope_token. The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public QueueStepCall? Call { get; init; }
+
+    /// <summary>
+    /// The journal's entry for the call that has waited for it. It is listed only with scope_token. The default is
+    /// unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public QueueStepCall? WaitCall { get; init; }
 }
 
 /// <summary>One of the jobs of a step.</summary>
@@ -2153,6 +2182,13 @@ public sealed record QueueRescheduleOptions
     /// is false.
     /// </summary>
     public bool EndWait { get; init; }
+
+    /// <summary>
+    /// Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect.
+    /// A suspended job or a dead letter stays as it is otherwise. The default is false. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public bool ForgetJournal { get; init; }
 }
 
 public partial class QueueClient
@@ -2179,6 +2215,7 @@ public partial class QueueClient
                 Delay = Conversions.UnlessZero(Units.Of<ulong>("Delay", options.Delay, 1)),
                 RunAt = options.RunAt is { } _someRunAt ? Conversions.UnixMs("RunAt", _someRunAt) : null,
                 EndWait = Conversions.UnlessZero(options.EndWait),
+                ForgetJournal = Conversions.UnlessZero(options.ForgetJournal),
             };
         });
         await Engine.AskAsync(Wire.Operations.QueueReschedule, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -2261,6 +2298,13 @@ public sealed record QueueRetryNowOptions
     /// Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
     /// </summary>
     public string Group { get; init; } = "";
+
+    /// <summary>
+    /// Also delete the journals of all flows that are not running, so that changed code continues them unchecked and
+    /// may repeat an effect. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability flow_journal.
+    /// </summary>
+    public bool ForgetJournal { get; init; }
 }
 
 public partial class QueueClient
@@ -2282,6 +2326,7 @@ public partial class QueueClient
             {
                 Route = route,
                 Group = Conversions.UnlessEmpty(options.Group),
+                ForgetJournal = Conversions.UnlessZero(options.ForgetJournal),
             };
         });
         Wire.QueueRetryNowReply _reply = await Engine.AskAsync(Wire.Operations.QueueRetryNow, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -2402,6 +2447,11 @@ public partial class QueueClient
 /// <summary>The options of queue.set_step.</summary>
 public sealed record QueueSetStepOptions
 {
+    /// <summary>
+    /// For the scope flow. The call's entry in the journal, in case a failover has lost it. The default is unset.
+    /// Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public QueueStepCall? Call { get; init; }
 }
 
 public partial class QueueClient
@@ -2421,6 +2471,7 @@ public partial class QueueClient
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task<QueueStepValue> SetStepAsync(string route, ulong messageId, string name, ReadOnlyMemory<byte> value, QueueSetStepOptions? options = null, CancellationToken cancellationToken = default)
     {
+        options ??= new();
         Wire.QueueSetStepRequest Request() => Failures.Before("queue.set_step", route, () =>
         {
             return new Wire.QueueSetStepRequest
@@ -2429,6 +2480,7 @@ public partial class QueueClient
                 MessageId = messageId,
                 Name = name,
                 Value = value.ToArray(),
+                Call = options.Call is { } _someCall ? Conversions.Encode(_someCall, "queue.set_step") : null,
             };
         });
         Wire.QueueSetStepRequest _request = Request();
@@ -2478,6 +2530,12 @@ public sealed record QueueAwaitStepOptions
     /// If the job is suspended, it gets back its used attempts, and its backoff starts again. The default is false.
     /// </summary>
     public bool ResetAttempts { get; init; }
+
+    /// <summary>
+    /// For the scope flow. The wait's entry in the journal. The default is unset. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public QueueStepCall? Call { get; init; }
 }
 
 public partial class QueueClient
@@ -2509,6 +2567,7 @@ public partial class QueueClient
                 Timeout = options.Timeout is { } _someTimeout ? Units.Of<ulong>("Timeout", _someTimeout, 1) : null,
                 Any = Conversions.UnlessEmpty(options.Any.Select(item => item).ToArray()),
                 ResetAttempts = Conversions.UnlessZero(options.ResetAttempts),
+                Call = options.Call is { } _someCall ? Conversions.Encode(_someCall, "queue.await_step") : null,
             };
         });
         Wire.QueueAwaitStepReply _named = await Engine.AskResendingAsync(Wire.Operations.QueueAwaitStep, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -2538,6 +2597,13 @@ public sealed record QueueStepsOptions
     /// stores. The default is unset.
     /// </summary>
     public ulong? ScopeToken { get; init; }
+
+    /// <summary>
+    /// For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to
+    /// begin. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// flow_journal.
+    /// </summary>
+    public QueueStepCall? Call { get; init; }
 }
 
 public partial class QueueClient
@@ -2566,6 +2632,7 @@ public partial class QueueClient
                 Finished = Conversions.UnlessZero(options.Finished),
                 OmitValues = Conversions.UnlessZero(options.OmitValues),
                 ScopeToken = options.ScopeToken is { } _someScopeToken ? _someScopeToken : null,
+                Call = options.Call is { } _someCall ? Conversions.Encode(_someCall, "queue.steps") : null,
             };
         });
         var _listed = Pages.Walk(
@@ -3651,7 +3718,7 @@ internal static partial class Conversions
         new QueueHeldSlot(r.Id, r.Cancelled, Units.Time(r.HeldFor, 1), Units.Time(r.ExpiresIn, 1)) {  };
 
     public static QueueInfo DecodeQueueInfo(Wire.QueueInfoReply r) =>
-        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Finished = r.Finished, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?), Oldest = r.Oldest is { } _someOldest ? Units.Time(_someOldest, 1) : default(TimeSpan?), ReadyStall = r.ReadyStall is { } _someReadyStall ? Conversions.Decode(_someReadyStall) : default(QueueStall?), BlockedStall = r.BlockedStall is { } _someBlockedStall ? Conversions.Decode(_someBlockedStall) : default(QueueStall?), HeldSlots = r.HeldSlots is { } _someHeldSlots ? _someHeldSlots : default(ulong?), HeldSlot = r.HeldSlot is { } _someHeldSlot ? Conversions.Decode(_someHeldSlot) : default(QueueHeldSlot?), GroupRate = r.GroupRate is { } _someGroupRate ? _someGroupRate : default(uint?), GroupRatePeriod = r.GroupRatePeriod is { } _someGroupRatePeriod ? Units.Time(_someGroupRatePeriod, 1) : default(TimeSpan?), HoldOnDead = r.HoldOnDead is { } _someHoldOnDead ? _someHoldOnDead : default(bool?), Endings = r.Endings is { } _someEndings ? _someEndings : default(string?), PausedUntil = r.PausedUntil is { } _somePausedUntil ? Conversions.Instant(_somePausedUntil) : default(DateTimeOffset?), PausedGroups = r.PausedGroups is { } _somePausedGroups ? _somePausedGroups : default(ulong?), DeadHeldGroups = r.DeadHeldGroups is { } _someDeadHeldGroups ? _someDeadHeldGroups : default(ulong?), RateLimitedGroups = r.RateLimitedGroups is { } _someRateLimitedGroups ? _someRateLimitedGroups : default(ulong?), PendingEndings = r.PendingEndings is { } _somePendingEndings ? _somePendingEndings : default(ulong?), EndingGaps = r.EndingGaps is { } _someEndingGaps ? _someEndingGaps : default(ulong?), EndingGapAt = r.EndingGapAt is { } _someEndingGapAt ? Conversions.Instant(_someEndingGapAt) : default(DateTimeOffset?), EndingGapCause = r.EndingGapCause is { } _someEndingGapCause ? _someEndingGapCause : default(string?), Suspended = r.Suspended is { } _someSuspended ? _someSuspended : default(ulong?), WaitingForRoom = r.WaitingForRoom is { } _someWaitingForRoom ? _someWaitingForRoom : default(ulong?), RoomCause = r.RoomCause is { } _someRoomCause ? _someRoomCause : default(string?), GroupBurst = r.GroupBurst is { } _someGroupBurst ? _someGroupBurst : default(uint?), GroupMaxWaiting = r.GroupMaxWaiting is { } _someGroupMaxWaiting ? _someGroupMaxWaiting : default(uint?), KeepHistory = r.KeepHistory is { } _someKeepHistory ? _someKeepHistory : default(bool?) };
+        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Finished = r.Finished, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?), Oldest = r.Oldest is { } _someOldest ? Units.Time(_someOldest, 1) : default(TimeSpan?), ReadyStall = r.ReadyStall is { } _someReadyStall ? Conversions.Decode(_someReadyStall) : default(QueueStall?), BlockedStall = r.BlockedStall is { } _someBlockedStall ? Conversions.Decode(_someBlockedStall) : default(QueueStall?), HeldSlots = r.HeldSlots is { } _someHeldSlots ? _someHeldSlots : default(ulong?), HeldSlot = r.HeldSlot is { } _someHeldSlot ? Conversions.Decode(_someHeldSlot) : default(QueueHeldSlot?), GroupRate = r.GroupRate is { } _someGroupRate ? _someGroupRate : default(uint?), GroupRatePeriod = r.GroupRatePeriod is { } _someGroupRatePeriod ? Units.Time(_someGroupRatePeriod, 1) : default(TimeSpan?), HoldOnDead = r.HoldOnDead is { } _someHoldOnDead ? _someHoldOnDead : default(bool?), Endings = r.Endings is { } _someEndings ? _someEndings : default(string?), PausedUntil = r.PausedUntil is { } _somePausedUntil ? Conversions.Instant(_somePausedUntil) : default(DateTimeOffset?), PausedGroups = r.PausedGroups is { } _somePausedGroups ? _somePausedGroups : default(ulong?), DeadHeldGroups = r.DeadHeldGroups is { } _someDeadHeldGroups ? _someDeadHeldGroups : default(ulong?), RateLimitedGroups = r.RateLimitedGroups is { } _someRateLimitedGroups ? _someRateLimitedGroups : default(ulong?), PendingEndings = r.PendingEndings is { } _somePendingEndings ? _somePendingEndings : default(ulong?), EndingGaps = r.EndingGaps is { } _someEndingGaps ? _someEndingGaps : default(ulong?), EndingGapAt = r.EndingGapAt is { } _someEndingGapAt ? Conversions.Instant(_someEndingGapAt) : default(DateTimeOffset?), EndingGapCause = r.EndingGapCause is { } _someEndingGapCause ? _someEndingGapCause : default(string?), Suspended = r.Suspended is { } _someSuspended ? _someSuspended : default(ulong?), WaitingForRoom = r.WaitingForRoom is { } _someWaitingForRoom ? _someWaitingForRoom : default(ulong?), RoomCause = r.RoomCause is { } _someRoomCause ? _someRoomCause : default(string?), GroupBurst = r.GroupBurst is { } _someGroupBurst ? _someGroupBurst : default(uint?), GroupMaxWaiting = r.GroupMaxWaiting is { } _someGroupMaxWaiting ? _someGroupMaxWaiting : default(uint?), KeepHistory = r.KeepHistory is { } _someKeepHistory ? _someKeepHistory : default(bool?), Diverged = r.Diverged is { } _someDiverged ? _someDiverged : default(ulong?), Divergence = r.Divergence is { } _someDivergence ? _someDivergence : default(string?) };
 
     public static QueueJobWait Decode(Wire.QueueJobWait r) =>
         new QueueJobWait(r.Cause) { HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), NotBefore = r.NotBefore is { } _someNotBefore ? Conversions.Instant(_someNotBefore) : default(DateTimeOffset?) };
@@ -3668,6 +3735,17 @@ internal static partial class Conversions
     public static QueueStepValue DecodeQueueStepValue(Wire.QueueSetStepReply r) =>
         new QueueStepValue() { Value = new ReadOnlyMemory<byte>(r.Value), Duplicate = r.Duplicate, TimedOut = r.TimedOut };
 
+    public static Wire.QueueStepCall Encode(QueueStepCall v, string operation) => new Wire.QueueStepCall
+    {
+        Follows = v.Follows,
+        FollowsWait = v.FollowsWait,
+        Threaded = v.Threaded,
+        Late = Units.Of<ulong>("Late", v.Late, 1),
+    };
+
+    public static QueueStepCall Decode(Wire.QueueStepCall r) =>
+        new QueueStepCall(r.Follows, r.FollowsWait, r.Threaded, Units.Time(r.Late, 1)) {  };
+
     public static QueueAwaitedStep DecodeQueueAwaitedStep(Wire.QueueAwaitStepReply r) =>
         new QueueAwaitedStep() { State = (QueueAwaitState)r.State, Value = new ReadOnlyMemory<byte>(r.Value) };
 
@@ -3675,7 +3753,7 @@ internal static partial class Conversions
         new QueueStepFailure(r.ErrorType, r.Reason, r.TimedOut, r.StillRunning, r.Abandoned, Units.Time(r.RanFor, 1)) {  };
 
     public static QueueStep Decode(Wire.QueueStep r) =>
-        new QueueStep(r.Name, (QueueStepState)r.State, r.TimedOut, r.Awaited, r.AllowFailure, r.Jobs, r.Completed, r.Failed) { Deadline = r.Deadline is { } _someDeadline ? Conversions.Instant(_someDeadline) : default(DateTimeOffset?), Value = r.Value is { } _someValue ? new ReadOnlyMemory<byte>(_someValue) : default(ReadOnlyMemory<byte>), Closed = r.Closed is { } _someClosed ? _someClosed : default(bool), Failure = r.Failure is { } _someFailure ? Conversions.Decode(_someFailure) : default(QueueStepFailure?), Any = r.Any is { } _someAny ? _someAny : [], CreatedAt = r.CreatedAt is { } _someCreatedAt ? Conversions.Instant(_someCreatedAt) : default(DateTimeOffset?), DoneAt = r.DoneAt is { } _someDoneAt ? Conversions.Instant(_someDoneAt) : default(DateTimeOffset?) };
+        new QueueStep(r.Name, (QueueStepState)r.State, r.TimedOut, r.Awaited, r.AllowFailure, r.Jobs, r.Completed, r.Failed) { Deadline = r.Deadline is { } _someDeadline ? Conversions.Instant(_someDeadline) : default(DateTimeOffset?), Value = r.Value is { } _someValue ? new ReadOnlyMemory<byte>(_someValue) : default(ReadOnlyMemory<byte>), Closed = r.Closed is { } _someClosed ? _someClosed : default(bool), Failure = r.Failure is { } _someFailure ? Conversions.Decode(_someFailure) : default(QueueStepFailure?), Any = r.Any is { } _someAny ? _someAny : [], CreatedAt = r.CreatedAt is { } _someCreatedAt ? Conversions.Instant(_someCreatedAt) : default(DateTimeOffset?), DoneAt = r.DoneAt is { } _someDoneAt ? Conversions.Instant(_someDoneAt) : default(DateTimeOffset?), Call = r.Call is { } _someCall ? Conversions.Decode(_someCall) : default(QueueStepCall?), WaitCall = r.WaitCall is { } _someWaitCall ? Conversions.Decode(_someWaitCall) : default(QueueStepCall?) };
 
     public static QueueStepJob Decode(Wire.QueueStepJob r) =>
         new QueueStepJob(r.Route, r.Id, (QueueJobState)r.State, new ReadOnlyMemory<byte>(r.Result), r.LastError) {  };

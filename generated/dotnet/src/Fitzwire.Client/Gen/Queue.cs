@@ -533,6 +533,12 @@ internal sealed record QueueSettlement
 
     /// <summary>For complete. The handler had a result, and storage had no room for its file.</summary>
     public bool? ResultDropped { get; init; }
+
+    /// <summary>
+    /// For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error
+    /// with which the run has ended.
+    /// </summary>
+    public QueueDivergence? Divergence { get; init; }
 }
 
 internal static partial class Codecs
@@ -1052,8 +1058,8 @@ internal static partial class Codecs
 internal sealed record QueueJobWait
 {
     /// <summary>
-    /// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
-    /// concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
+    /// One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover,
+    /// paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
     /// queue_wait_cause_bytes_max bytes.
     /// </summary>
     public required string Cause { get; init; }
@@ -1343,6 +1349,14 @@ internal sealed record QueueStep
 
     /// <summary>A value above queue_result_bytes_max, in place of value.</summary>
     public QueueValueFile? ValueFile { get; init; }
+
+    /// <summary>
+    /// The journal's entry for the call of step or send that has begun it. It is listed only with scope_token.
+    /// </summary>
+    public QueueStepCall? Call { get; init; }
+
+    /// <summary>The journal's entry for the call that has waited for it. It is listed only with scope_token.</summary>
+    public QueueStepCall? WaitCall { get; init; }
 }
 
 internal static partial class Codecs
@@ -1382,6 +1396,77 @@ internal static partial class Codecs
         ulong? _deadline = r.Flag() ? r.U64() : null;
         byte[]? _value = r.Flag() ? r.Blob(Bounds.QueueResultBytesMax) : null;
         return new() { Name = _name, State = _state, TimedOut = _timedOut, Awaited = _awaited, AllowFailure = _allowFailure, Jobs = _jobs, Completed = _completed, Failed = _failed, Deadline = _deadline, Value = _value };
+    }
+}
+
+/// <summary>An entry of a flow's journal. It says when a handler has made a call.</summary>
+internal sealed record QueueStepCall
+{
+    /// <summary>
+    /// The step whose result the handler had got last, or empty; at most queue_step_name_bytes_max bytes.
+    /// </summary>
+    public required string Follows { get; init; }
+
+    /// <summary>Whether a wait had returned that result.</summary>
+    public required bool FollowsWait { get; init; }
+
+    /// <summary>Whether another goroutine or thread than the flow's own has made the call.</summary>
+    public required bool Threaded { get; init; }
+
+    /// <summary>
+    /// The age of the run if a timer may have caused the call, and otherwise 0; in milliseconds, at most
+    /// queue_retry_delay_ms_max.
+    /// </summary>
+    public required ulong Late { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueStepCall(Writer w, QueueStepCall v)
+    {
+        w.Field("follows", "queue_step_name_bytes_max").Text(v.Follows, Bounds.QueueStepNameBytesMax);
+        w.Flag(v.FollowsWait);
+        w.Flag(v.Threaded);
+        w.Field("late", "queue_retry_delay_ms_max").U64(w.Within(v.Late, 0, Bounds.QueueRetryDelayMsMax));
+    }
+
+    public static QueueStepCall ReadQueueStepCall(Reader r)
+    {
+        string _follows = r.Text(Bounds.QueueStepNameBytesMax);
+        bool _followsWait = r.Flag();
+        bool _threaded = r.Flag();
+        ulong _late = r.Within(r.U64(), 0, Bounds.QueueRetryDelayMsMax);
+        return new() { Follows = _follows, FollowsWait = _followsWait, Threaded = _threaded, Late = _late };
+    }
+}
+
+/// <summary>How a run of a flow differs from its journal.</summary>
+internal sealed record QueueDivergence
+{
+    /// <summary>
+    /// The step that an earlier run has called, and this one has not; at most queue_step_name_bytes_max bytes.
+    /// </summary>
+    public required string Missing { get; init; }
+
+    /// <summary>
+    /// The step that this run has called instead, or empty if it has ended; at most queue_step_name_bytes_max bytes.
+    /// </summary>
+    public required string Called { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueDivergence(Writer w, QueueDivergence v)
+    {
+        w.Field("missing", "queue_step_name_bytes_max").Text(v.Missing, Bounds.QueueStepNameBytesMax);
+        w.Field("called", "queue_step_name_bytes_max").Text(v.Called, Bounds.QueueStepNameBytesMax);
+    }
+
+    public static QueueDivergence ReadQueueDivergence(Reader r)
+    {
+        string _missing = r.Text(Bounds.QueueStepNameBytesMax);
+        string _called = r.Text(Bounds.QueueStepNameBytesMax);
+        return new() { Missing = _missing, Called = _called };
     }
 }
 
@@ -1914,6 +1999,39 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>The fields of one settlement that need flow_journal.</summary>
+internal sealed record QueueSettlementFlowJournal
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error
+    /// with which the run has ended.
+    /// </summary>
+    public QueueDivergence? Divergence { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueSettlementFlowJournal(Writer w, QueueSettlementFlowJournal v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Divergence is not null);
+        if (v.Divergence is { } _divergence)
+        {
+            WriteQueueDivergence(w, _divergence);
+        }
+    }
+
+    public static QueueSettlementFlowJournal ReadQueueSettlementFlowJournal(Reader r)
+    {
+        uint _index = r.U32();
+        QueueDivergence? _divergence = r.Flag() ? ReadQueueDivergence(r) : null;
+        return new() { Index = _index, Divergence = _divergence };
+    }
+}
+
 /// <summary>The fields of one message_info that need job_steering.</summary>
 internal sealed record QueueMessageInfoJobSteering
 {
@@ -2099,6 +2217,47 @@ internal static partial class Codecs
         ulong? _doneAt = r.Flag() ? r.U64() : null;
         QueueValueFile? _valueFile = r.Flag() ? ReadQueueValueFile(r) : null;
         return new() { Index = _index, CreatedAt = _createdAt, DoneAt = _doneAt, ValueFile = _valueFile };
+    }
+}
+
+/// <summary>The fields of one step that need flow_journal.</summary>
+internal sealed record QueueStepFlowJournal
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// The journal's entry for the call of step or send that has begun it. It is listed only with scope_token.
+    /// </summary>
+    public QueueStepCall? Call { get; init; }
+
+    /// <summary>The journal's entry for the call that has waited for it. It is listed only with scope_token.</summary>
+    public QueueStepCall? WaitCall { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueStepFlowJournal(Writer w, QueueStepFlowJournal v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Call is not null);
+        if (v.Call is { } _call)
+        {
+            WriteQueueStepCall(w, _call);
+        }
+        w.Flag(v.WaitCall is not null);
+        if (v.WaitCall is { } _waitCall)
+        {
+            WriteQueueStepCall(w, _waitCall);
+        }
+    }
+
+    public static QueueStepFlowJournal ReadQueueStepFlowJournal(Reader r)
+    {
+        uint _index = r.U32();
+        QueueStepCall? _call = r.Flag() ? ReadQueueStepCall(r) : null;
+        QueueStepCall? _waitCall = r.Flag() ? ReadQueueStepCall(r) : null;
+        return new() { Index = _index, Call = _call, WaitCall = _waitCall };
     }
 }
 
@@ -3313,44 +3472,57 @@ internal static partial class Codecs
                 new QueueSettlementJobHistory { Index = index, Causes = one.Causes, Trace = one.Trace, ResultFile = one.ResultFile, ResultDropped = one.ResultDropped },
             _ => null,
         });
+        var _settlementsFlowJournal_split = Writer.Split(v.Settlements, (item, index) => item switch
+        {
+            QueueSettlement one when one.Divergence is not null =>
+                new QueueSettlementFlowJournal { Index = index, Divergence = one.Divergence },
+            _ => null,
+        });
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("settlements", "queue_batch_max", "record_value_max");
         w.U32((uint)v.Settlements.Count);
         w.List(v.Settlements, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlement);
-        if (v.Unconfirmed is not null || _settlementsJobControl_split is not null || _settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null) w.Flag(v.Unconfirmed is not null);
+        if (v.Unconfirmed is not null || _settlementsJobControl_split is not null || _settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null || _settlementsFlowJournal_split is not null) w.Flag(v.Unconfirmed is not null);
         if (v.Unconfirmed is { } _unconfirmed)
         {
             w.Field("unconfirmed", "queue_batch_max");
             w.U32((uint)_unconfirmed.Count);
             w.List(_unconfirmed, Bounds.QueueBatchMax, Bounds.RecordValueMax, (w, v) => w.Field("unconfirmed", "").U64(v));
         }
-        if (_settlementsJobControl_split is not null || _settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null) w.Flag(_settlementsJobControl_split is not null);
+        if (_settlementsJobControl_split is not null || _settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null || _settlementsFlowJournal_split is not null) w.Flag(_settlementsJobControl_split is not null);
         if (_settlementsJobControl_split is { } _settlementsJobControl)
         {
             w.Field("settlements_job_control", "queue_batch_max", "record_value_max");
             w.U32((uint)_settlementsJobControl.Count);
             w.List(_settlementsJobControl, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobControl);
         }
-        if (_settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null) w.Flag(_settlementsJobEndings_split is not null);
+        if (_settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null || _settlementsFlowJournal_split is not null) w.Flag(_settlementsJobEndings_split is not null);
         if (_settlementsJobEndings_split is { } _settlementsJobEndings)
         {
             w.Field("settlements_job_endings", "queue_batch_max", "record_value_max");
             w.U32((uint)_settlementsJobEndings.Count);
             w.List(_settlementsJobEndings, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobEndings);
         }
-        if (_settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null) w.Flag(_settlementsJobSteering_split is not null);
+        if (_settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null || _settlementsFlowJournal_split is not null) w.Flag(_settlementsJobSteering_split is not null);
         if (_settlementsJobSteering_split is { } _settlementsJobSteering)
         {
             w.Field("settlements_job_steering", "queue_batch_max", "record_value_max");
             w.U32((uint)_settlementsJobSteering.Count);
             w.List(_settlementsJobSteering, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobSteering);
         }
-        if (_settlementsJobHistory_split is not null) w.Flag(_settlementsJobHistory_split is not null);
+        if (_settlementsJobHistory_split is not null || _settlementsFlowJournal_split is not null) w.Flag(_settlementsJobHistory_split is not null);
         if (_settlementsJobHistory_split is { } _settlementsJobHistory)
         {
             w.Field("settlements_job_history", "queue_batch_max", "record_value_max");
             w.U32((uint)_settlementsJobHistory.Count);
             w.List(_settlementsJobHistory, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobHistory);
+        }
+        if (_settlementsFlowJournal_split is not null) w.Flag(_settlementsFlowJournal_split is not null);
+        if (_settlementsFlowJournal_split is { } _settlementsFlowJournal)
+        {
+            w.Field("settlements_flow_journal", "queue_batch_max", "record_value_max");
+            w.U32((uint)_settlementsFlowJournal.Count);
+            w.List(_settlementsFlowJournal, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementFlowJournal);
         }
     }
 
@@ -3404,6 +3576,18 @@ internal static partial class Codecs
                 (item, later) => item switch
                 {
                     QueueSettlement one => one with { Causes = later.Causes, Trace = later.Trace, ResultFile = later.ResultFile, ResultDropped = later.ResultDropped },
+                    _ => null,
+                });
+        }
+        if (r.More && r.Flag())
+        {
+            _settlements = r.Merge(
+                _settlements,
+                r => r.List(r.U32(), 5, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueSettlementFlowJournal),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueSettlement one => one with { Divergence = later.Divergence },
                     _ => null,
                 });
         }
@@ -4188,6 +4372,12 @@ internal sealed record QueueInfoReply
     /// it can be inspected and run again. Without any keep_finished, the record stays for a day.
     /// </summary>
     public bool? KeepHistory { get; init; }
+
+    /// <summary>How many jobs are flows whose last run has diverged from their journal, if any.</summary>
+    public ulong? Diverged { get; init; }
+
+    /// <summary>The ID and the error of one of them; at most queue_reason_bytes_max bytes.</summary>
+    public string? Divergence { get; init; }
 }
 
 internal static partial class Codecs
@@ -4219,120 +4409,130 @@ internal static partial class Codecs
         {
             w.Field("held_for", "").U64(_heldFor);
         }
-        if (v.Oldest is not null || v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.Oldest is not null);
+        if (v.Oldest is not null || v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.Oldest is not null);
         if (v.Oldest is { } _oldest)
         {
             w.Field("oldest", "").U64(_oldest);
         }
-        if (v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.ReadyStall is not null);
+        if (v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.ReadyStall is not null);
         if (v.ReadyStall is { } _readyStall)
         {
             WriteQueueStall(w, _readyStall);
         }
-        if (v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.BlockedStall is not null);
+        if (v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.BlockedStall is not null);
         if (v.BlockedStall is { } _blockedStall)
         {
             WriteQueueStall(w, _blockedStall);
         }
-        if (v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.HeldSlots is not null);
+        if (v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.HeldSlots is not null);
         if (v.HeldSlots is { } _heldSlots)
         {
             w.Field("held_slots", "").U64(_heldSlots);
         }
-        if (v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.HeldSlot is not null);
+        if (v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.HeldSlot is not null);
         if (v.HeldSlot is { } _heldSlot)
         {
             WriteQueueHeldSlot(w, _heldSlot);
         }
-        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupRate is not null);
+        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.GroupRate is not null);
         if (v.GroupRate is { } _groupRate)
         {
             w.Field("group_rate", "").U32(_groupRate);
         }
-        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupRatePeriod is not null);
+        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.GroupRatePeriod is not null);
         if (v.GroupRatePeriod is { } _groupRatePeriod)
         {
             w.Field("group_rate_period", "").U64(_groupRatePeriod);
         }
-        if (v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.HoldOnDead is not null);
+        if (v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.HoldOnDead is not null);
         if (v.HoldOnDead is { } _holdOnDead)
         {
             w.Flag(_holdOnDead);
         }
-        if (v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.Endings is not null);
+        if (v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.Endings is not null);
         if (v.Endings is { } _endings)
         {
             w.Field("endings", "route_bytes_max").Text(_endings, Bounds.RouteBytesMax);
         }
-        if (v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.PausedUntil is not null);
+        if (v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.PausedUntil is not null);
         if (v.PausedUntil is { } _pausedUntil)
         {
             w.Field("paused_until", "").U64(_pausedUntil);
         }
-        if (v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.PausedGroups is not null);
+        if (v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.PausedGroups is not null);
         if (v.PausedGroups is { } _pausedGroups)
         {
             w.Field("paused_groups", "").U64(_pausedGroups);
         }
-        if (v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.DeadHeldGroups is not null);
+        if (v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.DeadHeldGroups is not null);
         if (v.DeadHeldGroups is { } _deadHeldGroups)
         {
             w.Field("dead_held_groups", "").U64(_deadHeldGroups);
         }
-        if (v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.RateLimitedGroups is not null);
+        if (v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.RateLimitedGroups is not null);
         if (v.RateLimitedGroups is { } _rateLimitedGroups)
         {
             w.Field("rate_limited_groups", "").U64(_rateLimitedGroups);
         }
-        if (v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.PendingEndings is not null);
+        if (v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.PendingEndings is not null);
         if (v.PendingEndings is { } _pendingEndings)
         {
             w.Field("pending_endings", "").U64(_pendingEndings);
         }
-        if (v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.EndingGaps is not null);
+        if (v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.EndingGaps is not null);
         if (v.EndingGaps is { } _endingGaps)
         {
             w.Field("ending_gaps", "").U64(_endingGaps);
         }
-        if (v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.EndingGapAt is not null);
+        if (v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.EndingGapAt is not null);
         if (v.EndingGapAt is { } _endingGapAt)
         {
             w.Field("ending_gap_at", "").U64(_endingGapAt);
         }
-        if (v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.EndingGapCause is not null);
+        if (v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.EndingGapCause is not null);
         if (v.EndingGapCause is { } _endingGapCause)
         {
             w.Field("ending_gap_cause", "queue_reason_bytes_max").Text(_endingGapCause, Bounds.QueueReasonBytesMax);
         }
-        if (v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.Suspended is not null);
+        if (v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.Suspended is not null);
         if (v.Suspended is { } _suspended)
         {
             w.Field("suspended", "").U64(_suspended);
         }
-        if (v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.WaitingForRoom is not null);
+        if (v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.WaitingForRoom is not null);
         if (v.WaitingForRoom is { } _waitingForRoom)
         {
             w.Field("waiting_for_room", "").U64(_waitingForRoom);
         }
-        if (v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.RoomCause is not null);
+        if (v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.RoomCause is not null);
         if (v.RoomCause is { } _roomCause)
         {
             w.Field("room_cause", "queue_reason_bytes_max").Text(_roomCause, Bounds.QueueReasonBytesMax);
         }
-        if (v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupBurst is not null);
+        if (v.GroupBurst is not null || v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.GroupBurst is not null);
         if (v.GroupBurst is { } _groupBurst)
         {
             w.Field("group_burst", "queue_rate_max").U32(w.Within(_groupBurst, 0, Bounds.QueueRateMax));
         }
-        if (v.GroupMaxWaiting is not null || v.KeepHistory is not null) w.Flag(v.GroupMaxWaiting is not null);
+        if (v.GroupMaxWaiting is not null || v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.GroupMaxWaiting is not null);
         if (v.GroupMaxWaiting is { } _groupMaxWaiting)
         {
             w.Field("group_max_waiting", "").U32(_groupMaxWaiting);
         }
-        if (v.KeepHistory is not null) w.Flag(v.KeepHistory is not null);
+        if (v.KeepHistory is not null || v.Diverged is not null || v.Divergence is not null) w.Flag(v.KeepHistory is not null);
         if (v.KeepHistory is { } _keepHistory)
         {
             w.Flag(_keepHistory);
+        }
+        if (v.Diverged is not null || v.Divergence is not null) w.Flag(v.Diverged is not null);
+        if (v.Diverged is { } _diverged)
+        {
+            w.Field("diverged", "").U64(_diverged);
+        }
+        if (v.Divergence is not null) w.Flag(v.Divergence is not null);
+        if (v.Divergence is { } _divergence)
+        {
+            w.Field("divergence", "queue_reason_bytes_max").Text(_divergence, Bounds.QueueReasonBytesMax);
         }
     }
 
@@ -4374,7 +4574,9 @@ internal static partial class Codecs
         uint? _groupBurst = r.More && r.Flag() ? r.Within(r.U32(), 0, Bounds.QueueRateMax) : null;
         uint? _groupMaxWaiting = r.More && r.Flag() ? r.U32() : null;
         bool? _keepHistory = r.More && r.Flag() ? r.Flag() : null;
-        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor, Oldest = _oldest, ReadyStall = _readyStall, BlockedStall = _blockedStall, HeldSlots = _heldSlots, HeldSlot = _heldSlot, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, PausedUntil = _pausedUntil, PausedGroups = _pausedGroups, DeadHeldGroups = _deadHeldGroups, RateLimitedGroups = _rateLimitedGroups, PendingEndings = _pendingEndings, EndingGaps = _endingGaps, EndingGapAt = _endingGapAt, EndingGapCause = _endingGapCause, Suspended = _suspended, WaitingForRoom = _waitingForRoom, RoomCause = _roomCause, GroupBurst = _groupBurst, GroupMaxWaiting = _groupMaxWaiting, KeepHistory = _keepHistory };
+        ulong? _diverged = r.More && r.Flag() ? r.U64() : null;
+        string? _divergence = r.More && r.Flag() ? r.Text(Bounds.QueueReasonBytesMax) : null;
+        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor, Oldest = _oldest, ReadyStall = _readyStall, BlockedStall = _blockedStall, HeldSlots = _heldSlots, HeldSlot = _heldSlot, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, PausedUntil = _pausedUntil, PausedGroups = _pausedGroups, DeadHeldGroups = _deadHeldGroups, RateLimitedGroups = _rateLimitedGroups, PendingEndings = _pendingEndings, EndingGaps = _endingGaps, EndingGapAt = _endingGapAt, EndingGapCause = _endingGapCause, Suspended = _suspended, WaitingForRoom = _waitingForRoom, RoomCause = _roomCause, GroupBurst = _groupBurst, GroupMaxWaiting = _groupMaxWaiting, KeepHistory = _keepHistory, Diverged = _diverged, Divergence = _divergence };
     }
 }
 
@@ -4879,6 +5081,12 @@ internal sealed record QueueRescheduleRequest
     /// If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at.
     /// </summary>
     public bool? EndWait { get; init; }
+
+    /// <summary>
+    /// Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect.
+    /// A suspended job or a dead letter stays as it is otherwise.
+    /// </summary>
+    public bool? ForgetJournal { get; init; }
 }
 
 internal static partial class Codecs
@@ -4897,10 +5105,15 @@ internal static partial class Codecs
         {
             w.Field("run_at", "").U64(_runAt);
         }
-        if (v.EndWait is not null) w.Flag(v.EndWait is not null);
+        if (v.EndWait is not null || v.ForgetJournal is not null) w.Flag(v.EndWait is not null);
         if (v.EndWait is { } _endWait)
         {
             w.Flag(_endWait);
+        }
+        if (v.ForgetJournal is not null) w.Flag(v.ForgetJournal is not null);
+        if (v.ForgetJournal is { } _forgetJournal)
+        {
+            w.Flag(_forgetJournal);
         }
     }
 
@@ -4911,7 +5124,8 @@ internal static partial class Codecs
         ulong? _delay = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueRetryDelayMsMax) : null;
         ulong? _runAt = r.Flag() ? r.U64() : null;
         bool? _endWait = r.More && r.Flag() ? r.Flag() : null;
-        return new() { Route = _route, MessageId = _messageId, Delay = _delay, RunAt = _runAt, EndWait = _endWait };
+        bool? _forgetJournal = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Delay = _delay, RunAt = _runAt, EndWait = _endWait, ForgetJournal = _forgetJournal };
     }
 }
 
@@ -5064,6 +5278,12 @@ internal sealed record QueueRetryNowRequest
 
     /// <summary>Only the jobs of this group; at most queue_group_bytes_max bytes.</summary>
     public string? Group { get; init; }
+
+    /// <summary>
+    /// Also delete the journals of all flows that are not running, so that changed code continues them unchecked and
+    /// may repeat an effect.
+    /// </summary>
+    public bool? ForgetJournal { get; init; }
 }
 
 internal static partial class Codecs
@@ -5076,13 +5296,19 @@ internal static partial class Codecs
         {
             w.Field("group", "queue_group_bytes_max").Text(_group, Bounds.QueueGroupBytesMax);
         }
+        if (v.ForgetJournal is not null) w.Flag(v.ForgetJournal is not null);
+        if (v.ForgetJournal is { } _forgetJournal)
+        {
+            w.Flag(_forgetJournal);
+        }
     }
 
     public static QueueRetryNowRequest ReadQueueRetryNowRequest(Reader r)
     {
         string _route = r.Route(Bounds.RouteBytesMax);
         string? _group = r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
-        return new() { Route = _route, Group = _group };
+        bool? _forgetJournal = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, Group = _group, ForgetJournal = _forgetJournal };
     }
 }
 
@@ -5094,6 +5320,9 @@ internal sealed record QueueRetryNowReply
 {
     /// <summary>How many jobs became due.</summary>
     public required ulong Count { get; init; }
+
+    /// <summary>With forget_journal, how many journals were deleted.</summary>
+    public ulong? Forgotten { get; init; }
 }
 
 internal static partial class Codecs
@@ -5102,13 +5331,19 @@ internal static partial class Codecs
     {
         w.U8(0);
         w.Field("count", "").U64(v.Count);
+        if (v.Forgotten is not null) w.Flag(v.Forgotten is not null);
+        if (v.Forgotten is { } _forgotten)
+        {
+            w.Field("forgotten", "").U64(_forgotten);
+        }
     }
 
     public static QueueRetryNowReply ReadQueueRetryNowReply(Reader r)
     {
         r.Constant(r.U8(), 0);
         ulong _count = r.U64();
-        return new() { Count = _count };
+        ulong? _forgotten = r.More && r.Flag() ? r.U64() : null;
+        return new() { Count = _count, Forgotten = _forgotten };
     }
 }
 
@@ -5317,6 +5552,9 @@ internal sealed record QueueSetStepRequest
 
     /// <summary>A value above queue_result_bytes_max, in place of value.</summary>
     public QueueValueFile? ValueFile { get; init; }
+
+    /// <summary>For the scope flow. The call's entry in the journal, in case a failover has lost it.</summary>
+    public QueueStepCall? Call { get; init; }
 }
 
 internal static partial class Codecs
@@ -5327,10 +5565,15 @@ internal static partial class Codecs
         w.Field("message_id", "").U64(v.MessageId);
         w.Field("name", "queue_step_name_bytes_max").Text(v.Name, Bounds.QueueStepNameBytesMax);
         w.Field("value", "queue_result_bytes_max").Blob(v.Value, Bounds.QueueResultBytesMax);
-        if (v.ValueFile is not null) w.Flag(v.ValueFile is not null);
+        if (v.ValueFile is not null || v.Call is not null) w.Flag(v.ValueFile is not null);
         if (v.ValueFile is { } _valueFile)
         {
             WriteQueueValueFile(w, _valueFile);
+        }
+        if (v.Call is not null) w.Flag(v.Call is not null);
+        if (v.Call is { } _call)
+        {
+            WriteQueueStepCall(w, _call);
         }
     }
 
@@ -5341,7 +5584,8 @@ internal static partial class Codecs
         string _name = r.Text(Bounds.QueueStepNameBytesMax);
         byte[] _value = r.Blob(Bounds.QueueResultBytesMax);
         QueueValueFile? _valueFile = r.More && r.Flag() ? ReadQueueValueFile(r) : null;
-        return new() { Route = _route, MessageId = _messageId, Name = _name, Value = _value, ValueFile = _valueFile };
+        QueueStepCall? _call = r.More && r.Flag() ? ReadQueueStepCall(r) : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, Value = _value, ValueFile = _valueFile, Call = _call };
     }
 }
 
@@ -5424,6 +5668,9 @@ internal sealed record QueueAwaitStepRequest
 
     /// <summary>If the job is suspended, it gets back its used attempts, and its backoff starts again.</summary>
     public bool? ResetAttempts { get; init; }
+
+    /// <summary>For the scope flow. The wait's entry in the journal.</summary>
+    public QueueStepCall? Call { get; init; }
 }
 
 internal static partial class Codecs
@@ -5439,17 +5686,22 @@ internal static partial class Codecs
         {
             w.Field("timeout", "queue_retry_delay_ms_max").U64(w.Within(_timeout, 0, Bounds.QueueRetryDelayMsMax));
         }
-        if (v.Any is not null || v.ResetAttempts is not null) w.Flag(v.Any is not null);
+        if (v.Any is not null || v.ResetAttempts is not null || v.Call is not null) w.Flag(v.Any is not null);
         if (v.Any is { } _any)
         {
             w.Field("any", "queue_any_steps_max", "queue_any_bytes_max");
             w.U32((uint)_any.Count);
             w.List(_any, Bounds.QueueAnyStepsMax, Bounds.QueueAnyBytesMax, (w, v) => w.Field("any", "queue_any_bytes_max").Text(v, Bounds.QueueAnyBytesMax));
         }
-        if (v.ResetAttempts is not null) w.Flag(v.ResetAttempts is not null);
+        if (v.ResetAttempts is not null || v.Call is not null) w.Flag(v.ResetAttempts is not null);
         if (v.ResetAttempts is { } _resetAttempts)
         {
             w.Flag(_resetAttempts);
+        }
+        if (v.Call is not null) w.Flag(v.Call is not null);
+        if (v.Call is { } _call)
+        {
+            WriteQueueStepCall(w, _call);
         }
     }
 
@@ -5462,7 +5714,8 @@ internal static partial class Codecs
         ulong? _timeout = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueRetryDelayMsMax) : null;
         IReadOnlyList<string>? _any = r.More && r.Flag() ? r.List(r.U32(), 4, Bounds.QueueAnyStepsMax, Bounds.QueueAnyBytesMax, r => r.Text(Bounds.QueueAnyBytesMax)) : null;
         bool? _resetAttempts = r.More && r.Flag() ? r.Flag() : null;
-        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Timeout = _timeout, Any = _any, ResetAttempts = _resetAttempts };
+        QueueStepCall? _call = r.More && r.Flag() ? ReadQueueStepCall(r) : null;
+        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Timeout = _timeout, Any = _any, ResetAttempts = _resetAttempts, Call = _call };
     }
 }
 
@@ -5535,6 +5788,12 @@ internal sealed record QueueStepsRequest
     /// stores.
     /// </summary>
     public ulong? ScopeToken { get; init; }
+
+    /// <summary>
+    /// For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to
+    /// begin.
+    /// </summary>
+    public QueueStepCall? Call { get; init; }
 }
 
 internal static partial class Codecs
@@ -5553,20 +5812,25 @@ internal static partial class Codecs
         {
             w.Field("after", "queue_step_name_bytes_max").Text(_after, Bounds.QueueStepNameBytesMax);
         }
-        if (v.Finished is not null || v.OmitValues is not null || v.ScopeToken is not null) w.Flag(v.Finished is not null);
+        if (v.Finished is not null || v.OmitValues is not null || v.ScopeToken is not null || v.Call is not null) w.Flag(v.Finished is not null);
         if (v.Finished is { } _finished)
         {
             w.Flag(_finished);
         }
-        if (v.OmitValues is not null || v.ScopeToken is not null) w.Flag(v.OmitValues is not null);
+        if (v.OmitValues is not null || v.ScopeToken is not null || v.Call is not null) w.Flag(v.OmitValues is not null);
         if (v.OmitValues is { } _omitValues)
         {
             w.Flag(_omitValues);
         }
-        if (v.ScopeToken is not null) w.Flag(v.ScopeToken is not null);
+        if (v.ScopeToken is not null || v.Call is not null) w.Flag(v.ScopeToken is not null);
         if (v.ScopeToken is { } _scopeToken)
         {
             w.Field("scope_token", "").U64(_scopeToken);
+        }
+        if (v.Call is not null) w.Flag(v.Call is not null);
+        if (v.Call is { } _call)
+        {
+            WriteQueueStepCall(w, _call);
         }
     }
 
@@ -5579,7 +5843,8 @@ internal static partial class Codecs
         bool? _finished = r.More && r.Flag() ? r.Flag() : null;
         bool? _omitValues = r.More && r.Flag() ? r.Flag() : null;
         ulong? _scopeToken = r.More && r.Flag() ? r.U64() : null;
-        return new() { Route = _route, MessageId = _messageId, Name = _name, After = _after, Finished = _finished, OmitValues = _omitValues, ScopeToken = _scopeToken };
+        QueueStepCall? _call = r.More && r.Flag() ? ReadQueueStepCall(r) : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, After = _after, Finished = _finished, OmitValues = _omitValues, ScopeToken = _scopeToken, Call = _call };
     }
 }
 
@@ -5594,6 +5859,11 @@ internal sealed record QueueStepsReply
 
     /// <summary>The steps; at most queue_batch_max items, at most reply_value_max bytes.</summary>
     public required IReadOnlyList<QueueStep> Steps { get; init; }
+
+    /// <summary>
+    /// With scope_token. How much longer than usual this run waits for the calls in the journal; in milliseconds.
+    /// </summary>
+    public ulong? ExtraPatience { get; init; }
 }
 
 internal static partial class Codecs
@@ -5613,6 +5883,12 @@ internal static partial class Codecs
                 new QueueStepJobHistory { Index = index, CreatedAt = one.CreatedAt, DoneAt = one.DoneAt, ValueFile = one.ValueFile },
             _ => null,
         });
+        var _stepsFlowJournal_split = Writer.Split(v.Steps, (item, index) => item switch
+        {
+            QueueStep one when one.Call is not null || one.WaitCall is not null =>
+                new QueueStepFlowJournal { Index = index, Call = one.Call, WaitCall = one.WaitCall },
+            _ => null,
+        });
         w.Flag(v.Next is not null);
         if (v.Next is { } _next)
         {
@@ -5621,19 +5897,31 @@ internal static partial class Codecs
         w.Field("steps", "queue_batch_max", "reply_value_max");
         w.U32((uint)v.Steps.Count);
         w.List(v.Steps, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStep);
-        if (_stepsFlowScope_split is not null || _stepsJobHistory_split is not null) w.Flag(_stepsFlowScope_split is not null);
+        if (_stepsFlowScope_split is not null || _stepsJobHistory_split is not null || v.ExtraPatience is not null || _stepsFlowJournal_split is not null) w.Flag(_stepsFlowScope_split is not null);
         if (_stepsFlowScope_split is { } _stepsFlowScope)
         {
             w.Field("steps_flow_scope", "queue_batch_max", "reply_value_max");
             w.U32((uint)_stepsFlowScope.Count);
             w.List(_stepsFlowScope, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepFlowScope);
         }
-        if (_stepsJobHistory_split is not null) w.Flag(_stepsJobHistory_split is not null);
+        if (_stepsJobHistory_split is not null || v.ExtraPatience is not null || _stepsFlowJournal_split is not null) w.Flag(_stepsJobHistory_split is not null);
         if (_stepsJobHistory_split is { } _stepsJobHistory)
         {
             w.Field("steps_job_history", "queue_batch_max", "reply_value_max");
             w.U32((uint)_stepsJobHistory.Count);
             w.List(_stepsJobHistory, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepJobHistory);
+        }
+        if (v.ExtraPatience is not null || _stepsFlowJournal_split is not null) w.Flag(v.ExtraPatience is not null);
+        if (v.ExtraPatience is { } _extraPatience)
+        {
+            w.Field("extra_patience", "").U64(_extraPatience);
+        }
+        if (_stepsFlowJournal_split is not null) w.Flag(_stepsFlowJournal_split is not null);
+        if (_stepsFlowJournal_split is { } _stepsFlowJournal)
+        {
+            w.Field("steps_flow_journal", "queue_batch_max", "reply_value_max");
+            w.U32((uint)_stepsFlowJournal.Count);
+            w.List(_stepsFlowJournal, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepFlowJournal);
         }
     }
 
@@ -5666,7 +5954,20 @@ internal static partial class Codecs
                     _ => null,
                 });
         }
-        return new() { Next = _next, Steps = _steps };
+        ulong? _extraPatience = r.More && r.Flag() ? r.U64() : null;
+        if (r.More && r.Flag())
+        {
+            _steps = r.Merge(
+                _steps,
+                r => r.List(r.U32(), 6, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueStepFlowJournal),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueStep one => one with { Call = later.Call, WaitCall = later.WaitCall },
+                    _ => null,
+                });
+        }
+        return new() { Next = _next, Steps = _steps, ExtraPatience = _extraPatience };
     }
 }
 
@@ -5863,6 +6164,9 @@ internal sealed record QueueFailStepRequest
 
     /// <summary>The stack trace. It is stored among the job's failures; at most queue_trace_bytes_max bytes.</summary>
     public string? Trace { get; init; }
+
+    /// <summary>For the scope flow. The call's entry in the journal, in case a failover has lost it.</summary>
+    public QueueStepCall? Call { get; init; }
 }
 
 internal static partial class Codecs
@@ -5879,15 +6183,20 @@ internal static partial class Codecs
         {
             w.Field("follows", "queue_step_name_bytes_max").Text(_follows, Bounds.QueueStepNameBytesMax);
         }
-        if (v.Causes is not null || v.Trace is not null) w.Flag(v.Causes is not null);
+        if (v.Causes is not null || v.Trace is not null || v.Call is not null) w.Flag(v.Causes is not null);
         if (v.Causes is { } _causes)
         {
             w.Field("causes", "queue_reason_bytes_max").Text(_causes, Bounds.QueueReasonBytesMax);
         }
-        if (v.Trace is not null) w.Flag(v.Trace is not null);
+        if (v.Trace is not null || v.Call is not null) w.Flag(v.Trace is not null);
         if (v.Trace is { } _trace)
         {
             w.Field("trace", "queue_trace_bytes_max").Text(_trace, Bounds.QueueTraceBytesMax);
+        }
+        if (v.Call is not null) w.Flag(v.Call is not null);
+        if (v.Call is { } _call)
+        {
+            WriteQueueStepCall(w, _call);
         }
     }
 
@@ -5901,7 +6210,8 @@ internal static partial class Codecs
         string? _follows = r.Flag() ? r.Text(Bounds.QueueStepNameBytesMax) : null;
         string? _causes = r.More && r.Flag() ? r.Text(Bounds.QueueReasonBytesMax) : null;
         string? _trace = r.More && r.Flag() ? r.Text(Bounds.QueueTraceBytesMax) : null;
-        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Failure = _failure, Follows = _follows, Causes = _causes, Trace = _trace };
+        QueueStepCall? _call = r.More && r.Flag() ? ReadQueueStepCall(r) : null;
+        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Failure = _failure, Follows = _follows, Causes = _causes, Trace = _trace, Call = _call };
     }
 }
 
@@ -6614,7 +6924,7 @@ internal static partial class Operations
         Priority = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Unstarted: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Undecodable: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Pause: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { PauseQueue: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Causes: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Trace: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { ResultFile: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { ResultDropped: not null }) ? Capability.JobHistory : 0),
+        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Unstarted: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Undecodable: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Pause: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { PauseQueue: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Causes: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Trace: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { ResultFile: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { ResultDropped: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Divergence: not null }) ? Capability.FlowJournal : 0),
         Request = new(Codecs.WriteQueueSettleRequest, Codecs.ReadQueueSettleRequest),
         Reply = new(Codecs.WriteQueueSettleReply, Codecs.ReadQueueSettleReply),
     };
@@ -6878,7 +7188,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.JobSteering | (request.EndWait is null ? 0 : Capability.FlowScope),
+        Needs = request => Capability.JobSteering | (request.EndWait is null ? 0 : Capability.FlowScope) | (request.ForgetJournal is null ? 0 : Capability.FlowJournal),
         Request = new(Codecs.WriteQueueRescheduleRequest, Codecs.ReadQueueRescheduleRequest),
         Reply = new(Codecs.WriteQueueRescheduleReply, Codecs.ReadQueueRescheduleReply),
     };
@@ -6934,7 +7244,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.JobSteering,
+        Needs = request => Capability.JobSteering | (request.ForgetJournal is null ? 0 : Capability.FlowJournal),
         Request = new(Codecs.WriteQueueRetryNowRequest, Codecs.ReadQueueRetryNowRequest),
         Reply = new(Codecs.WriteQueueRetryNowReply, Codecs.ReadQueueRetryNowReply),
     };
@@ -7008,7 +7318,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows | (request.ValueFile is null ? 0 : Capability.JobHistory),
+        Needs = request => Capability.Flows | (request.Call is null ? 0 : Capability.FlowJournal) | (request.ValueFile is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueSetStepRequest, Codecs.ReadQueueSetStepRequest),
         Reply = new(Codecs.WriteQueueSetStepReply, Codecs.ReadQueueSetStepReply),
     };
@@ -7028,7 +7338,7 @@ internal static partial class Operations
         Priority = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows | (request.Any is null ? 0 : Capability.FlowScope) | (request.ResetAttempts is null ? 0 : Capability.FlowScope),
+        Needs = request => Capability.Flows | (request.Any is null ? 0 : Capability.FlowScope) | (request.ResetAttempts is null ? 0 : Capability.FlowScope) | (request.Call is null ? 0 : Capability.FlowJournal),
         Request = new(Codecs.WriteQueueAwaitStepRequest, Codecs.ReadQueueAwaitStepRequest),
         Reply = new(Codecs.WriteQueueAwaitStepReply, Codecs.ReadQueueAwaitStepReply),
     };
@@ -7047,7 +7357,7 @@ internal static partial class Operations
         ReadOnly = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows | (request.Finished is null ? 0 : Capability.JobHistory) | (request.OmitValues is null ? 0 : Capability.JobHistory) | (request.ScopeToken is null ? 0 : Capability.FlowScope),
+        Needs = request => Capability.Flows | (request.Finished is null ? 0 : Capability.JobHistory) | (request.OmitValues is null ? 0 : Capability.JobHistory) | (request.ScopeToken is null ? 0 : Capability.FlowScope) | (request.Call is null ? 0 : Capability.FlowJournal),
         Request = new(Codecs.WriteQueueStepsRequest, Codecs.ReadQueueStepsRequest),
         Reply = new(Codecs.WriteQueueStepsReply, Codecs.ReadQueueStepsReply),
     };

@@ -144,12 +144,15 @@ internal enum Capability : ulong
     /// running one again, and large values of steps, signals and results.
     /// </summary>
     JobHistory = 0x40000000000,
+
+    /// <summary>The journal of a flow's calls, and jobs that are delayed because a run has diverged from it.</summary>
+    FlowJournal = 0x80000000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0x7ffffff000f;
+    public const Capability Announced = (Capability)0xfffffff000f;
 
     /// <summary>The capabilities without which the SDK does not connect.</summary>
     public const Capability Required = (Capability)0x7ffffff0001;

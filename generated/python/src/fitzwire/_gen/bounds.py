@@ -637,6 +637,15 @@ QUEUE_UNCONFIRMED_MAX: Final = 3
 QUEUE_UNDECODABLE_MS: Final = 3600000
 """Ms, per job without a limit of attempts that its workers cannot decode."""
 
+QUEUE_DIVERGED_FIRST_MS: Final = 5000
+"""Ms, per first delay of a job whose flow has diverged."""
+
+QUEUE_DIVERGED_LONGEST_MS: Final = 300000
+"""Ms, per delay of a job whose flow has diverged."""
+
+QUEUE_PATIENCE_STEP_MS: Final = 8000
+"""Ms, per least extra patience of a run after divergences."""
+
 QUEUE_LENIENT_LOSSES: Final = 0
 """0 for off, 1 for on, per loss on a message's last attempt."""
 

@@ -30,6 +30,7 @@ from .queue_methods import (
     QueueSignalReceipt,
     QueueStall,
     QueueStep,
+    QueueStepCall,
     QueueStepFailure,
     QueueStepJob,
     QueueStepValue,
@@ -224,6 +225,8 @@ def show_queue_info(r: QueueInfo) -> Any:
         "group_burst": None if r.group_burst is None else str(r.group_burst),
         "group_max_waiting": None if r.group_max_waiting is None else str(r.group_max_waiting),
         "keep_history": None if r.keep_history is None else str(r.keep_history).lower(),
+        "diverged": None if r.diverged is None else str(r.diverged),
+        "divergence": None if r.divergence is None else r.divergence,
     }
 
 
@@ -286,6 +289,28 @@ def show_queue_step_value(r: QueueStepValue) -> Any:
     }
 
 
+def parse_queue_step_call(v: Any) -> QueueStepCall:
+    given: dict[str, Any] = {}
+    if "follows" in v:
+        given["follows"] = v["follows"]
+    if "follows_wait" in v:
+        given["follows_wait"] = v["follows_wait"] == "true"
+    if "threaded" in v:
+        given["threaded"] = v["threaded"] == "true"
+    if "late" in v:
+        given["late"] = int(v["late"]) / 1000
+    return QueueStepCall(**given)
+
+
+def show_queue_step_call(r: QueueStepCall) -> Any:
+    return {
+        "follows": r.follows,
+        "follows_wait": str(r.follows_wait).lower(),
+        "threaded": str(r.threaded).lower(),
+        "late": str(round(r.late * 1000)),
+    }
+
+
 def show_queue_awaited_step(r: QueueAwaitedStep) -> Any:
     return {
         "state": r.state,
@@ -321,6 +346,8 @@ def show_queue_step(r: QueueStep) -> Any:
         "any": [one for one in r.any],
         "created_at": None if r.created_at is None else str(_encode_instant("created_at", r.created_at)),
         "done_at": None if r.done_at is None else str(_encode_instant("done_at", r.done_at)),
+        "call": None if r.call is None else show_queue_step_call(r.call),
+        "wait_call": None if r.wait_call is None else show_queue_step_call(r.wait_call),
     }
 
 
@@ -796,6 +823,8 @@ async def call_Queue_reschedule(client: Client, v: dict[str, Any]) -> Any:
         given["run_at"] = _decode_instant(int(v["run_at"]))
     if "end_wait" in v:
         given["end_wait"] = v["end_wait"] == "true"
+    if "forget_journal" in v:
+        given["forget_journal"] = v["forget_journal"] == "true"
     await client.queue.reschedule(**given)
 
 
@@ -827,6 +856,8 @@ async def call_Queue_retry_now(client: Client, v: dict[str, Any]) -> Any:
         given["route"] = v["route"]
     if "group" in v:
         given["group"] = v["group"]
+    if "forget_journal" in v:
+        given["forget_journal"] = v["forget_journal"] == "true"
     r = await client.queue.retry_now(**given)
     return str(r)
 
@@ -870,6 +901,8 @@ async def call_Queue_set_step(client: Client, v: dict[str, Any]) -> Any:
         given["name"] = v["name"]
     if "value" in v:
         given["value"] = v["value"].encode()
+    if "call" in v:
+        given["call"] = parse_queue_step_call(v["call"])
     return show_queue_step_value(await client.queue.set_step(**given))
 
 
@@ -889,6 +922,8 @@ async def call_Queue_await_step(client: Client, v: dict[str, Any]) -> Any:
         given["any"] = [one for one in v["any"]]
     if "reset_attempts" in v:
         given["reset_attempts"] = v["reset_attempts"] == "true"
+    if "call" in v:
+        given["call"] = parse_queue_step_call(v["call"])
     return show_queue_awaited_step(await client.queue.await_step(**given))
 
 
@@ -906,6 +941,8 @@ async def call_Queue_steps(client: Client, v: dict[str, Any]) -> Any:
         given["omit_values"] = v["omit_values"] == "true"
     if "scope_token" in v:
         given["scope_token"] = int(v["scope_token"])
+    if "call" in v:
+        given["call"] = parse_queue_step_call(v["call"])
     return [show_queue_step(one) async for one in client.queue.steps(**given)]
 
 

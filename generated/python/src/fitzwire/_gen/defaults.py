@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.6.0"
-SPEC_FINGERPRINT: Final = 0xFBC0E1DAB5165F6D
+SPEC_FINGERPRINT: Final = 0x1C23127B1F6757E2
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -77,6 +77,9 @@ FLOW_STEP_BACKOFF: Final = Backoff(first=0.5, cap=30.0, factor=2)  # Q-171
 FLOW_ABANDONED_GRACE: Final = 30.0  # Q-173
 FLOW_RACE_TIME: Final = 0.25  # Q-173
 FLOW_REACTION_PAUSE: Final = 0.05  # Q-172
+FLOW_PATIENCE: Final = 4.0  # Q-231
+FLOW_PROMPT_TIME: Final = 0.25  # Q-230
+FLOW_RESULT_GAP: Final = 0.001  # Q-232
 FLOW_SWALLOWED_ERRORS_MAX: Final = 1024  # queue_steps_max
 FLOW_TEST_TIMEOUT: Final = 30.0  # Q-179
 FLOW_TEST_POLL: Final = 0.01  # Q-179
@@ -106,6 +109,11 @@ FLOW_RESULTS_TOO_EARLY_MESSAGE: Final = "has no final results before its wait. W
 FLOW_OTHER_KIND_MESSAGE: Final = "has the name of another kind of call, as when a step and a wait share one. Give this call another name"
 FLOW_NOT_ABANDONED_MESSAGE: Final = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
 FLOW_OPENED_TWICE_MESSAGE: Final = "a handler opens one flow. Put all steps into that flow"
+FLOW_DIVERGED_MESSAGE: Final = "was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step"
+FLOW_WAIT_AFTER_REMOVED_MESSAGE: Final = "has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name"
+FLOW_FAILED_GATHER_MESSAGE: Final = "would begin in a branch of a gather that has already failed, so an undo would miss it. Let all branches end first, with a TaskGroup or return_exceptions=True"
+FLOW_TIMER_BESIDE_WAIT_MESSAGE: Final = "would suspend the job under a timer or beside a pause, but no code runs while it is suspended. Remove the timer or the pause, and use the wait's timeout"
+FLOW_UNHANDLED_FAILURE_MESSAGE: Final = "has failed, and nothing awaits that failure. Await every step, or catch its failure"
 FLOW_STORED_FAILURE_MESSAGE: Final = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
 FLOW_FAILURE_HELD_MESSAGE: Final = "still runs, and the failure of another step waits for it. Give it a timeout"
 FLOW_STILL_RUNNING_MESSAGE: Final = "Its function did not return when it was cancelled, so its effect may yet happen"

@@ -459,6 +459,10 @@ class QueueSettlement:
     """For complete. A result above queue_result_bytes_max, in place of result."""
     result_dropped: bool | None = None
     """For complete. The handler had a result, and storage had no room for its file."""
+    divergence: QueueDivergence | None = None
+    """For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error
+    with which the run has ended.
+    """
 
 
 def write_queue_settlement(w: Writer, v: QueueSettlement) -> None:
@@ -915,8 +919,8 @@ class QueueJobWait:
     """One cause for which a job waits."""
 
     cause: str
-    """One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
-    concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
+    """One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover,
+    paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
     queue_wait_cause_bytes_max bytes.
     """
     held_by: int | None = None
@@ -1141,6 +1145,10 @@ class QueueStep:
     """When a value, a failure or its deadline ended it, if that came after its creation."""
     value_file: QueueValueFile | None = None
     """A value above queue_result_bytes_max, in place of value."""
+    call: QueueStepCall | None = None
+    """The journal's entry for the call of step or send that has begun it. It is listed only with scope_token."""
+    wait_call: QueueStepCall | None = None
+    """The journal's entry for the call that has waited for it. It is listed only with scope_token."""
 
 
 def write_queue_step(w: Writer, v: QueueStep) -> None:
@@ -1183,6 +1191,58 @@ def read_queue_step(r: Reader) -> QueueStep:
         deadline=_deadline,
         value=_value,
     )
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueStepCall:
+    """An entry of a flow's journal. It says when a handler has made a call."""
+
+    follows: str
+    """The step whose result the handler had got last, or empty; at most queue_step_name_bytes_max bytes."""
+    follows_wait: bool
+    """Whether a wait had returned that result."""
+    threaded: bool
+    """Whether another goroutine or thread than the flow's own has made the call."""
+    late: int
+    """The age of the run if a timer may have caused the call, and otherwise 0; in milliseconds, at most
+    queue_retry_delay_ms_max.
+    """
+
+
+def write_queue_step_call(w: Writer, v: QueueStepCall) -> None:
+    w.field("follows", "queue_step_name_bytes_max").text(v.follows, QUEUE_STEP_NAME_BYTES_MAX)
+    w.flag(v.follows_wait)
+    w.flag(v.threaded)
+    w.field("late", "queue_retry_delay_ms_max").u64(w.within(v.late, 0, QUEUE_RETRY_DELAY_MS_MAX))
+
+
+def read_queue_step_call(r: Reader) -> QueueStepCall:
+    _follows = r.text(QUEUE_STEP_NAME_BYTES_MAX)
+    _follows_wait = r.flag()
+    _threaded = r.flag()
+    _late = r.within(r.u64(), 0, QUEUE_RETRY_DELAY_MS_MAX)
+    return QueueStepCall(follows=_follows, follows_wait=_follows_wait, threaded=_threaded, late=_late)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueDivergence:
+    """How a run of a flow differs from its journal."""
+
+    missing: str
+    """The step that an earlier run has called, and this one has not; at most queue_step_name_bytes_max bytes."""
+    called: str
+    """The step that this run has called instead, or empty if it has ended; at most queue_step_name_bytes_max bytes."""
+
+
+def write_queue_divergence(w: Writer, v: QueueDivergence) -> None:
+    w.field("missing", "queue_step_name_bytes_max").text(v.missing, QUEUE_STEP_NAME_BYTES_MAX)
+    w.field("called", "queue_step_name_bytes_max").text(v.called, QUEUE_STEP_NAME_BYTES_MAX)
+
+
+def read_queue_divergence(r: Reader) -> QueueDivergence:
+    _missing = r.text(QUEUE_STEP_NAME_BYTES_MAX)
+    _called = r.text(QUEUE_STEP_NAME_BYTES_MAX)
+    return QueueDivergence(missing=_missing, called=_called)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1597,6 +1657,31 @@ def read_queue_settlement_job_history(r: Reader) -> QueueSettlementJobHistory:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueSettlementFlowJournal:
+    """The fields of one settlement that need flow_journal."""
+
+    index: int
+    """The item, from 0."""
+    divergence: QueueDivergence | None = None
+    """For snooze. The run has diverged from the job's journal, so the broker chooses the delay. A reason is the error
+    with which the run has ended.
+    """
+
+
+def write_queue_settlement_flow_journal(w: Writer, v: QueueSettlementFlowJournal) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.divergence is not None)
+    if v.divergence is not None:
+        write_queue_divergence(w, v.divergence)
+
+
+def read_queue_settlement_flow_journal(r: Reader) -> QueueSettlementFlowJournal:
+    _index = r.u32()
+    _divergence = read_queue_divergence(r) if r.flag() else None
+    return QueueSettlementFlowJournal(index=_index, divergence=_divergence)
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueMessageInfoJobSteering:
     """The fields of one message_info that need job_steering."""
 
@@ -1732,6 +1817,35 @@ def read_queue_step_job_history(r: Reader) -> QueueStepJobHistory:
     _done_at = r.u64() if r.flag() else None
     _value_file = read_queue_value_file(r) if r.flag() else None
     return QueueStepJobHistory(index=_index, created_at=_created_at, done_at=_done_at, value_file=_value_file)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueStepFlowJournal:
+    """The fields of one step that need flow_journal."""
+
+    index: int
+    """The item, from 0."""
+    call: QueueStepCall | None = None
+    """The journal's entry for the call of step or send that has begun it. It is listed only with scope_token."""
+    wait_call: QueueStepCall | None = None
+    """The journal's entry for the call that has waited for it. It is listed only with scope_token."""
+
+
+def write_queue_step_flow_journal(w: Writer, v: QueueStepFlowJournal) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.call is not None)
+    if v.call is not None:
+        write_queue_step_call(w, v.call)
+    w.flag(v.wait_call is not None)
+    if v.wait_call is not None:
+        write_queue_step_call(w, v.wait_call)
+
+
+def read_queue_step_flow_journal(r: Reader) -> QueueStepFlowJournal:
+    _index = r.u32()
+    _call = read_queue_step_call(r) if r.flag() else None
+    _wait_call = read_queue_step_call(r) if r.flag() else None
+    return QueueStepFlowJournal(index=_index, call=_call, wait_call=_wait_call)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -2709,6 +2823,11 @@ def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
         if item.causes is not None or item.trace is not None or item.result_file is not None or item.result_dropped is not None:
             _settlements_job_history.append(QueueSettlementJobHistory(index=index, causes=item.causes, trace=item.trace, result_file=item.result_file, result_dropped=item.result_dropped))
     _settlements_job_history = _settlements_job_history or None
+    _settlements_flow_journal: list[QueueSettlementFlowJournal] | None = []
+    for index, item in enumerate(v.settlements):
+        if item.divergence is not None:
+            _settlements_flow_journal.append(QueueSettlementFlowJournal(index=index, divergence=item.divergence))
+    _settlements_flow_journal = _settlements_flow_journal or None
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("settlements", "queue_batch_max", "record_value_max")
     w.u32(len(v.settlements))
@@ -2718,34 +2837,41 @@ def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
         w.field("unconfirmed", "queue_batch_max")
         w.u32(len(v.unconfirmed))
         w.items(v.unconfirmed, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda w, v: w.field("unconfirmed", "").u64(v))
-    elif _settlements_job_control is not None or _settlements_job_endings is not None or _settlements_job_steering is not None or _settlements_job_history is not None:
+    elif _settlements_job_control is not None or _settlements_job_endings is not None or _settlements_job_steering is not None or _settlements_job_history is not None or _settlements_flow_journal is not None:
         w.flag(False)
     if _settlements_job_control is not None:
         w.flag(True)
         w.field("settlements_job_control", "queue_batch_max", "record_value_max")
         w.u32(len(_settlements_job_control))
         w.items(_settlements_job_control, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_control)
-    elif _settlements_job_endings is not None or _settlements_job_steering is not None or _settlements_job_history is not None:
+    elif _settlements_job_endings is not None or _settlements_job_steering is not None or _settlements_job_history is not None or _settlements_flow_journal is not None:
         w.flag(False)
     if _settlements_job_endings is not None:
         w.flag(True)
         w.field("settlements_job_endings", "queue_batch_max", "record_value_max")
         w.u32(len(_settlements_job_endings))
         w.items(_settlements_job_endings, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_endings)
-    elif _settlements_job_steering is not None or _settlements_job_history is not None:
+    elif _settlements_job_steering is not None or _settlements_job_history is not None or _settlements_flow_journal is not None:
         w.flag(False)
     if _settlements_job_steering is not None:
         w.flag(True)
         w.field("settlements_job_steering", "queue_batch_max", "record_value_max")
         w.u32(len(_settlements_job_steering))
         w.items(_settlements_job_steering, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_steering)
-    elif _settlements_job_history is not None:
+    elif _settlements_job_history is not None or _settlements_flow_journal is not None:
         w.flag(False)
     if _settlements_job_history is not None:
         w.flag(True)
         w.field("settlements_job_history", "queue_batch_max", "record_value_max")
         w.u32(len(_settlements_job_history))
         w.items(_settlements_job_history, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_history)
+    elif _settlements_flow_journal is not None:
+        w.flag(False)
+    if _settlements_flow_journal is not None:
+        w.flag(True)
+        w.field("settlements_flow_journal", "queue_batch_max", "record_value_max")
+        w.u32(len(_settlements_flow_journal))
+        w.items(_settlements_flow_journal, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_flow_journal)
 
 
 def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
@@ -2769,6 +2895,9 @@ def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
             item.trace = later.trace
             item.result_file = later.result_file
             item.result_dropped = later.result_dropped
+    if r.more and r.flag():
+        for later, item in r.later(_settlements, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_flow_journal)):
+            item.divergence = later.divergence
     return QueueSettleRequest(route=_route, settlements=_settlements, unconfirmed=_unconfirmed)
 
 
@@ -3357,6 +3486,10 @@ class QueueInfoReply:
     """Whether the record of a completed or cancelled job keeps its body, headers, files, failures and steps, so that it
     can be inspected and run again. Without any keep_finished, the record stays for a day.
     """
+    diverged: int | None = None
+    """How many jobs are flows whose last run has diverged from their journal, if any."""
+    divergence: str | None = None
+    """The ID and the error of one of them; at most queue_reason_bytes_max bytes."""
 
 
 def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
@@ -3382,116 +3515,126 @@ def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
     if v.oldest is not None:
         w.flag(True)
         w.field("oldest", "").u64(v.oldest)
-    elif v.ready_stall is not None or v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.ready_stall is not None or v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.ready_stall is not None:
         w.flag(True)
         write_queue_stall(w, v.ready_stall)
-    elif v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.blocked_stall is not None:
         w.flag(True)
         write_queue_stall(w, v.blocked_stall)
-    elif v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.held_slots is not None:
         w.flag(True)
         w.field("held_slots", "").u64(v.held_slots)
-    elif v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.held_slot is not None:
         w.flag(True)
         write_queue_held_slot(w, v.held_slot)
-    elif v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.group_rate is not None:
         w.flag(True)
         w.field("group_rate", "").u32(v.group_rate)
-    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.group_rate_period is not None:
         w.flag(True)
         w.field("group_rate_period", "").u64(v.group_rate_period)
-    elif v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.hold_on_dead is not None:
         w.flag(True)
         w.flag(v.hold_on_dead)
-    elif v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.endings is not None:
         w.flag(True)
         w.field("endings", "route_bytes_max").text(v.endings, ROUTE_BYTES_MAX)
-    elif v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.paused_until is not None:
         w.flag(True)
         w.field("paused_until", "").u64(v.paused_until)
-    elif v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.paused_groups is not None:
         w.flag(True)
         w.field("paused_groups", "").u64(v.paused_groups)
-    elif v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.dead_held_groups is not None:
         w.flag(True)
         w.field("dead_held_groups", "").u64(v.dead_held_groups)
-    elif v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.rate_limited_groups is not None:
         w.flag(True)
         w.field("rate_limited_groups", "").u64(v.rate_limited_groups)
-    elif v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.pending_endings is not None:
         w.flag(True)
         w.field("pending_endings", "").u64(v.pending_endings)
-    elif v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.ending_gaps is not None:
         w.flag(True)
         w.field("ending_gaps", "").u64(v.ending_gaps)
-    elif v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.ending_gap_at is not None:
         w.flag(True)
         w.field("ending_gap_at", "").u64(v.ending_gap_at)
-    elif v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.ending_gap_cause is not None:
         w.flag(True)
         w.field("ending_gap_cause", "queue_reason_bytes_max").text(v.ending_gap_cause, QUEUE_REASON_BYTES_MAX)
-    elif v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.suspended is not None:
         w.flag(True)
         w.field("suspended", "").u64(v.suspended)
-    elif v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.waiting_for_room is not None:
         w.flag(True)
         w.field("waiting_for_room", "").u64(v.waiting_for_room)
-    elif v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.room_cause is not None:
         w.flag(True)
         w.field("room_cause", "queue_reason_bytes_max").text(v.room_cause, QUEUE_REASON_BYTES_MAX)
-    elif v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.group_burst is not None or v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.group_burst is not None:
         w.flag(True)
         w.field("group_burst", "queue_rate_max").u32(w.within(v.group_burst, 0, QUEUE_RATE_MAX))
-    elif v.group_max_waiting is not None or v.keep_history is not None:
+    elif v.group_max_waiting is not None or v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.group_max_waiting is not None:
         w.flag(True)
         w.field("group_max_waiting", "").u32(v.group_max_waiting)
-    elif v.keep_history is not None:
+    elif v.keep_history is not None or v.diverged is not None or v.divergence is not None:
         w.flag(False)
     if v.keep_history is not None:
         w.flag(True)
         w.flag(v.keep_history)
+    elif v.diverged is not None or v.divergence is not None:
+        w.flag(False)
+    if v.diverged is not None:
+        w.flag(True)
+        w.field("diverged", "").u64(v.diverged)
+    elif v.divergence is not None:
+        w.flag(False)
+    if v.divergence is not None:
+        w.flag(True)
+        w.field("divergence", "queue_reason_bytes_max").text(v.divergence, QUEUE_REASON_BYTES_MAX)
 
 
 def read_queue_info_reply(r: Reader) -> QueueInfoReply:
@@ -3531,6 +3674,8 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
     _group_burst = r.within(r.u32(), 0, QUEUE_RATE_MAX) if r.more and r.flag() else None
     _group_max_waiting = r.u32() if r.more and r.flag() else None
     _keep_history = r.flag() if r.more and r.flag() else None
+    _diverged = r.u64() if r.more and r.flag() else None
+    _divergence = r.text(QUEUE_REASON_BYTES_MAX) if r.more and r.flag() else None
     return QueueInfoReply(
         ready=_ready,
         delayed=_delayed,
@@ -3567,6 +3712,8 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
         group_burst=_group_burst,
         group_max_waiting=_group_max_waiting,
         keep_history=_keep_history,
+        diverged=_diverged,
+        divergence=_divergence,
     )
 
 
@@ -3956,6 +4103,10 @@ class QueueRescheduleRequest:
     """When the job becomes ready, instead of a delay. A time in the past means now."""
     end_wait: bool | None = None
     """If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at."""
+    forget_journal: bool | None = None
+    """Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect.
+    A suspended job or a dead letter stays as it is otherwise.
+    """
 
 
 def write_queue_reschedule_request(w: Writer, v: QueueRescheduleRequest) -> None:
@@ -3970,6 +4121,11 @@ def write_queue_reschedule_request(w: Writer, v: QueueRescheduleRequest) -> None
     if v.end_wait is not None:
         w.flag(True)
         w.flag(v.end_wait)
+    elif v.forget_journal is not None:
+        w.flag(False)
+    if v.forget_journal is not None:
+        w.flag(True)
+        w.flag(v.forget_journal)
 
 
 def read_queue_reschedule_request(r: Reader) -> QueueRescheduleRequest:
@@ -3978,12 +4134,14 @@ def read_queue_reschedule_request(r: Reader) -> QueueRescheduleRequest:
     _delay = r.within(r.u64(), 0, QUEUE_RETRY_DELAY_MS_MAX) if r.flag() else None
     _run_at = r.u64() if r.flag() else None
     _end_wait = r.flag() if r.more and r.flag() else None
+    _forget_journal = r.flag() if r.more and r.flag() else None
     return QueueRescheduleRequest(
         route=_route,
         message_id=_message_id,
         delay=_delay,
         run_at=_run_at,
         end_wait=_end_wait,
+        forget_journal=_forget_journal,
     )
 
 
@@ -4101,6 +4259,10 @@ class QueueRetryNowRequest:
     """The queue; at most route_bytes_max bytes."""
     group: str | None = None
     """Only the jobs of this group; at most queue_group_bytes_max bytes."""
+    forget_journal: bool | None = None
+    """Also delete the journals of all flows that are not running, so that changed code continues them unchecked and may
+    repeat an effect.
+    """
 
 
 def write_queue_retry_now_request(w: Writer, v: QueueRetryNowRequest) -> None:
@@ -4108,12 +4270,16 @@ def write_queue_retry_now_request(w: Writer, v: QueueRetryNowRequest) -> None:
     w.flag(v.group is not None)
     if v.group is not None:
         w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
+    if v.forget_journal is not None:
+        w.flag(True)
+        w.flag(v.forget_journal)
 
 
 def read_queue_retry_now_request(r: Reader) -> QueueRetryNowRequest:
     _route = r.route(ROUTE_BYTES_MAX)
     _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.flag() else None
-    return QueueRetryNowRequest(route=_route, group=_group)
+    _forget_journal = r.flag() if r.more and r.flag() else None
+    return QueueRetryNowRequest(route=_route, group=_group, forget_journal=_forget_journal)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -4124,17 +4290,23 @@ class QueueRetryNowReply:
 
     count: int
     """How many jobs became due."""
+    forgotten: int | None = None
+    """With forget_journal, how many journals were deleted."""
 
 
 def write_queue_retry_now_reply(w: Writer, v: QueueRetryNowReply) -> None:
     w.u8(0)
     w.field("count", "").u64(v.count)
+    if v.forgotten is not None:
+        w.flag(True)
+        w.field("forgotten", "").u64(v.forgotten)
 
 
 def read_queue_retry_now_reply(r: Reader) -> QueueRetryNowReply:
     r.constant(r.u8(), 0)
     _count = r.u64()
-    return QueueRetryNowReply(count=_count)
+    _forgotten = r.u64() if r.more and r.flag() else None
+    return QueueRetryNowReply(count=_count, forgotten=_forgotten)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -4293,6 +4465,8 @@ class QueueSetStepRequest:
     """The value. It may be empty; at most queue_result_bytes_max bytes."""
     value_file: QueueValueFile | None = None
     """A value above queue_result_bytes_max, in place of value."""
+    call: QueueStepCall | None = None
+    """For the scope flow. The call's entry in the journal, in case a failover has lost it."""
 
 
 def write_queue_set_step_request(w: Writer, v: QueueSetStepRequest) -> None:
@@ -4303,6 +4477,11 @@ def write_queue_set_step_request(w: Writer, v: QueueSetStepRequest) -> None:
     if v.value_file is not None:
         w.flag(True)
         write_queue_value_file(w, v.value_file)
+    elif v.call is not None:
+        w.flag(False)
+    if v.call is not None:
+        w.flag(True)
+        write_queue_step_call(w, v.call)
 
 
 def read_queue_set_step_request(r: Reader) -> QueueSetStepRequest:
@@ -4311,7 +4490,15 @@ def read_queue_set_step_request(r: Reader) -> QueueSetStepRequest:
     _name = r.text(QUEUE_STEP_NAME_BYTES_MAX)
     _value = r.blob(QUEUE_RESULT_BYTES_MAX)
     _value_file = read_queue_value_file(r) if r.more and r.flag() else None
-    return QueueSetStepRequest(route=_route, message_id=_message_id, name=_name, value=_value, value_file=_value_file)
+    _call = read_queue_step_call(r) if r.more and r.flag() else None
+    return QueueSetStepRequest(
+        route=_route,
+        message_id=_message_id,
+        name=_name,
+        value=_value,
+        value_file=_value_file,
+        call=_call,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -4373,6 +4560,8 @@ class QueueAwaitStepRequest:
     """
     reset_attempts: bool | None = None
     """If the job is suspended, it gets back its used attempts, and its backoff starts again."""
+    call: QueueStepCall | None = None
+    """For the scope flow. The wait's entry in the journal."""
 
 
 def write_queue_await_step_request(w: Writer, v: QueueAwaitStepRequest) -> None:
@@ -4388,11 +4577,16 @@ def write_queue_await_step_request(w: Writer, v: QueueAwaitStepRequest) -> None:
         w.field("any", "queue_any_steps_max", "queue_any_bytes_max")
         w.u32(len(v.any))
         w.items(v.any, QUEUE_ANY_STEPS_MAX, QUEUE_ANY_BYTES_MAX, lambda w, v: w.field("any", "queue_any_bytes_max").text(v, QUEUE_ANY_BYTES_MAX))
-    elif v.reset_attempts is not None:
+    elif v.reset_attempts is not None or v.call is not None:
         w.flag(False)
     if v.reset_attempts is not None:
         w.flag(True)
         w.flag(v.reset_attempts)
+    elif v.call is not None:
+        w.flag(False)
+    if v.call is not None:
+        w.flag(True)
+        write_queue_step_call(w, v.call)
 
 
 def read_queue_await_step_request(r: Reader) -> QueueAwaitStepRequest:
@@ -4403,6 +4597,7 @@ def read_queue_await_step_request(r: Reader) -> QueueAwaitStepRequest:
     _timeout = r.within(r.u64(), 0, QUEUE_RETRY_DELAY_MS_MAX) if r.flag() else None
     _any = r.items(r.u32(), 4, QUEUE_ANY_STEPS_MAX, QUEUE_ANY_BYTES_MAX, lambda r: r.text(QUEUE_ANY_BYTES_MAX)) if r.more and r.flag() else None
     _reset_attempts = r.flag() if r.more and r.flag() else None
+    _call = read_queue_step_call(r) if r.more and r.flag() else None
     return QueueAwaitStepRequest(
         route=_route,
         message_id=_message_id,
@@ -4411,6 +4606,7 @@ def read_queue_await_step_request(r: Reader) -> QueueAwaitStepRequest:
         timeout=_timeout,
         any=_any,
         reset_attempts=_reset_attempts,
+        call=_call,
     )
 
 
@@ -4467,6 +4663,8 @@ class QueueStepsRequest:
     """The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it
     stores.
     """
+    call: QueueStepCall | None = None
+    """For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin."""
 
 
 def write_queue_steps_request(w: Writer, v: QueueStepsRequest) -> None:
@@ -4481,16 +4679,21 @@ def write_queue_steps_request(w: Writer, v: QueueStepsRequest) -> None:
     if v.finished is not None:
         w.flag(True)
         w.flag(v.finished)
-    elif v.omit_values is not None or v.scope_token is not None:
+    elif v.omit_values is not None or v.scope_token is not None or v.call is not None:
         w.flag(False)
     if v.omit_values is not None:
         w.flag(True)
         w.flag(v.omit_values)
-    elif v.scope_token is not None:
+    elif v.scope_token is not None or v.call is not None:
         w.flag(False)
     if v.scope_token is not None:
         w.flag(True)
         w.field("scope_token", "").u64(v.scope_token)
+    elif v.call is not None:
+        w.flag(False)
+    if v.call is not None:
+        w.flag(True)
+        write_queue_step_call(w, v.call)
 
 
 def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
@@ -4501,6 +4704,7 @@ def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
     _finished = r.flag() if r.more and r.flag() else None
     _omit_values = r.flag() if r.more and r.flag() else None
     _scope_token = r.u64() if r.more and r.flag() else None
+    _call = read_queue_step_call(r) if r.more and r.flag() else None
     return QueueStepsRequest(
         route=_route,
         message_id=_message_id,
@@ -4509,6 +4713,7 @@ def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
         finished=_finished,
         omit_values=_omit_values,
         scope_token=_scope_token,
+        call=_call,
     )
 
 
@@ -4522,6 +4727,8 @@ class QueueStepsReply:
     """Where the next page starts, if there is one; at most queue_step_name_bytes_max bytes."""
     steps: tuple[QueueStep, ...]
     """The steps; at most queue_batch_max items, at most reply_value_max bytes."""
+    extra_patience: int | None = None
+    """With scope_token. How much longer than usual this run waits for the calls in the journal; in milliseconds."""
 
 
 def write_queue_steps_reply(w: Writer, v: QueueStepsReply) -> None:
@@ -4535,6 +4742,11 @@ def write_queue_steps_reply(w: Writer, v: QueueStepsReply) -> None:
         if item.created_at is not None or item.done_at is not None or item.value_file is not None:
             _steps_job_history.append(QueueStepJobHistory(index=index, created_at=item.created_at, done_at=item.done_at, value_file=item.value_file))
     _steps_job_history = _steps_job_history or None
+    _steps_flow_journal: list[QueueStepFlowJournal] | None = []
+    for index, item in enumerate(v.steps):
+        if item.call is not None or item.wait_call is not None:
+            _steps_flow_journal.append(QueueStepFlowJournal(index=index, call=item.call, wait_call=item.wait_call))
+    _steps_flow_journal = _steps_flow_journal or None
     w.u8(0)
     w.flag(v.next is not None)
     if v.next is not None:
@@ -4547,13 +4759,25 @@ def write_queue_steps_reply(w: Writer, v: QueueStepsReply) -> None:
         w.field("steps_flow_scope", "queue_batch_max", "reply_value_max")
         w.u32(len(_steps_flow_scope))
         w.items(_steps_flow_scope, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_flow_scope)
-    elif _steps_job_history is not None:
+    elif _steps_job_history is not None or v.extra_patience is not None or _steps_flow_journal is not None:
         w.flag(False)
     if _steps_job_history is not None:
         w.flag(True)
         w.field("steps_job_history", "queue_batch_max", "reply_value_max")
         w.u32(len(_steps_job_history))
         w.items(_steps_job_history, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_job_history)
+    elif v.extra_patience is not None or _steps_flow_journal is not None:
+        w.flag(False)
+    if v.extra_patience is not None:
+        w.flag(True)
+        w.field("extra_patience", "").u64(v.extra_patience)
+    elif _steps_flow_journal is not None:
+        w.flag(False)
+    if _steps_flow_journal is not None:
+        w.flag(True)
+        w.field("steps_flow_journal", "queue_batch_max", "reply_value_max")
+        w.u32(len(_steps_flow_journal))
+        w.items(_steps_flow_journal, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_flow_journal)
 
 
 def read_queue_steps_reply(r: Reader) -> QueueStepsReply:
@@ -4570,7 +4794,12 @@ def read_queue_steps_reply(r: Reader) -> QueueStepsReply:
             item.created_at = later.created_at
             item.done_at = later.done_at
             item.value_file = later.value_file
-    return QueueStepsReply(next=_next, steps=_steps)
+    _extra_patience = r.u64() if r.more and r.flag() else None
+    if r.more and r.flag():
+        for later, item in r.later(_steps, lambda: r.items(r.u32(), 6, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_step_flow_journal)):
+            item.call = later.call
+            item.wait_call = later.wait_call
+    return QueueStepsReply(next=_next, steps=_steps, extra_patience=_extra_patience)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -4713,6 +4942,8 @@ class QueueFailStepRequest:
     """
     trace: str | None = None
     """The stack trace. It is stored among the job's failures; at most queue_trace_bytes_max bytes."""
+    call: QueueStepCall | None = None
+    """For the scope flow. The call's entry in the journal, in case a failover has lost it."""
 
 
 def write_queue_fail_step_request(w: Writer, v: QueueFailStepRequest) -> None:
@@ -4727,11 +4958,16 @@ def write_queue_fail_step_request(w: Writer, v: QueueFailStepRequest) -> None:
     if v.causes is not None:
         w.flag(True)
         w.field("causes", "queue_reason_bytes_max").text(v.causes, QUEUE_REASON_BYTES_MAX)
-    elif v.trace is not None:
+    elif v.trace is not None or v.call is not None:
         w.flag(False)
     if v.trace is not None:
         w.flag(True)
         w.field("trace", "queue_trace_bytes_max").text(v.trace, QUEUE_TRACE_BYTES_MAX)
+    elif v.call is not None:
+        w.flag(False)
+    if v.call is not None:
+        w.flag(True)
+        write_queue_step_call(w, v.call)
 
 
 def read_queue_fail_step_request(r: Reader) -> QueueFailStepRequest:
@@ -4743,6 +4979,7 @@ def read_queue_fail_step_request(r: Reader) -> QueueFailStepRequest:
     _follows = r.text(QUEUE_STEP_NAME_BYTES_MAX) if r.flag() else None
     _causes = r.text(QUEUE_REASON_BYTES_MAX) if r.more and r.flag() else None
     _trace = r.text(QUEUE_TRACE_BYTES_MAX) if r.more and r.flag() else None
+    _call = read_queue_step_call(r) if r.more and r.flag() else None
     return QueueFailStepRequest(
         route=_route,
         message_id=_message_id,
@@ -4752,6 +4989,7 @@ def read_queue_fail_step_request(r: Reader) -> QueueFailStepRequest:
         follows=_follows,
         causes=_causes,
         trace=_trace,
+        call=_call,
     )
 
 
@@ -5329,7 +5567,7 @@ QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation
     priority=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.unstarted is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.undecodable is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause_queue is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.causes is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.trace is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.result_file is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.result_dropped is not None for item in request.settlements) else 0),
+    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.unstarted is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.undecodable is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause_queue is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.causes is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.trace is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.result_file is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.result_dropped is not None for item in request.settlements) else 0) | (Capability.FLOW_JOURNAL if any(item.divergence is not None for item in request.settlements) else 0),
     request=Codec(write=write_queue_settle_request, read=read_queue_settle_request),
     reply=Codec(write=write_queue_settle_reply, read=read_queue_settle_reply),
 )
@@ -5565,7 +5803,7 @@ QUEUE_RESCHEDULE: Final[Operation[QueueRescheduleRequest, QueueRescheduleReply]]
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOB_STEERING | (0 if request.end_wait is None else Capability.FLOW_SCOPE),
+    needs=lambda request: Capability.JOB_STEERING | (0 if request.end_wait is None else Capability.FLOW_SCOPE) | (0 if request.forget_journal is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_reschedule_request, read=read_queue_reschedule_request),
     reply=Codec(write=write_queue_reschedule_reply, read=read_queue_reschedule_reply),
 )
@@ -5616,7 +5854,7 @@ QUEUE_RETRY_NOW: Final[Operation[QueueRetryNowRequest, QueueRetryNowReply]] = Op
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOB_STEERING,
+    needs=lambda request: Capability.JOB_STEERING | (0 if request.forget_journal is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_retry_now_request, read=read_queue_retry_now_request),
     reply=Codec(write=write_queue_retry_now_reply, read=read_queue_retry_now_reply),
 )
@@ -5680,7 +5918,7 @@ QUEUE_SET_STEP: Final[Operation[QueueSetStepRequest, QueueSetStepReply]] = Opera
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS,
+    needs=lambda request: Capability.FLOWS | (0 if request.call is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_set_step_request, read=read_queue_set_step_request),
     reply=Codec(write=write_queue_set_step_reply, read=read_queue_set_step_reply),
 )
@@ -5699,7 +5937,7 @@ QUEUE_AWAIT_STEP: Final[Operation[QueueAwaitStepRequest, QueueAwaitStepReply]] =
     priority=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS | (0 if request.any is None else Capability.FLOW_SCOPE) | (0 if request.reset_attempts is None else Capability.FLOW_SCOPE),
+    needs=lambda request: Capability.FLOWS | (0 if request.any is None else Capability.FLOW_SCOPE) | (0 if request.reset_attempts is None else Capability.FLOW_SCOPE) | (0 if request.call is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_await_step_request, read=read_queue_await_step_request),
     reply=Codec(write=write_queue_await_step_reply, read=read_queue_await_step_reply),
 )
@@ -5716,7 +5954,7 @@ QUEUE_STEPS: Final[Operation[QueueStepsRequest, QueueStepsReply]] = Operation(
     read_only=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS | (0 if request.finished is None else Capability.JOB_HISTORY) | (0 if request.omit_values is None else Capability.JOB_HISTORY) | (0 if request.scope_token is None else Capability.FLOW_SCOPE),
+    needs=lambda request: Capability.FLOWS | (0 if request.finished is None else Capability.JOB_HISTORY) | (0 if request.omit_values is None else Capability.JOB_HISTORY) | (0 if request.scope_token is None else Capability.FLOW_SCOPE) | (0 if request.call is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_steps_request, read=read_queue_steps_request),
     reply=Codec(write=write_queue_steps_reply, read=read_queue_steps_reply),
 )

@@ -28,6 +28,7 @@ from .queue_methods import (
     QueueRerunReceipt,
     QueueSignalReceipt,
     QueueStep,
+    QueueStepCall,
     QueueStepJob,
     QueueStepValue,
     QueueStoppedGroups,
@@ -369,7 +370,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.cancel_group(route=route, group=group, force=force, free_slots=free_slots))
 
-    def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False) -> None:
+    def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False, forget_journal: bool | None = False) -> None:
         """Replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without options the
         job is due now. It keeps its attempts, and still waits for its group and the queue's limits.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -382,8 +383,11 @@ class BlockingQueueMethods(Domain):
         milliseconds. The default is unset.
         end_wait: If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at.
         The default is false.
+        forget_journal: Also delete the journal of the job's flow, so that changed code continues it unchecked and
+        may repeat an effect. A suspended job or a dead letter stays as it is otherwise. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
         """
-        return self._connection.run(lambda _client: _client.queue.reschedule(route=route, message_id=message_id, delay=delay, run_at=run_at, end_wait=end_wait))
+        return self._connection.run(lambda _client: _client.queue.reschedule(route=route, message_id=message_id, delay=delay, run_at=run_at, end_wait=end_wait, forget_journal=forget_journal))
 
     def set_priority(self, route: str, message_id: int | str, priority: int) -> None:
         """Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group.
@@ -407,14 +411,17 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.dead_letter(route=route, message_id=message_id, reason=reason))
 
-    def retry_now(self, route: str, *, group: str | None = "") -> int:
+    def retry_now(self, route: str, *, group: str | None = "", forget_journal: bool | None = False) -> int:
         """Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable.
         Jobs that wait for the time of their send or of a reschedule stay as they are, and so do dead letters.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         group: Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
+        forget_journal: Also delete the journals of all flows that are not running, so that changed code continues
+        them unchecked and may repeat an effect. The default is false. Setting it fails with conn.unsupported if the
+        broker lacks the capability flow_journal.
         """
-        return self._connection.run(lambda _client: _client.queue.retry_now(route=route, group=group))
+        return self._connection.run(lambda _client: _client.queue.retry_now(route=route, group=group, forget_journal=forget_journal))
 
     def pause(self, route: str, *, group: str | None = "", duration: Seconds | timedelta | None = None, until: Instant | None = None) -> None:
         """Stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the pause
@@ -447,7 +454,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.stopped_groups(route=route))
 
-    def set_step(self, route: str, message_id: int | str, name: str, value: Data) -> QueueStepValue:
+    def set_step(self, route: str, message_id: int | str, name: str, value: Data, *, call: QueueStepCall | None = None) -> QueueStepValue:
         """Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues,
         and one that waits later finds the value. The first value stays, so it is safe to call again.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -457,10 +464,12 @@ class BlockingQueueMethods(Domain):
         message_id: The ID of the job.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
         value: The value. It may be empty. The limit is queue_value_bytes_max.
+        call: For the scope flow. The call's entry in the journal, in case a failover has lost it. The default is
+        unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
         """
-        return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value))
+        return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value, call=call))
 
-    def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False) -> QueueAwaitedStep:
+    def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False, call: QueueStepCall | None = None) -> QueueAwaitedStep:
         """Returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and fails
         with job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the
         step is done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
@@ -477,11 +486,13 @@ class BlockingQueueMethods(Domain):
         name. It holds at most 256 items (queue_any_steps_max). The default is empty.
         reset_attempts: If the job is suspended, it gets back its used attempts, and its backoff starts again. The
         default is false.
+        call: For the scope flow. The wait's entry in the journal. The default is unset. Setting it fails with
+        conn.unsupported if the broker lacks the capability flow_journal.
         """
         any = self._evaluated(any)
-        return self._connection.run(lambda _client: _client.queue.await_step(route=route, message_id=message_id, token=token, name=name, timeout=timeout, any=any, reset_attempts=reset_attempts))
+        return self._connection.run(lambda _client: _client.queue.await_step(route=route, message_id=message_id, token=token, name=name, timeout=timeout, any=any, reset_attempts=reset_attempts, call=call))
 
-    def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None) -> Items[QueueStep]:
+    def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None, call: QueueStepCall | None = None) -> Items[QueueStep]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error.
@@ -495,8 +506,11 @@ class BlockingQueueMethods(Domain):
         omit_values: List the steps without their values, which may be large. The default is false.
         scope_token: The reservation token of a handler that opens the scope flow. Only such handlers then get the
         steps that it stores. The default is unset.
+        call: For the scope flow, with name and scope_token. The journal's entry for the call whose function is about
+        to begin. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+        flow_journal.
         """
-        return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name, finished=finished, omit_values=omit_values, scope_token=scope_token))
+        return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name, finished=finished, omit_values=omit_values, scope_token=scope_token, call=call))
 
     def step_jobs(self, route: str, message_id: int | str, name: str, *, finished: bool | None = False) -> Items[QueueStepJob]:
         """Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no

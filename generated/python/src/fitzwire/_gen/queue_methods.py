@@ -116,6 +116,7 @@ from .queue import (
     QueueSignalRequest as WireQueueSignalRequest,
     QueueStall as WireQueueStall,
     QueueStep as WireQueueStep,
+    QueueStepCall as WireQueueStepCall,
     QueueStepFailure as WireQueueStepFailure,
     QueueStepJob as WireQueueStepJob,
     QueueStepJobsRequest as WireQueueStepJobsRequest,
@@ -688,6 +689,10 @@ class QueueInfo:
     can be inspected and run again. Without any keep_finished, the record stays for a day. The broker may leave it
     unset.
     """
+    diverged: int | None
+    """How many jobs are flows whose last run has diverged from their journal, if any. The broker may leave it unset."""
+    divergence: str | None
+    """The ID and the error of one of them. The broker may leave it unset."""
 
 
 def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
@@ -727,6 +732,8 @@ def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
         group_burst=r.group_burst,
         group_max_waiting=r.group_max_waiting,
         keep_history=r.keep_history,
+        diverged=r.diverged,
+        divergence=r.divergence,
     )
 
 
@@ -751,8 +758,8 @@ class QueueJobWait:
     """One cause for which a job waits."""
 
     cause: str
-    """One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
-    concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
+    """One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover,
+    paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
     (queue_wait_cause_bytes_max).
     """
     held_by: int | None = None
@@ -939,6 +946,47 @@ def decode_queue_step_value(r: WireQueueSetStepReply) -> QueueStepValue:
 _queue_step_value_decode = decode_queue_step_value
 
 
+@_dataclass(frozen=True, slots=True)
+class QueueStepCall:
+    """An entry of a flow's journal. It says when a handler has made a call."""
+
+    follows: str
+    """The step whose result the handler had got last, or empty. The limit is 128 bytes (queue_step_name_bytes_max)."""
+    follows_wait: bool
+    """Whether a wait had returned that result."""
+    threaded: bool
+    """Whether another goroutine or thread than the flow's own has made the call."""
+    late: Seconds
+    """The age of the run if a timer may have caused the call, and otherwise 0. It is a whole number of milliseconds and
+    is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max).
+    """
+
+
+def encode_queue_step_call(operation: Named, v: QueueStepCall) -> WireQueueStepCall:
+    _check_type("step_call", v, QueueStepCall)
+    return WireQueueStepCall(
+        follows=v.follows,
+        follows_wait=v.follows_wait,
+        threaded=v.threaded,
+        late=_encode_duration("late", v.late, 1),
+    )
+
+
+_queue_step_call_encode = encode_queue_step_call
+
+
+def decode_queue_step_call(r: WireQueueStepCall) -> QueueStepCall:
+    return QueueStepCall(
+        follows=r.follows,
+        follows_wait=r.follows_wait,
+        threaded=r.threaded,
+        late=r.late / 1000,
+    )
+
+
+_queue_step_call_decode = decode_queue_step_call
+
+
 QueueAwaitState: TypeAlias = Literal["done", "timed_out"]
 """The result of waiting for a step.
 done: The step has a value or its jobs have ended, and the handler continues.
@@ -1048,6 +1096,14 @@ class QueueStep:
     """When a value, a failure or its deadline ended it, if that came after its creation. It is truncated to
     milliseconds. The default is unset.
     """
+    call: QueueStepCall | None = None
+    """The journal's entry for the call of step or send that has begun it. It is listed only with scope_token. The
+    default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    """
+    wait_call: QueueStepCall | None = None
+    """The journal's entry for the call that has waited for it. It is listed only with scope_token. The default is
+    unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    """
 
 
 def decode_queue_step(r: WireQueueStep) -> QueueStep:
@@ -1067,6 +1123,8 @@ def decode_queue_step(r: WireQueueStep) -> QueueStep:
         any=() if r.any is None else r.any,
         created_at=None if r.created_at is None else _decode_instant(r.created_at),
         done_at=None if r.done_at is None else _decode_instant(r.done_at),
+        call=None if r.call is None else _queue_step_call_decode(r.call),
+        wait_call=None if r.wait_call is None else _queue_step_call_decode(r.wait_call),
     )
 
 
@@ -1740,7 +1798,7 @@ class QueueMethods:
         _reply = await self._engine.ask(QUEUE_CANCEL_GROUP, _request)
         return _reply.count
 
-    async def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False) -> None:
+    async def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False, forget_journal: bool | None = False) -> None:
         """Replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without options the
         job is due now. It keeps its attempts, and still waits for its group and the queue's limits.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -1753,6 +1811,9 @@ class QueueMethods:
         milliseconds. The default is unset.
         end_wait: If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at.
         The default is false.
+        forget_journal: Also delete the journal of the job's flow, so that changed code continues it unchecked and
+        may repeat an effect. A suspended job or a dead letter stays as it is otherwise. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
         """
         with _naming(QUEUE_RESCHEDULE, route):
             _request = WireQueueRescheduleRequest(
@@ -1761,6 +1822,7 @@ class QueueMethods:
                 delay=_encode_duration("delay", (0 if delay is None else delay), 1) or None,
                 run_at=None if run_at is None else _encode_instant("run_at", run_at),
                 end_wait=end_wait or None,
+                forget_journal=forget_journal or None,
             )
         await self._engine.ask(QUEUE_RESCHEDULE, _request)
 
@@ -1798,17 +1860,21 @@ class QueueMethods:
             )
         await self._engine.ask(QUEUE_DEAD_LETTER, _request)
 
-    async def retry_now(self, route: str, *, group: str | None = "") -> int:
+    async def retry_now(self, route: str, *, group: str | None = "", forget_journal: bool | None = False) -> int:
         """Makes every job that waits out a backoff or snooze due now, and returns their number once that is durable.
         Jobs that wait for the time of their send or of a reschedule stay as they are, and so do dead letters.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         group: Only the jobs of this group. The limit is 4096 bytes (queue_group_bytes_max). The default is empty.
+        forget_journal: Also delete the journals of all flows that are not running, so that changed code continues
+        them unchecked and may repeat an effect. The default is false. Setting it fails with conn.unsupported if the
+        broker lacks the capability flow_journal.
         """
         with _naming(QUEUE_RETRY_NOW, route):
             _request = WireQueueRetryNowRequest(
                 route=route,
                 group=group or None,
+                forget_journal=forget_journal or None,
             )
         _reply = await self._engine.ask(QUEUE_RETRY_NOW, _request)
         return _reply.count
@@ -1860,7 +1926,7 @@ class QueueMethods:
             )
         return _queue_stopped_groups_decode(await self._engine.ask(QUEUE_STOPPED_GROUPS, _request))
 
-    async def set_step(self, route: str, message_id: int | str, name: str, value: Data) -> QueueStepValue:
+    async def set_step(self, route: str, message_id: int | str, name: str, value: Data, *, call: QueueStepCall | None = None) -> QueueStepValue:
         """Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues,
         and one that waits later finds the value. The first value stays, so it is safe to call again.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -1870,6 +1936,8 @@ class QueueMethods:
         message_id: The ID of the job.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
         value: The value. It may be empty. The limit is queue_value_bytes_max.
+        call: For the scope flow. The call's entry in the journal, in case a failover has lost it. The default is
+        unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
         """
         with _naming(QUEUE_SET_STEP, route):
             _request = WireQueueSetStepRequest(
@@ -1877,10 +1945,11 @@ class QueueMethods:
                 message_id=_encode_id("message_id", message_id),
                 name=name,
                 value=_bytes_of(value, "value"),
+                call=None if call is None else _queue_step_call_encode(QUEUE_SET_STEP, call),
             )
         return _queue_step_value_decode(await _fetched(self._engine, QUEUE_SET_STEP.subject(_request), await _ask_uploading(self._engine, QUEUE_SET_STEP, _request, "value", WireQueueValueFile, lambda _request: _ask_resending(self._engine, QUEUE_SET_STEP, _request)), "value"))
 
-    async def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False) -> QueueAwaitedStep:
+    async def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False, call: QueueStepCall | None = None) -> QueueAwaitedStep:
         """Returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and fails
         with job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the
         step is done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
@@ -1897,6 +1966,8 @@ class QueueMethods:
         name. It holds at most 256 items (queue_any_steps_max). The default is empty.
         reset_attempts: If the job is suspended, it gets back its used attempts, and its backoff starts again. The
         default is false.
+        call: For the scope flow. The wait's entry in the journal. The default is unset. Setting it fails with
+        conn.unsupported if the broker lacks the capability flow_journal.
         """
         with _naming(QUEUE_AWAIT_STEP, route):
             _request = WireQueueAwaitStepRequest(
@@ -1907,6 +1978,7 @@ class QueueMethods:
                 timeout=None if timeout is None else _encode_duration("timeout", timeout, 1),
                 any=tuple(_one for _one in _encode_items("any", (() if any is None else any))) or None,
                 reset_attempts=reset_attempts or None,
+                call=None if call is None else _queue_step_call_encode(QUEUE_AWAIT_STEP, call),
             )
         _reply = await _fetched(self._engine, QUEUE_AWAIT_STEP.subject(_request), await _ask_resending(self._engine, QUEUE_AWAIT_STEP, _request), "value")
         if _reply.state == 2:
@@ -1914,7 +1986,7 @@ class QueueMethods:
                 raise _failure("job.suspended", "the job waits for the step, so its reservation has ended. Stop without an outcome")
         return _queue_awaited_step_decode(_reply)
 
-    async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None) -> AsyncGenerator[QueueStep, None]:
+    async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None, call: QueueStepCall | None = None) -> AsyncGenerator[QueueStep, None]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error.
@@ -1928,6 +2000,9 @@ class QueueMethods:
         omit_values: List the steps without their values, which may be large. The default is false.
         scope_token: The reservation token of a handler that opens the scope flow. Only such handlers then get the
         steps that it stores. The default is unset.
+        call: For the scope flow, with name and scope_token. The journal's entry for the call whose function is about
+        to begin. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+        flow_journal.
         """
         with _naming(QUEUE_STEPS, route):
             _request = WireQueueStepsRequest(
@@ -1937,6 +2012,7 @@ class QueueMethods:
                 finished=finished or None,
                 omit_values=omit_values or None,
                 scope_token=None if scope_token is None else _encode_id("scope_token", scope_token),
+                call=None if call is None else _queue_step_call_encode(QUEUE_STEPS, call),
             )
         async for _page in Pages(
             self._engine,

@@ -112,6 +112,8 @@ class Capability(IntFlag):
     """The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs,
     running one again, and large values of steps, signals and results.
     """
+    FLOW_JOURNAL = 0x80000000000
+    """The journal of a flow's calls, and jobs that are delayed because a run has diverged from it."""
 
 
 REQUIRED_CAPABILITIES: Final = 0x7FFFFFF0001

@@ -444,6 +444,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["end_wait"]; ok {
 			o.EndWait = scan[bool](p, x)
 		}
+		if x, ok := v["forget_journal"]; ok {
+			o.ForgetJournal = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -473,6 +476,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		o := &fitz.QueueRetryNowOptions{}
 		if x, ok := v["group"]; ok {
 			o.Group = parseAs[string](p, x)
+		}
+		if x, ok := v["forget_journal"]; ok {
+			o.ForgetJournal = scan[bool](p, x)
 		}
 		if p.err != nil {
 			return nil, p.err
@@ -521,6 +527,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		argName := parseAs[string](p, v["name"])
 		argValue := []byte(parseAs[string](p, v["value"]))
 		o := &fitz.QueueSetStepOptions{}
+		if x, ok := v["call"]; ok {
+			o.Call = pointer(_parseQueueStepCall(p, x))
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -540,6 +549,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		if x, ok := v["reset_attempts"]; ok {
 			o.ResetAttempts = scan[bool](p, x)
+		}
+		if x, ok := v["call"]; ok {
+			o.Call = pointer(_parseQueueStepCall(p, x))
 		}
 		if p.err != nil {
 			return nil, p.err
@@ -561,6 +573,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		if x, ok := v["scope_token"]; ok {
 			o.ScopeToken = pointer(scan[uint64](p, x))
+		}
+		if x, ok := v["call"]; ok {
+			o.Call = pointer(_parseQueueStepCall(p, x))
 		}
 		if p.err != nil {
 			return nil, p.err
@@ -1212,6 +1227,14 @@ func _showQueueInfo(r fitz.QueueInfo) any {
 	if r.KeepHistory != nil {
 		out["keep_history"] = fmt.Sprint((*r.KeepHistory))
 	}
+	out["diverged"] = nil
+	if r.Diverged != nil {
+		out["diverged"] = fmt.Sprint((*r.Diverged))
+	}
+	out["divergence"] = nil
+	if r.Divergence != nil {
+		out["divergence"] = (*r.Divergence)
+	}
 	return out
 }
 
@@ -1304,6 +1327,32 @@ func _showQueueStepValue(r fitz.QueueStepValue) any {
 	return out
 }
 
+func _parseQueueStepCall(p *parser, x any) (out fitz.QueueStepCall) {
+	v := parseAs[map[string]any](p, x)
+	if x, ok := v["follows"]; ok {
+		out.Follows = parseAs[string](p, x)
+	}
+	if x, ok := v["follows_wait"]; ok {
+		out.FollowsWait = scan[bool](p, x)
+	}
+	if x, ok := v["threaded"]; ok {
+		out.Threaded = scan[bool](p, x)
+	}
+	if x, ok := v["late"]; ok {
+		out.Late = scan[time.Duration](p, x) * time.Millisecond
+	}
+	return out
+}
+
+func _showQueueStepCall(r fitz.QueueStepCall) any {
+	out := map[string]any{}
+	out["follows"] = r.Follows
+	out["follows_wait"] = fmt.Sprint(r.FollowsWait)
+	out["threaded"] = fmt.Sprint(r.Threaded)
+	out["late"] = fmt.Sprint(r.Late.Milliseconds())
+	return out
+}
+
 func _showQueueAwaitedStep(r fitz.QueueAwaitedStep) any {
 	out := map[string]any{}
 	out["state"] = string(r.State)
@@ -1350,6 +1399,14 @@ func _showQueueStep(r fitz.QueueStep) any {
 	out["done_at"] = nil
 	if !r.DoneAt.IsZero() {
 		out["done_at"] = fmt.Sprint(r.DoneAt.UnixMilli())
+	}
+	out["call"] = nil
+	if r.Call != nil {
+		out["call"] = _showQueueStepCall((*r.Call))
+	}
+	out["wait_call"] = nil
+	if r.WaitCall != nil {
+		out["wait_call"] = _showQueueStepCall((*r.WaitCall))
 	}
 	return out
 }
