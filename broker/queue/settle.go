@@ -37,6 +37,11 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 	n, bytes := req.Settlements.Len(), len(req.Route)
 	for x := range req.Settlements.All() {
 		bytes += wire.QueueSettlementMinSize + len(x.Reason) + len(x.Result) + len(x.Causes) + len(x.Trace)
+		if x.HasDivergence && (x.Outcome != wire.QueueOutcomeSnooze || len(x.Divergence.Missing) == 0) {
+			d.ReplyDispatchError(s, call, wire.CodeQueueBadRequest, "divergence needs the outcome snooze, and the name of the missing step")
+			return
+		}
+		bytes += len(x.Divergence.Missing) + len(x.Divergence.Called)
 	}
 	changes := &settlements{batch: make(store.Batch, 0, 2*n), removed: make([]removal, 0, n)}
 	changes.measureRoom(d, s.Family())
@@ -185,6 +190,10 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 	}
 	if e.Kind == outcome.Retried && failedForGood(j, e.Reason) {
 		e.Kind = outcome.Rejected
+	}
+	if x.HasDivergence {
+		e.Kind, e.Uncounted = outcome.Diverged, !f.domain.Stores(wire.CapFlowJournal)
+		e.Reason = outcome.DescribeDivergence(string(x.Divergence.Missing), string(x.Divergence.Called), e.Reason)
 	}
 	if shortage := shortageOf(j, &e); shortage != nil {
 		waits := f.attempts.decide(j, outcome.Event{Kind: outcome.Snoozed})

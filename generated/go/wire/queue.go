@@ -13260,12 +13260,15 @@ type QueueStoredJob struct {
 	// HasEndsDescendants.
 	EndsDescendants    bool
 	HasEndsDescendants bool
+	// How many of its runs in a row have diverged from its flow's journal; on the wire only with HasDivergences.
+	Divergences    uint32
+	HasDivergences bool
 }
 
 // Sizes of a QueueStoredJob on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStoredJobMinSize = 0
-	QueueStoredJobMaxSize = 4154
+	QueueStoredJobMaxSize = 4159
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -13286,77 +13289,83 @@ func (m *QueueStoredJob) DecodeValue(value []byte) error {
 }
 
 func (m *QueueStoredJob) write(w *codec.Writer) {
-	if m.HasPlaceAt || m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+	if m.HasPlaceAt || m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasPlaceAt)
 	}
 	if m.HasPlaceAt {
 		w.U64(m.PlaceAt)
 	}
-	if m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+	if m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasPlaceID)
 	}
 	if m.HasPlaceID {
 		w.U64(m.PlaceID)
 	}
-	if m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+	if m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasFromSchedule)
 	}
 	if m.HasFromSchedule {
 		w.U64(m.FromSchedule)
 	}
-	if m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+	if m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasReplaced)
 	}
 	if m.HasReplaced {
 		w.Bool(m.Replaced)
 	}
-	if m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+	if m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasChosenTime)
 	}
 	if m.HasChosenTime {
 		w.Bool(m.ChosenTime)
 	}
-	if m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+	if m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasSuperseded)
 	}
 	if m.HasSuperseded {
 		w.Bool(m.Superseded)
 	}
-	if m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+	if m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasCompletedGroup)
 	}
 	if m.HasCompletedGroup {
 		w.String(&fieldQueueStoredJob_CompletedGroup, m.CompletedGroup, bounds.QueueGroupBytesMax)
 	}
-	if m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+	if m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasSupersedesOlder)
 	}
 	if m.HasSupersedesOlder {
 		w.Bool(m.SupersedesOlder)
 	}
-	if m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+	if m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasFailures)
 	}
 	if m.HasFailures {
 		w.U32(m.Failures)
 	}
-	if m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+	if m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasCorrectionID)
 	}
 	if m.HasCorrectionID {
 		w.U64(m.CorrectionID)
 	}
-	if m.HasCorrected || m.HasEndsDescendants {
+	if m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasCorrected)
 	}
 	if m.HasCorrected {
 		w.Bool(m.Corrected)
 	}
-	if m.HasEndsDescendants {
+	if m.HasEndsDescendants || m.HasDivergences {
 		w.Bool(m.HasEndsDescendants)
 	}
 	if m.HasEndsDescendants {
 		w.Bool(m.EndsDescendants)
+	}
+	if m.HasDivergences {
+		w.Bool(m.HasDivergences)
+	}
+	if m.HasDivergences {
+		w.U32(m.Divergences)
 	}
 }
 
@@ -13386,6 +13395,8 @@ type QueueStoredJobView struct {
 	HasCorrected       bool
 	EndsDescendants    bool
 	HasEndsDescendants bool
+	Divergences        uint32
+	HasDivergences     bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -13424,6 +13435,8 @@ func (v *QueueStoredJobView) Owned() QueueStoredJob {
 		HasCorrected:       v.HasCorrected,
 		EndsDescendants:    v.EndsDescendants,
 		HasEndsDescendants: v.HasEndsDescendants,
+		Divergences:        v.Divergences,
+		HasDivergences:     v.HasDivergences,
 	}
 }
 
@@ -13500,6 +13513,12 @@ func (v *QueueStoredJobView) read(r *codec.Reader) {
 	if v.HasEndsDescendants {
 		v.EndsDescendants = r.Bool(&fieldQueueStoredJob_EndsDescendants)
 	}
+	if r.More() {
+		v.HasDivergences = r.Bool(&fieldQueueStoredJob_Divergences)
+	}
+	if v.HasDivergences {
+		v.Divergences = r.U32(&fieldQueueStoredJob_Divergences)
+	}
 }
 
 // Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
@@ -13539,6 +13558,9 @@ func (m *QueueStoredJob) Needs() (needs Capabilities) {
 	}
 	if m.HasEndsDescendants {
 		needs |= CapJobStates
+	}
+	if m.HasDivergences {
+		needs |= CapFlowJournal
 	}
 	return needs
 }

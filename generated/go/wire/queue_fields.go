@@ -1369,6 +1369,7 @@ var (
 	fieldQueueStoredJob_CorrectionID    = codec.Field{Name: "queue.stored_job.correction_id"}
 	fieldQueueStoredJob_Corrected       = codec.Field{Name: "queue.stored_job.corrected"}
 	fieldQueueStoredJob_EndsDescendants = codec.Field{Name: "queue.stored_job.ends_descendants"}
+	fieldQueueStoredJob_Divergences     = codec.Field{Name: "queue.stored_job.divergences"}
 )
 
 // Fields of QueueStoredRecord as errors name them.

@@ -49,6 +49,7 @@ type Totals struct {
 	Paused    uint64 // queues
 	Failing   uint64 // queues
 	Silent    uint64 // running jobs
+	Diverged  uint64 // jobs
 	Moves     uint64 // so far, by which the work of a step is limited
 
 	WaitingForRoom            uint64         // of the delayed jobs

@@ -140,6 +140,7 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 	b.totals.Moves++
 	q.trackAttempted(j, to, d)
 	j.state, j.Details = to, d
+	q.trackDiverged(j)
 	switch to {
 	case Ready, Blocked:
 		if to == Ready {

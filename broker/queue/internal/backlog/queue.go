@@ -52,6 +52,7 @@ type Queue struct {
 	waiting    *waiting           // nil until a job is blocked or a slot is held
 	wokenRuns  *wokenRuns         // nil until a woken job is delivered
 	roomLines  map[*RoomLine]bool // nil until a job waits for room
+	diverged   *Jobs              // nil without a diverged job
 	readied    bool
 	emptied    *list.Element // in Backlog.emptied, or nil
 }

@@ -25,6 +25,8 @@ func (j *Job) Waits() (w Waits) {
 	case j.state != Delayed:
 	case j.WaitsForRoom():
 		w.Add("room", nil, 0)
+	case j.Diverged():
+		w.Add("diverged", nil, j.LastDueMs())
 	case j.Failing():
 		w.Add("backoff", nil, j.LastDueMs())
 	default:

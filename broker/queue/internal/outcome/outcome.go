@@ -118,6 +118,7 @@ const (
 	StepLost                       // the step for which it waits has no row
 	ResultLost                     // its handler has succeeded, but storage has no room for the result that a step needs
 	HandlerUnfit                   // its handler cannot read one of its steps, which is not the job's failure
+	Diverged                       // its run has not repeated the calls in its flow's journal
 )
 
 // Event is a Kind with its circumstances.
@@ -129,6 +130,8 @@ type Event struct {
 	Delay    time.Duration
 	HasDelay bool      // otherwise a retry backs off
 	At       time.Time // of Undecodable, by the broker's clock
+
+	Uncounted bool // the data format has no count for Diverged
 }
 
 // Why a job is dead, in the log and the metric.
@@ -184,6 +187,8 @@ func Decide(j Job, o Options, e Event) Outcome {
 		if !e.NoRoom {
 			x.Reason, x.Details.Cause, x.Details.ReasonBytes = e.Reason, rows.NoCause, uint16(len(e.Reason))
 		}
+	case Diverged:
+		x.diverge(e)
 	case SecondSuspect:
 		x.Requeue, x.Delay, x.Jitter = true, domain.Ms(bounds.QueueSuspectDelayMs), true
 	}
@@ -197,6 +202,7 @@ func Decide(j Job, o Options, e Event) Outcome {
 	case j.Unconfirmed:
 		x.buryUnconfirmed()
 	}
+	x.endDivergences(j.Details, e.Kind)
 	return x
 }
 

@@ -30,6 +30,7 @@ func (x *Extras) SetStored(s wire.QueueStoredJob) {
 	s.HasReplaced, s.HasChosenTime = s.Replaced, s.ChosenTime
 	s.HasSuperseded, s.HasCompletedGroup, s.HasSupersedesOlder = s.Superseded, s.CompletedGroup != "", s.SupersedesOlder
 	s.HasCorrectionID, s.HasCorrected, s.HasEndsDescendants = s.CorrectionID != 0, s.Corrected, s.EndsDescendants
+	s.HasDivergences = s.Divergences != 0
 	x.stored = storedFields{}
 	if s != (wire.QueueStoredJob{}) {
 		x.stored.handle = unique.Make(s)
@@ -57,4 +58,27 @@ func (d *Details) Placed() bool {
 func (d *Details) ChosenTime() bool {
 	x := d.Extras()
 	return x.HasStored() && x.Stored().ChosenTime
+}
+
+// Divergences returns how many runs of the job in a row have diverged from its flow's journal.
+func (d *Details) Divergences() uint32 {
+	if x := d.Extras(); x.HasStored() {
+		return x.Stored().Divergences
+	}
+	return 0
+}
+
+// Diverged reports whether the job's last run has diverged.
+func (d *Details) Diverged() bool { return d.Divergences() > 0 }
+
+// WithDivergences returns the details with another such count.
+func (d *Details) WithDivergences(count uint32) *Details {
+	return d.Marked(func(s *wire.QueueStoredJob) { s.Divergences = count })
+}
+
+// Converged returns the details of a diverged job without its divergences, and without the last error that describes them.
+func (d *Details) Converged() *Details {
+	next := *d
+	next.Cause, next.ReasonBytes = NoCause, 0
+	return next.WithDivergences(0)
 }

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x1c23127b1f6757e2;
+    public const ulong SpecFingerprint = 0x361d9eb509a38e33;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
