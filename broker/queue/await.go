@@ -101,12 +101,15 @@ func (f *family) await(
 	s peer.Session, call peer.Call, j *backlog.Job, name string, anyOf []string, req *wire.QueueAwaitStepRequestView,
 ) {
 	f.skipOccurrence(j)
-	f.Flows.Take(j.ID, name)
 	changes := &settlements{}
 	if replacesAny(f.Flows.Node(j.ID).Step(name), anyOf) {
 		changes.steps = append(changes.steps, f.Flows.SetAny(&changes.batch, j, name, anyOf))
 	}
 	step := changes.expect(f, j, name, req)
+	f.Flows.Take(f.forMarks(&changes.batch), j, name)
+	if req.HasCall {
+		f.noteEntry(&changes.batch, j, name, rows.WaitCall, req.Call)
+	}
 	now, reply := f.Clock.Now(), suspendedReply
 	switch state, timedOut := step.State(now); {
 	case state != wire.QueueStepStateDone:
@@ -118,6 +121,7 @@ func (f *family) await(
 		changes.steps = append(changes.steps, f.Flows.Close(&changes.batch, step))
 		reply = domain.Encode(doneReply(timedOut, rows.Value{}))
 	default:
+		f.submitNotes(changes.batch)
 		f.answerWithValue(s, call, step, func(value rows.Value) domain.Message { return doneReply(timedOut, value) })
 		return
 	}

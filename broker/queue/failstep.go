@@ -5,6 +5,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -29,7 +30,15 @@ func (d *Domain) FailStep(s peer.Session, call peer.Call, r pattern.Route, req w
 			f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
 			return
 		}
+		var c change
+		noteCall := func() {
+			if req.HasCall {
+				f.noteEntry(&c.batch, j, name, rows.Call, req.Call)
+			}
+		}
 		if step := f.Flows.Node(j.ID).Step(name); step != nil && (step.HasValue || step.Closed || step.HasJobs()) {
+			noteCall()
+			f.submitNotes(c.batch)
 			reply := domain.Encode(&wire.QueueFailStepReply{Stored: step.Failed})
 			f.whenDurable(s, call, step.Writing(), func(call peer.Call) { s.Reply(call, reply) })
 			return
@@ -39,8 +48,8 @@ func (d *Domain) FailStep(s peer.Session, call peer.Call, r pattern.Route, req w
 			return
 		}
 		f.skipOccurrence(j)
-		var c change
 		step := f.Flows.SetFailure(&c.batch, j, name, follows, failure)
+		noteCall()
 		if !req.Failure.Abandoned {
 			f.storeStepFailure(&c.batch, j, s, &req)
 		}

@@ -30,11 +30,10 @@ func failedForGood(j *backlog.Job, reason string) bool {
 // remaining steps, and only of the latest delivery is that known.
 func (f *family) mayComplete(j *backlog.Job, token uint64) bool {
 	n := f.Flows.Node(j.ID)
-	if n.StepCount() == 0 {
+	after := n.Step(flow.After)
+	onlyAfter := n.StepCount() == 1 && after != nil && after.HasJobs() && !after.Children // that step suspends no delivery
+	if (n.StepCount() == 0 || onlyAfter) && !f.Flows.HasEntries(j.ID) {
 		return true
-	}
-	if after := n.Step(flow.After); n.StepCount() == 1 && after != nil && after.HasJobs() && !after.Children {
-		return true // that step suspends no delivery
 	}
 	return token != 0 && token == j.Token() && !j.WasSuspended() && j.Run().Unfit == ""
 }

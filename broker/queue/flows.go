@@ -27,7 +27,7 @@ func (d *Domain) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code
 
 // checkNewStep rejects a step that a job cannot have. The same request adds planned others before it.
 func (f *family) checkNewStep(j *backlog.Job, name string, planned int) *domain.Rejection {
-	if n := f.Flows.Node(j.ID); int64(n.StepCount()+planned) >= f.Limits.QueueStepsMax && n.Step(name) == nil {
+	if f.Flows.ExceedsSteps(j.ID, name, int(f.Limits.QueueStepsMax)-planned) {
 		return badRequest("step %q %s", name, f.textTooManySteps(j))
 	}
 	return nil

@@ -37,10 +37,15 @@ func (d *Domain) SetStep(s peer.Session, call peer.Call, r pattern.Route, req wi
 			f.ReplyError(s, call, unknown.Code, unknown.Text)
 			return
 		}
-		switch c, done, rejection := f.setValue(j, name, value, false); {
+		c, done, rejection := f.setValue(j, name, value, false)
+		if rejection == nil && req.HasCall {
+			f.noteEntry(&c.batch, j, name, rows.Call, req.Call)
+		}
+		switch {
 		case rejection != nil:
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 		case done != nil:
+			f.submitNotes(c.batch)
 			f.answerWithValue(s, call, done, func(first rows.Value) domain.Message {
 				return setStepReply(first, true, done.TimedOut)
 			})

@@ -47,10 +47,8 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 			return
 		}
 		f.skipOccurrence(j)
-		if j.Awaits() != next {
-			f.Flows.NoteUntaken(j.ID, next)
-		}
 		var c change
+		f.Flows.MarkSignal(f.forMarks(&c.batch), j, next)
 		step := f.Flows.SetSignal(&c.batch, j, next, key, value)
 		c.publish = func() { f.Flows.Publish(step) }
 		request, reply := f.Hold(s, call), domain.Encode(&wire.QueueSignalReply{Step: next})

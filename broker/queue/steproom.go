@@ -256,9 +256,9 @@ func (f *family) claimRoom(j *backlog.Job, step string, s stage, n backlog.Need)
 func measureStorage(d *Domain, family uint32) { d.Store.For(family).Refusal(store.Adding) }
 
 // stepStage returns the stage of a step that the job's handler is about to begin. A job that another one waits for has
-// started, because that one cannot finish without it.
+// started, because that one cannot finish without it. So has one with entries, which hold room until it finishes.
 func (f *family) stepStage(j *backlog.Job) stage {
-	if j.Depth() == 0 && f.Flows.Node(j.ID) == nil {
+	if j.Depth() == 0 && f.Flows.Node(j.ID) == nil && !f.Flows.HasEntries(j.ID) {
 		return firstStep
 	}
 	return nextStep

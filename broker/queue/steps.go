@@ -2,12 +2,14 @@ package queue
 
 import (
 	"slices"
+	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
+	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -18,10 +20,14 @@ import (
 // The bytes that a page has for steps, and an upper limit for those of a step beside its strings and its value.
 var (
 	emptyPage = len(domain.Encode(&wire.QueueStepsReply{HasNext: true}))
-	stepsRoom = bounds.ReplyValueMax - emptyPage - bounds.QueueStepNameBytesMax
+	stepsRoom = bounds.ReplyValueMax - len(domain.Encode(&wire.QueueStepsReply{HasNext: true, HasExtraPatience: true})) -
+		bounds.QueueStepNameBytesMax
 	stepFrame = len(domain.Encode(&wire.QueueStepsReply{HasNext: true, Steps: []wire.QueueStep{
 		{HasDeadline: true, HasValue: true, HasClosed: true, HasAny: true, HasCreatedAt: true, HasDoneAt: true},
 	}})) - emptyPage
+	// entriesFrame is an upper limit for what a step's entries add, apart from their names.
+	entriesFrame = len(domain.Encode(&wire.QueueStepsReply{Steps: []wire.QueueStep{{HasCall: true, HasWaitCall: true}}})) -
+		len(domain.Encode(&wire.QueueStepsReply{Steps: []wire.QueueStep{{}}}))
 )
 
 // listedBytes returns what a step takes of a page, given the length of its value or its encoded failure.
@@ -31,12 +37,19 @@ func listedBytes(step *wire.QueueStep, valueBytes int) int {
 	for _, name := range step.Any {
 		bytes += lengthBytes + len(name)
 	}
+	if step.HasCall || step.HasWaitCall {
+		bytes += entriesFrame + len(step.Call.Follows) + len(step.WaitCall.Follows)
+	}
 	return bytes
 }
 
 // Steps replies with a page of a job's steps in the order of their results, or with one of them.
 func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueStepsRequestView) {
 	if req.HasName && d.rejectsEmpty(s, call, "name", string(req.Name)) {
+		return
+	}
+	if req.HasCall && (!req.HasName || !req.HasScopeToken || req.Finished) {
+		d.ReplyDispatchError(s, call, wire.CodeQueueBadRequest, "call needs name and scope_token, and cannot be combined with finished")
 		return
 	}
 	if req.HasName {
@@ -52,22 +65,19 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 		if j == nil {
 			return
 		}
-		steps, rejection := selectSteps(f.Flows.Node(req.MessageID), &req)
 		opensScope := req.HasScopeToken && j.HeldBy(j.Holder(), req.ScopeToken, now)
-		if opensScope {
-			j.Note(func(run *backlog.Run) { run.InScope, run.Unfit = true, "" })
-		}
-		if rejection == nil && req.HasName && !req.Finished { // with that option, no handler asks
-			rejection = f.readBeforeFunction(s, j, string(req.Name), req.OmitValues)
-		}
+		l, rejection := f.beginListing(s, j, &req, opensScope)
 		if rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
 		}
-		reply, omitValues := pageOfSteps(steps, now), req.OmitValues
-		steps = steps[:len(reply.Steps)]
+		reply, omitValues := l.page(now), req.OmitValues
+		steps := l.steps[:min(len(reply.Steps), len(l.steps))]
 		if opensScope {
-			listAsNotClosed(reply.Steps, f.Flows.MayBeUntaken(j.ID))
+			listAsNotClosed(reply.Steps, steps, f.Flows, j.ID)
+		}
+		if l.extraPatience > 0 {
+			reply.ExtraPatience, reply.HasExtraPatience = uint64(l.extraPatience.Milliseconds()), true
 		}
 		f.whenDurable(s, call, slices.ContainsFunc(steps, (*flow.Step).Writing), func(call peer.Call) {
 			f.answerSteps(s, call, steps, reply, omitValues)
@@ -75,53 +85,102 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 	})
 }
 
+// listing has the steps that a request asks for.
+type listing struct {
+	steps   []*flow.Step
+	bare    []string                // those that have only entries, which come last
+	entries map[string]flow.Entries // nil unless the request lists the journal
+
+	extraPatience time.Duration
+}
+
+// beginListing notes what a request says about the job's handler, and selects the steps.
+func (f *family) beginListing(
+	s peer.Session, j *backlog.Job, req *wire.QueueStepsRequestView, opensScope bool,
+) (l listing, rejection *domain.Rejection) {
+	if req.HasCall && !opensScope {
+		return l, reject(wire.CodeQueueInflightExpired, wire.TextInflightExpired)
+	}
+	if opensScope {
+		if unfit := f.openScope(s, j, req.HasCall); unfit != nil {
+			return l, unfit
+		}
+	}
+	if req.HasScopeToken && !req.HasName && s.Wants(wire.CapFlowJournal) {
+		l.entries, l.bare = f.Flows.Entries(j.ID)
+		l.extraPatience = outcome.ExtraPatience(j.Details)
+	}
+	rejection = l.selectSteps(f.Flows.Node(j.ID), req)
+	if rejection == nil && req.HasName && !req.Finished { // with that option, no handler asks
+		rejection = f.readBeforeFunction(s, j, req)
+	}
+	return l, rejection
+}
+
 // readBeforeFunction returns why a step cannot be read by its name, as a handler does before the step's function.
-func (f *family) readBeforeFunction(s peer.Session, j *backlog.Job, name string, omitValues bool) *domain.Rejection {
-	if runsJob(s, j) && !omitValues {
+func (f *family) readBeforeFunction(s peer.Session, j *backlog.Job, req *wire.QueueStepsRequestView) *domain.Rejection {
+	name := string(req.Name)
+	takes := (runsJob(s, j) || req.HasCall) && !req.OmitValues
+	if takes {
 		if unfit := checkReader(s, j, f.Flows.Node(j.ID).Step(name), false); unfit != nil {
 			return unfit
 		}
-		f.Flows.Take(j.ID, name)
 	}
-	return f.beginStep(j, name)
+	if rejection := f.beginStep(j, name); rejection != nil {
+		return rejection
+	}
+	var batch store.Batch
+	if takes {
+		f.Flows.Take(f.forMarks(&batch), j, name)
+	}
+	if req.HasCall {
+		f.noteEntry(&batch, j, name, rows.Call, req.Call)
+	}
+	f.submitNotes(batch)
+	return nil
 }
 
-// selectSteps returns the steps that a request asks for. n may be nil.
-func selectSteps(n *flow.Node, req *wire.QueueStepsRequestView) ([]*flow.Step, *domain.Rejection) {
+// selectSteps keeps the steps that a request asks for. n may be nil.
+func (l *listing) selectSteps(n *flow.Node, req *wire.QueueStepsRequestView) *domain.Rejection {
 	if req.HasName && len(req.After) == 0 { // the read before a step's function needs no order
 		if step := n.Step(string(req.Name)); step != nil {
-			return []*flow.Step{step}, nil
+			l.steps = []*flow.Step{step}
 		}
-		return nil, nil
+		return nil
 	}
 	steps := n.Listed()
 	indexOf := func(name []byte) int {
 		return slices.IndexFunc(steps, func(step *flow.Step) bool { return step.Name == string(name) })
 	}
 	if len(req.After) > 0 {
-		at := indexOf(req.After)
-		if at < 0 {
-			return nil, badRequest("after: the job has no step %q", req.After)
+		if at := indexOf(req.After); at >= 0 {
+			steps = steps[at+1:]
+		} else if at := slices.Index(l.bare, string(req.After)); at >= 0 {
+			steps, l.bare = nil, l.bare[at+1:]
+		} else {
+			return badRequest("after: the job has no step %q", req.After)
 		}
-		steps = steps[at+1:]
 	}
 	if !req.HasName {
-		return steps, nil
+		l.steps = steps
+	} else if at := indexOf(req.Name); at >= 0 {
+		l.steps = steps[at : at+1]
 	}
-	if at := indexOf(req.Name); at >= 0 {
-		return steps[at : at+1], nil
-	}
-	return nil, nil
+	return nil
 }
 
-// pageOfSteps describes as many steps as fit a reply with their values.
-func pageOfSteps(steps []*flow.Step, now clock.Instant) *wire.QueueStepsReply {
+// page describes as many steps as fit a reply with their values. A step that has only entries moves when it gets more,
+// so a page ends among those only if it has no others.
+func (l *listing) page(now clock.Instant) *wire.QueueStepsReply {
 	reply, room := &wire.QueueStepsReply{}, stepsRoom
-	for i, step := range steps {
-		described := step.Describe(now)
-		room -= listedBytes(&described, step.RowBytes())
+	for i := range len(l.steps) + len(l.bare) {
+		described, valueBytes := l.describe(i, now)
+		room -= listedBytes(&described, valueBytes)
 		if room < 0 || i == bounds.QueueBatchMax {
-			reply.Next, reply.HasNext = steps[i-1].Name, true
+			if len(l.steps) > 0 {
+				i = min(i, len(l.steps))
+			}
+			reply.Steps, reply.Next, reply.HasNext = reply.Steps[:i], reply.Steps[i-1].Name, true
 			break
 		}
 		reply.Steps = append(reply.Steps, described)
@@ -129,11 +188,29 @@ func pageOfSteps(steps []*flow.Step, now clock.Instant) *wire.QueueStepsReply {
 	return reply
 }
 
+// describe returns the step at a position without its value, and the length of that.
+func (l *listing) describe(i int, now clock.Instant) (step wire.QueueStep, valueBytes int) {
+	if i < len(l.steps) {
+		step, valueBytes = l.steps[i].Describe(now), l.steps[i].RowBytes()
+	} else {
+		step = wire.QueueStep{Name: l.bare[i-len(l.steps)], State: wire.QueueStepStateOpen}
+	}
+	if e, found := l.entries[step.Name]; found {
+		step.Call, step.HasCall = e.Call.Owned(), e.HasCall
+		step.WaitCall, step.HasWaitCall = e.WaitCall.Owned(), e.HasWaitCall
+	}
+	return step, valueBytes
+}
+
 // listAsNotClosed makes the scope ask for the signals that it takes. It would answer a wait from the listing otherwise.
-func listAsNotClosed(listed []wire.QueueStep, untaken []string) {
-	for i := range listed {
-		if step := &listed[i]; slices.Contains(untaken, step.Name) {
-			step.Closed, step.HasClosed = false, false
+func listAsNotClosed(listed []wire.QueueStep, steps []*flow.Step, flows *flow.Index, id uint64) {
+	if len(steps) == 0 {
+		return
+	}
+	marks := flows.Marks(id)
+	for i, step := range steps {
+		if marks.MayBeUntaken(step) {
+			listed[i].Closed, listed[i].HasClosed = false, false
 		}
 	}
 }
@@ -141,12 +218,12 @@ func listAsNotClosed(listed []wire.QueueStep, untaken []string) {
 // answerSteps reads the values and failures of a page and replies, without the lock.
 func (f *family) answerSteps(s peer.Session, call peer.Call, steps []*flow.Step, reply *wire.QueueStepsReply, omitValues bool) {
 	room := stepsRoom
-	for i, step := range steps {
+	for i := range reply.Steps {
 		item, valueBytes := &reply.Steps[i], 0
 		if item.HasValue || item.HasFailure {
-			row, found, err := f.ReadStep(step)
+			row, found, err := f.ReadStep(steps[i])
 			if !found {
-				f.answerUnread(s, call, step, err)
+				f.answerUnread(s, call, steps[i], err)
 				return
 			}
 			fillResult(item, &row)

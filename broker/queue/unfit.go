@@ -16,6 +16,18 @@ import (
 // This file takes a job away from a handler that would misread its steps, as an old worker does during a rolling
 // deployment. The handler may catch an error and undo work, so all that it does afterwards is rejected too.
 
+// openScope follows a request with the token of a running job as scope_token, and returns why its handler may not
+// continue. A listing begins the scope, and a call only continues it.
+func (f *family) openScope(s peer.Session, j *backlog.Job, isCall bool) *domain.Rejection {
+	if run := j.Run(); !run.InScope || !isCall && run.Unfit != "" {
+		j.Note(func(run *backlog.Run) { run.InScope, run.Unfit = true, "" })
+	}
+	if !s.Wants(wire.CapFlowJournal) && f.Flows.HasEntries(j.ID) {
+		noteUnfit(j, "the flow has a journal, which this worker's SDK does not check")
+	}
+	return rejectUnfit(j)
+}
+
 // checkReader returns why the handler of a running job may not read a step, which may be nil. inScope is whether the
 // request itself shows that it comes from the scope. A value that is too large is rejected when it is read.
 func checkReader(s peer.Session, j *backlog.Job, step *flow.Step, inScope bool) *domain.Rejection {

@@ -138,6 +138,7 @@ const (
 	QueueResults        Table = 'Q' // path, id: the record of a finished job that is kept only for its result
 	QueueResultExpiries Table = 'J' // expiry, id, the sizes of such a record and its file, path: nothing
 	QueueEvictedResults Table = 'V' // path: the range of ids whose results were deleted early, and until when that matters
+	QueueJournals       Table = 'L' // path, id and page: the entries of a flow's calls, and the marks of its signals
 	QueueIDs            Table = 'i' // the largest id that may be in use
 	StreamHeads         Table = 'h' // path: next, first, bytes, oldest, newest, and an unfinished deletion
 	StreamRecords       Table = 'r' // path, offset: record

@@ -40,10 +40,10 @@ func Formats() History {
 		{Adds: []Table{FamilyStates}}, // 9, in which two families may have the same message id
 		{},                            // 10, which appends fields to KVHolds, QueueMessages, QueueRecords and ScheduleOptions, and has passed streams in StreamConsumers
 		{},                            // 11, whose latest writes are in the logs of package overlay
-		{Adds: []Table{QueueThrottles, QueueEndings, QueueEndingGaps, DomainRows}},                   // 12, which also appends fields to QueuePolicies, and has intervals in the tables of schedules
-		{Adds: []Table{QueueSteps, QueueOutcomes}},                                                   // 13, which also appends fields to QueueMessages
-		{Adds: []Table{QueueFailures, QueueKeptSteps, QueueRecordKeys}},                              // 14, in which QueueSteps has failures, signals and waits for one of several steps, and values may be files
-		{Adds: []Table{QueueResults, QueueResultExpiries, QueueEvictedResults}, LeadsPrevious: true}, // 15
+		{Adds: []Table{QueueThrottles, QueueEndings, QueueEndingGaps, DomainRows}},                                  // 12, which also appends fields to QueuePolicies, and has intervals in the tables of schedules
+		{Adds: []Table{QueueSteps, QueueOutcomes}},                                                                  // 13, which also appends fields to QueueMessages
+		{Adds: []Table{QueueFailures, QueueKeptSteps, QueueRecordKeys}},                                             // 14, in which QueueSteps has failures, signals and waits for one of several steps, and values may be files
+		{Adds: []Table{QueueResults, QueueResultExpiries, QueueEvictedResults, QueueJournals}, LeadsPrevious: true}, // 15
 	}
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -62,6 +63,8 @@ type Backlog struct {
 	Env Env
 	// OnSuspend is called when a job has become suspended, unless it is nil. It must not move a job.
 	OnSuspend func(*Job)
+	// OnErase adds to the batch that removes a job, unless it is nil.
+	OnErase func(*store.Batch, *Job)
 	// OnSilence is called when a watched job has become silent, but only once a minute while its queue has such jobs.
 	OnSilence func(*Job)
 	// Sent and Removed are the sums of all Stats so far, including those of queues that are gone.

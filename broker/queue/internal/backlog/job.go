@@ -109,20 +109,27 @@ func (j *Job) Save(batch *store.Batch, s State, d *rows.Details) {
 
 // Erase adds the removal of the job to a batch. With keepReason, its record takes over its reason.
 func (j *Job) Erase(batch *store.Batch, keepReason bool) {
-	j.erased = true
+	j.markErased(batch)
 	row := j.lastRow()
 	row.Erase(batch, j.losesReason(keepReason))
 }
 
 // Bequeath is Erase for a job whose record takes over its body, files and failures. It returns those.
 func (j *Job) Bequeath(batch *store.Batch, keepReason bool) rows.Owned {
-	j.erased = true
+	j.markErased(batch)
 	row := j.lastRow()
 	batch.Delete(row.Key())
 	if j.losesReason(keepReason) {
 		batch.Delete(rows.ReasonKey(row.Family, j.ID))
 	}
 	return row.Owned()
+}
+
+func (j *Job) markErased(batch *store.Batch) {
+	j.erased = true
+	if onErase := j.Queue.backlog.OnErase; onErase != nil {
+		onErase(batch, j)
+	}
 }
 
 // losesReason reports whether the job's removal deletes a reason. That of a settling job is not in its details yet.

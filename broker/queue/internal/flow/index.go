@@ -13,8 +13,6 @@
 package flow
 
 import (
-	"strings"
-
 	"github.com/tidwall/btree"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -26,10 +24,10 @@ type Index struct {
 	family uint32
 	jobs   *backlog.Backlog
 	nodes  map[uint64]*Node
-	queues map[string]*usage        // by path, of those with a node
+	queues map[string]*usage        // by path, of those with a node or a journal
 	chores btree.Map[uint64, *Node] // that had a chore when they last changed
 
-	untaken, loadedSignals stepNames // see NoteUntaken and noteLoadedSignal
+	journals map[uint64]*journal // by job
 
 	steps, outcomes, bytes int64
 	storedBytes            int64 // of all values and results
@@ -40,7 +38,7 @@ type Index struct {
 // New returns an index without steps for the jobs of a backlog.
 func New(family uint32, jobs *backlog.Backlog) *Index {
 	x := &Index{family: family, jobs: jobs, nodes: map[uint64]*Node{}, queues: map[string]*usage{}}
-	x.untaken, x.loadedSignals = stepNames{}, stepNames{}
+	x.journals, jobs.OnErase = map[uint64]*journal{}, x.eraseJournal
 	jobs.OnSuspend = func(j *backlog.Job) {
 		if n := x.nodes[j.ID]; n != nil {
 			x.countWait(n)
@@ -60,13 +58,7 @@ func (x *Index) open(path string, id uint64) *Node {
 	if n := x.nodes[id]; n != nil {
 		return n
 	}
-	u := x.queues[path]
-	if u == nil {
-		u = &usage{path: strings.Clone(path)}
-		x.queues[u.path] = u
-	}
-	u.nodes++
-	n := &Node{ID: id, Job: x.find(path, id), queue: u}
+	n := &Node{ID: id, Job: x.find(path, id), queue: x.useQueue(path)}
 	n.end = n.currentEnd()
 	x.nodes[id] = n
 	return n
@@ -88,10 +80,7 @@ func (x *Index) dropIfUnused(n *Node) {
 		return
 	}
 	delete(x.nodes, n.ID)
-	n.queue.nodes--
-	if n.queue.nodes == 0 {
-		delete(x.queues, n.queue.path)
-	}
+	x.releaseQueue(n.queue)
 }
 
 // Observe follows a published change of a job: it has died, was revived or suspended, or its timer has

@@ -33,9 +33,6 @@ func (x *Index) LoadStep(row *rows.Step, now clock.Instant, wall time.Time) {
 	if row.DeadlineMs != 0 {
 		s.deadline = now.Add(max(min(time.UnixMilli(row.DeadlineMs).Sub(wall), time.Duration(row.TimeoutMs)*time.Millisecond), 0))
 	}
-	if row.Signal {
-		x.noteLoadedSignal(row.ID, s.Name)
-	}
 	x.packIfFinished(s)
 	for _, n := range s.jobs {
 		x.review(n)
@@ -51,6 +48,7 @@ func (x *Index) put(row *rows.Step) *Step {
 	if s == nil {
 		s = &Step{Owner: owner, Name: strings.Clone(row.Name), ordinal: row.Ordinal, deadline: clock.Never}
 		owner.attach(s)
+		x.countStep(row.ID, row.Name)
 	} else {
 		x.charge(s, -1)
 	}
@@ -91,7 +89,6 @@ func (x *Index) ForgetStep(ref rows.StepRef) {
 		return
 	}
 	s.deleted = true
-	x.Take(ref.ID, ref.Name)
 	s.Owner.detach(s)
 	x.charge(s, -1)
 	x.chargeOwner(s.Owner, -1)

@@ -60,6 +60,21 @@ func (n *Node) Steps() []*Step {
 	return all
 }
 
+// stepNames returns the set of the names of the job's steps. n may be nil.
+func (n *Node) stepNames() map[string]bool {
+	if n == nil {
+		return nil
+	}
+	names := make(map[string]bool, n.stepCount)
+	for _, s := range n.steps {
+		names[s.Name] = true
+	}
+	for _, e := range n.packed.all() {
+		names[string(e.name())] = true
+	}
+	return names
+}
+
 func byCreation(a, b *Step) int { return cmp.Compare(a.ordinal, b.ordinal) }
 
 // newestStep returns the step that was created last, or nil. n may be nil.

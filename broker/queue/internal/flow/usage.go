@@ -1,6 +1,8 @@
 package flow
 
 import (
+	"strings"
+
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -9,9 +11,34 @@ import (
 // usage is what the steps of a queue's jobs take. It can outlast the queue, until they are deleted.
 type usage struct {
 	path                   string
-	nodes                  int64
+	users                  int64 // nodes and journals
 	indexBytes, valueBytes int64
 	waits                  waitCounts
+}
+
+// useQueue returns the usage of a queue for one more node or journal.
+func (x *Index) useQueue(path string) *usage {
+	u := x.queues[path]
+	if u == nil {
+		u = &usage{path: strings.Clone(path)}
+		x.queues[u.path] = u
+	}
+	u.users++
+	return u
+}
+
+// releaseQueue undoes useQueue.
+func (x *Index) releaseQueue(u *usage) {
+	u.users--
+	if u.users == 0 {
+		delete(x.queues, u.path)
+	}
+}
+
+// chargeQueue adds to what a queue's flows count for queue_index_bytes_max.
+func (x *Index) chargeQueue(u *usage, bytes int64) {
+	x.bytes += bytes
+	u.indexBytes += bytes
 }
 
 // UnitCharge counts for queue_index_bytes_max for each step, for each job that it names, and once for a
@@ -65,8 +92,7 @@ func (x *Index) charge(s *Step, sign int64) {
 	}
 	x.chargeValue(int(s.ValueBytes), sign)
 	x.steps += sign
-	x.bytes += bytes
-	s.Owner.queue.indexBytes += bytes
+	x.chargeQueue(s.Owner.queue, bytes)
 	s.Owner.queue.valueBytes += sign * int64(s.RowBytes())
 }
 
@@ -81,12 +107,11 @@ func (x *Index) chargeValue(size int, sign int64) {
 // chargeOwner does that for a job before its first step, or after its last.
 func (x *Index) chargeOwner(n *Node, sign int64) {
 	if n.StepCount() == 0 {
-		x.bytes += sign * UnitCharge
-		n.queue.indexBytes += sign * UnitCharge
+		x.chargeQueue(n.queue, sign*UnitCharge)
 	}
 }
 
-// Bytes returns what all steps count for queue_index_bytes_max.
+// Bytes returns what all steps and journals count for queue_index_bytes_max.
 func (x *Index) Bytes() int64 { return x.bytes }
 
 // StoredBytes returns what all values and results take in their rows, and FileBytes the length of the large ones.

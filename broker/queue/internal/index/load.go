@@ -15,6 +15,7 @@ import (
 var tables = []store.Table{
 	store.QueueIDs, store.QueuePolicies, store.QueueMessages, store.QueueKeys, store.QueueRecordExpiries,
 	store.QueueThrottles, store.QueueOutcomes, store.QueueSteps, store.QueueResultExpiries, store.QueueEvictedResults,
+	store.QueueJournals,
 }
 
 // Loader adds rows to an index at one moment.
@@ -66,6 +67,13 @@ func (l Loader) Add(x *Index, t store.Table, k store.Key, value []byte) (j *back
 		valid = ok && l.ids.Issued(row.HighestID())
 		if valid {
 			x.Flows.LoadStep(&row, l.now, l.wall)
+		}
+		return nil, valid
+	case store.QueueJournals:
+		row, ok := rows.DecodeJournalPage(k, value)
+		valid = ok && l.ids.Issued(row.ID)
+		if valid {
+			x.Flows.LoadPage(row)
 		}
 		return nil, valid
 	case store.QueueKeys:

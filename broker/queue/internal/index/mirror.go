@@ -170,6 +170,9 @@ func (f *mirroredFamily) forget(t store.Table, k store.Key, deleted bool) *backl
 	case t == store.QueueSteps && deleted:
 		ref, _ := rows.DecodeStepRef(k)
 		f.Flows.ForgetStep(ref)
+	case t == store.QueueJournals && deleted:
+		row, _ := rows.DecodeJournalKey(k)
+		f.Flows.ForgetPage(&row)
 	case t == store.QueueOutcomes && deleted:
 		id, _ := k.Number()
 		f.Flows.ForgetOutcome(id)

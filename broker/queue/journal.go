@@ -1,0 +1,43 @@
+package queue
+
+import (
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// This file writes the journals of flows, and deletes their entries on request.
+
+// noteEntry adds the entry of a handler's call to a batch, unless the step has one of that kind.
+func (f *family) noteEntry(batch *store.Batch, j *backlog.Job, name string, kind rows.NoteKind, call wire.QueueStepCallView) {
+	if !f.domain.Stores(wire.CapFlowJournal) {
+		return
+	}
+	added := f.Flows.AddEntry(batch, j, name, kind, call)
+	if added && j.State() == backlog.Reserved { // a late value says nothing about the present code
+		j.EndDivergence(batch)
+	}
+}
+
+// forMarks returns the batch, or nil if the data format does not store the marks of signals.
+func (f *family) forMarks(batch *store.Batch) *store.Batch {
+	if f.domain.Stores(wire.CapFlowJournal) {
+		return batch
+	}
+	return nil
+}
+
+// submitNotes stores a batch that has only entries and marks, if any. No reply waits for it.
+func (f *family) submitNotes(batch store.Batch) {
+	if len(batch) > 0 {
+		f.submitBuffered(batch)
+		f.ReportIndex()
+	}
+}
+
+// forgetJournal deletes the entries of a job that is not running, and reports whether it had any.
+func (f *family) forgetJournal(batch *store.Batch, j *backlog.Job) bool {
+	j.EndDivergence(batch)
+	return f.Flows.ForgetEntries(batch, j)
+}
