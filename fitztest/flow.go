@@ -36,10 +36,15 @@ type FlowOptions struct {
 // RunFlow fails the test if the job is unknown, or after its timeout. It then names each job's state and last error.
 // It also fails if the job has ended without waiting for one of the given names, while a wait or sleep got no signal:
 // that name is probably misspelled.
+//
+// RunFlow fails with the job's last error if a job diverges from its journal. To test a deploy, begin a job with the
+// old handler and Until, and continue it with the new one. A job that has already diverged is tried once more.
 func RunFlow(tb testing.TB, client *fitz.Client, route string, id uint64, o *FlowOptions) fitz.QueueJobRecord {
 	tb.Helper()
 	options := *cmp.Or(o, &FlowOptions{})
-	d := &flowDriver{queue: client.Queue(), signals: maps.Clone(options.Signals), awaited: map[string]bool{}}
+	d := &flowDriver{
+		queue: client.Queue(), signals: maps.Clone(options.Signals), awaited: map[string]bool{}, met: map[jobID]bool{},
+	}
 	record, err := d.run(tb.Context(), route, id, options.Until, cmp.Or(options.Timeout, fitz.DefaultFlowTestTimeout))
 	if err != nil {
 		tb.Fatalf("flow of job %d in %s: %v", id, route, err)
@@ -52,9 +57,15 @@ type flowDriver struct {
 	queue   *fitz.QueueClient
 	signals map[string][]any // that are not sent yet
 	seen    []string         // describes the jobs of the last round
+	met     map[jobID]bool   // the jobs that it has looked at
 
 	awaited    map[string]bool // the names for which a job has waited
 	unanswered bool            // whether a wait has got no signal
+}
+
+type jobID struct {
+	route string
+	id    uint64
 }
 
 func (d *flowDriver) run(
@@ -124,8 +135,12 @@ func (d *flowDriver) advance(
 	}
 	d.seen = append(d.seen, fmt.Sprintf("job %d in %s is %s, with the awaited step %q and the last error %q",
 		id, route, record.State, record.AwaitedStep, record.LastError))
+	met := d.met[jobID{route, id}]
+	d.met[jobID{route, id}] = true
 	switch {
-	case record.State == fitz.QueueJobStateDelayed && worthSkipping(record.ReadyAt):
+	case hasDiverged(record) && met:
+		err = fmt.Errorf("job %d in %s has diverged: %s", id, route, record.LastError)
+	case hasDiverged(record), record.State == fitz.QueueJobStateDelayed && worthSkipping(record.ReadyAt):
 		err = d.queue.Reschedule(ctx, route, id, nil)
 	case record.State == fitz.QueueJobStateBlocked && record.AwaitedStep != "":
 		reached, err = d.advanceWait(ctx, route, record, until)
@@ -134,6 +149,11 @@ func (d *flowDriver) advance(
 		err = nil // the job has continued meanwhile
 	}
 	return record, reached, err
+}
+
+func hasDiverged(record fitz.QueueJobRecord) bool {
+	return record.State == fitz.QueueJobStateDelayed &&
+		slices.ContainsFunc(record.Waits, func(wait fitz.QueueJobWait) bool { return wait.Cause == "diverged" })
 }
 
 // worthSkipping is false for a time that may pass before it is skipped, because the skip would then end the next wait.

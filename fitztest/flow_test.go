@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -105,6 +106,35 @@ func TestRunFlowSaysWhereAFlowIsStuck(t *testing.T) {
 			if got := <-recorder.message; !strings.Contains(got, want) {
 				t.Errorf("%s, want %s", got, want)
 			}
+		}
+	})
+}
+
+// Q-179, Q-227
+func TestRunFlowFailsAtARenamedStepAndContinuesAfterTheRollback(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var name atomic.Value
+		var charges atomic.Int32
+		name.Store("charge")
+		client, id := startFlow(t, func(ctx context.Context, _ *fitz.Client, _ *fitz.QueueMessage, flow *fitz.Flow) (string, error) {
+			charge := func(context.Context) (int32, error) { return charges.Add(1), nil }
+			n, err := fitz.Step(ctx, flow, name.Load().(string), charge, nil)
+			return fmt.Sprint(n), errors.Join(err, flow.Sleep(ctx, "nap", time.Hour))
+		})
+		fitztest.RunFlow(t, client, flowJobs, id, &fitztest.FlowOptions{Until: "nap"})
+		name.Store("pay")
+		recorder := fatalRecorder{t, make(chan string)}
+		go fitztest.RunFlow(recorder, client, flowJobs, id, nil)
+		got := <-recorder.message
+		for _, want := range []string{"has diverged", `"charge"`, `"pay"`} {
+			if !strings.Contains(got, want) {
+				t.Errorf("%s, want %s", got, want)
+			}
+		}
+		name.Store("charge")
+		r := fitztest.RunFlow(t, client, flowJobs, id, &fitztest.FlowOptions{Timeout: time.Second})
+		if string(r.Result) != "1" || charges.Load() != 1 {
+			t.Errorf("%+v after %d charges", r, charges.Load())
 		}
 	})
 }

@@ -18,8 +18,9 @@ type op struct {
 	Op, Name          string
 	Names, Children   []string
 	Body, Catch       []op
-	Branches          [][]op
-	Attempts          int
+	Branches, Then    [][]op
+	Attempts, Limit   int
+	Added, Block      bool
 	TimeoutMs         int64 `json:"timeout_ms"`
 	CancelAfterMs     int64 `json:"cancel_after_ms"`
 	Rethrow, Stubborn bool
@@ -69,7 +70,16 @@ func (r *run) one(ctx context.Context, o op) error {
 	case "try":
 		return r.try(ctx, o)
 	case "all":
-		return r.concurrently(ctx, o.Branches)
+		return r.concurrently(ctx, o)
+	case "race":
+		return r.race(ctx, o)
+	case "pause":
+		return pause(ctx, o)
+	case "patched":
+		return r.patched(ctx, o)
+	case "removed":
+		r.flow.Removed(o.Name)
+		return nil
 	case "sleep":
 		return r.flow.Sleep(ctx, o.Name, o.timeout())
 	case "wait":
@@ -83,7 +93,33 @@ func (r *run) one(ctx context.Context, o op) error {
 	case "results":
 		return r.results(ctx, o.Name)
 	}
-	return fmt.Errorf("the worker has no op %q", o.Op) // no test races in Go, where a race can change its winner
+	return fmt.Errorf("the worker has no op %q", o.Op)
+}
+
+func pause(ctx context.Context, o op) error {
+	if o.Block {
+		time.Sleep(o.timeout())
+		return nil
+	}
+	select {
+	case <-time.After(o.timeout()):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (r *run) patched(ctx context.Context, o op) error {
+	patched, err := r.flow.Patched(ctx, o.Name)
+	if err != nil {
+		return err
+	}
+	if !patched {
+		r.note(o.Name + " unpatched")
+		return nil
+	}
+	r.note(o.Name + " patched")
+	return r.all(ctx, o.Body)
 }
 
 func (r *run) noteSignal(name string, signal *fitz.FlowSignal[string], err error) error {
@@ -98,16 +134,19 @@ func (r *run) noteSignal(name string, signal *fitz.FlowSignal[string], err error
 }
 
 func (r *run) step(ctx context.Context, o op) error {
+	limited := ctx
 	if o.CancelAfterMs > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Duration(o.CancelAfterMs)*time.Millisecond)
+		limited, cancel = context.WithTimeout(ctx, time.Duration(o.CancelAfterMs)*time.Millisecond)
 		defer cancel()
 	}
 	before := r.fork()
 	work := func(ctx context.Context) (string, error) { return before.fork().work(ctx, o) }
-	value, err := fitz.Step(ctx, r.flow, o.Name, work, &fitz.StepOptions{Attempts: o.Attempts, Timeout: o.timeout()})
+	options := &fitz.StepOptions{Attempts: o.Attempts, Timeout: o.timeout(), Added: o.Added}
+	value, err := fitz.Step(limited, r.flow, o.Name, work, options)
 	if o.CancelAfterMs > 0 && errors.Is(err, context.DeadlineExceeded) {
-		value, err = "cancelled", nil
+		r.note(o.Name + "=cancelled")
+		return r.all(ctx, o.Catch)
 	}
 	if err == nil {
 		r.note(o.Name + "=" + value)
@@ -138,6 +177,8 @@ func (r *run) try(ctx context.Context, o op) error {
 	switch failed, ok := errors.AsType[*fitz.StepFailed](err); {
 	case err == nil:
 		return nil
+	case errors.Is(err, context.Canceled): // the branch has lost a race
+		return err
 	case !ok:
 		r.note("caught other")
 	case failed.StillRunning:
@@ -153,17 +194,60 @@ func (r *run) try(ctx context.Context, o op) error {
 	return err
 }
 
+// branch returns the run of a branch, whose method own runs its ops.
+func (r *run) branch(i int) *run {
+	branch := r.fork()
+	branch.note(fmt.Sprint("branch ", i))
+	return branch
+}
+
+// own runs ops, and returns the entries that they have appended.
+func (r *run) own(ctx context.Context, ops []op) ([]string, error) {
+	inherited := len(r.trace)
+	err := r.all(ctx, ops)
+	return r.trace[inherited:], err
+}
+
+// race continues with the branch that ends first, and cancels the others.
+func (r *run) race(ctx context.Context, o op) error {
+	type ending struct {
+		index int
+		own   []string
+		err   error
+	}
+	racing, cancel := context.WithCancel(ctx)
+	endings := make(chan ending, len(o.Branches))
+	for i, ops := range o.Branches {
+		branch := r.branch(i)
+		go func() {
+			own, err := branch.own(racing, ops)
+			endings <- ending{i, own, err}
+		}()
+	}
+	winner := <-endings
+	cancel()
+	if winner.err != nil {
+		return winner.err
+	}
+	r.note(fmt.Sprint("won ", winner.index))
+	r.note(winner.own...)
+	if winner.index < len(o.Then) {
+		return r.all(ctx, o.Then[winner.index])
+	}
+	return nil
+}
+
 // concurrently runs all branches to their end, and returns the error of the first in their order that has one.
-func (r *run) concurrently(ctx context.Context, branches [][]op) error {
-	own, errs := make([][]string, len(branches)), make([]error, len(branches))
+func (r *run) concurrently(ctx context.Context, o op) error {
+	own, errs := make([][]string, len(o.Branches)), make([]error, len(o.Branches))
+	slots := make(chan struct{}, cmp.Or(o.Limit, len(o.Branches)))
 	var running sync.WaitGroup
-	for i, ops := range branches {
-		branch := r.fork()
-		branch.note(fmt.Sprint("branch ", i))
+	for i, ops := range o.Branches {
+		branch := r.branch(i)
 		running.Go(func() {
-			inherited := len(branch.trace)
-			errs[i] = branch.all(ctx, ops)
-			own[i] = branch.trace[inherited:]
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			own[i], errs[i] = branch.own(ctx, ops)
 		})
 	}
 	running.Wait()

@@ -42,18 +42,17 @@ func newStepFailure(step string, stored wire.QueueStepFailure, original error) *
 	return &stepFailure{public: public, step: step, record: stored, original: original}
 }
 
-// deliverFailure is deliver for a failure that an earlier run has stored.
-func (f *Flow) deliverFailure(step string) error {
-	f.gate.update(func() { f.beforeFailure = f.calls })
-	return f.deliver(step)
-}
-
 // replayFailure returns a failure that an earlier run has stored, unless the scope has ended.
-func (f *Flow) replayFailure(step string, listed *QueueStepFailure) error {
-	if err := f.deliverFailure(step); err != nil {
+func (c *flowCall) replayFailure(listed *QueueStepFailure) error {
+	f := c.flow
+	f.gate.mu.Lock()
+	defer f.gate.mu.Unlock()
+	f.order.take(&c.journaledCall, true)
+	f.beforeFailure = f.calls
+	if err := f.checkEnd(); err != nil {
 		return err
 	}
-	failure := newStepFailure(step, wire.QueueStepFailure{
+	failure := newStepFailure(c.step, wire.QueueStepFailure{
 		ErrorType: listed.ErrorType, Reason: listed.Reason, TimedOut: listed.TimedOut, StillRunning: listed.StillRunning,
 	}, nil)
 	failure.stored = true
@@ -61,23 +60,23 @@ func (f *Flow) replayFailure(step string, listed *QueueStepFailure) error {
 	return failure.public
 }
 
-// noteFailure keeps a new failure until the handler acts on it, and returns err, unless the scope is no longer active.
-func (c *flowCall) noteFailure(failure *stepFailure, err error) error {
+// noteFailure keeps a new failure until the handler acts on it, and returns it, unless the scope is no longer active.
+func (c *flowCall) noteFailure(failure *stepFailure) error {
 	f := c.flow
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
 	if cause := f.checkActive(); cause != nil {
-		if !failure.record.Abandoned {
-			f.reportUnseenLocked(c.ctx, c.step, failure)
-		}
+		f.reportUnseenLocked(c.ctx, c.step, failure)
 		return cause
 	}
-	failure.follows, f.last = f.last, failure.step
+	failure.follows, failure.entry = f.journal.last.step, &c.journaledCall
+	f.order.noteResult(c.key)
+	f.journal.markFollowersDue(c.key)
 	failure.call, f.beforeFailure = c.number, f.calls
 	f.unstored = append(f.unstored, failure)
 	f.failures++
 	f.job.inHandler(func(j *job) { j.stepFailures = append(j.stepFailures, failure) })
-	return err
+	return failure.public
 }
 
 // reportUnseen reports a call that the body has neither waited for nor cancelled before it succeeded. failure is
@@ -102,21 +101,17 @@ func (f *Flow) reportUnseenLocked(ctx context.Context, step string, failure *ste
 	k.reportFailure(f.job, err)
 }
 
-// prepareFunction waits for the calls that were running when the handler got a failure, and then stores that failure
-// and theirs. It stores nothing if the call is cancelled or the scope becomes inactive meanwhile. The caller
-// checks both before it begins the function.
-func (c *flowCall) prepareFunction() error {
+// awaitEarlierCalls waits for the calls that were running when the handler got a failure or cancelled a call, and then
+// stores that failure and theirs. It stores nothing if the call is cancelled or the scope becomes inactive
+// meanwhile. The caller checks both before it begins the function.
+func (c *flowCall) awaitEarlierCalls() error {
 	f := c.flow
 	if !c.holdsBack {
 		return f.storeFailures(c.failures)
 	}
 	f.gate.update(func() { f.newFailures.markIdle(c) }) // an earlier call's failure must not wait for this one
 	f.holdBack(c.ctx, c.earlier, func() bool { return f.haveReturned(c.earlier) })
-	f.gate.update(func() {
-		if c.counted {
-			f.newFailures.busy[c] = true
-		}
-	})
+	f.gate.update(func() { f.newFailures.markBusy(c) })
 	f.pause(c.ctx, sdk.DefaultFlowReactionPause)
 	if f.inactive() != nil || c.ctx.Err() != nil {
 		return nil
@@ -162,14 +157,20 @@ func (f *Flow) storeFailures(count int) error {
 // storeFailure sends FAIL_STEP.
 func (f *Flow) storeFailure(failure *stepFailure) error {
 	j, op := f.job, &sdk.QueueFailStepOperation
+	f.beginWork()
+	defer f.endWork()
 	c := j.consumer.engine
 	bare := wire.QueueFailStepRequest{
 		Route: j.route, MessageID: j.id, Token: j.token, Name: failure.step, Failure: failure.record,
 		Follows: failure.follows, HasFollows: failure.follows != "",
 	}
-	request := j.consumer.diagnose(failure.original).addToStep(bare, c.latestSession())
+	details := j.consumer.diagnose(failure.original)
 	var reply wire.QueueFailStepReply
-	if err := c.askAcrossSessions(f.ctx, op, j.route, &request, &reply); err != nil {
+	err := failure.entry.askWithEntry(c, &bare.Call, &bare.HasCall, func() error {
+		request := details.addToStep(bare, c.latestSession())
+		return c.askAcrossSessions(f.ctx, op, j.route, &request, &reply)
+	})
+	if err != nil {
 		return f.fail(failure.step, err)
 	}
 	if !reply.Stored {

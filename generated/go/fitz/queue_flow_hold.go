@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -22,7 +21,7 @@ const fullPauses = 10
 type failureHold struct {
 	flow      *Flow
 	busy      map[*flowCall]bool
-	held      []*heldFailure // in the order of returning; the first stays until its call has returned
+	held      []*heldFailure // in the order of failing; the first stays until its call has returned
 	changes   int            // how often a call has stopped being busy
 	changedAt time.Duration  // when that happened last, by the client's clock
 	returned  int            // how many failures it has released
@@ -31,7 +30,6 @@ type failureHold struct {
 
 type heldFailure struct {
 	call     *flowCall
-	rank     int // failures of a lower rank are returned first
 	since    time.Duration
 	release  context.CancelFunc
 	released bool // by review
@@ -45,34 +43,19 @@ func (c *flowCall) holdNewFailure() {
 	alone := len(h.busy) == 1 && h.busy[c] && len(h.held) == 0 && h.changes == c.changes
 	c.flow.gate.mu.Unlock()
 	if !alone {
-		h.await(c.ctx, c, 0)
+		h.await(c)
 	}
 }
 
-// holdStoredFailure lets other goroutines get their listed results first, as they did in the run that stored the
-// failure. It waits for no function. A cancellation changes nothing, because the step has its result.
-func (c *flowCall) holdStoredFailure() {
-	f := c.flow
-	position := f.positions[c.step]
-	f.gate.mu.Lock()
-	// If only failures follow, the run that stored them may have crashed before it stored those of other goroutines.
-	alone := !f.branched && f.positions[f.last] == position-1 && position < f.lastUnfailed
-	f.gate.mu.Unlock()
-	if !alone {
-		f.storedFailures.await(f.ctx, c, position)
-	}
-}
-
-// await takes the lock, and returns when a failure is released, ctx is cancelled or the scope is no longer active.
-func (h *failureHold) await(ctx context.Context, c *flowCall, rank int) {
+// await takes the lock, and returns when a failure is released or cancelled, or the scope is no longer active.
+func (h *failureHold) await(c *flowCall) {
 	f := h.flow
-	ctx, release := context.WithCancel(ctx)
+	ctx, release := context.WithCancel(c.ctx)
 	defer release()
-	failure := &heldFailure{call: c, rank: rank, since: f.job.consumer.engine.clock.Now(), release: release}
+	failure := &heldFailure{call: c, since: f.job.consumer.engine.clock.Now(), release: release}
 	f.gate.mu.Lock()
-	i := sort.Search(len(h.held), func(i int) bool { return h.held[i].rank > rank })
-	h.held = slices.Insert(h.held, i, failure)
-	c.heldBy = h
+	h.held = append(h.held, failure)
+	c.failureHeld = true
 	h.markIdle(c)
 	f.gate.mu.Unlock()
 	select {
@@ -89,13 +72,20 @@ func (h *failureHold) markIdle(c *flowCall) {
 	h.review()
 }
 
+// markBusy follows markIdle, for a call that continues.
+func (h *failureHold) markBusy(c *flowCall) {
+	if c.counted {
+		h.busy[c] = true
+	}
+}
+
 // remove forgets a call, and releases its failure.
 func (h *failureHold) remove(c *flowCall) {
-	if c.heldBy == h {
+	if c.failureHeld {
 		i := slices.IndexFunc(h.held, func(failure *heldFailure) bool { return failure.call == c })
 		h.held[i].release()
 		h.held = slices.Delete(h.held, i, i+1)
-		c.heldBy = nil
+		c.failureHeld = false
 	}
 	h.markIdle(c)
 }

@@ -3,6 +3,9 @@
 package fitz
 
 import (
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -10,6 +13,7 @@ import (
 // listSteps reads the job's steps when the scope opens. Unlike QueueClient.Steps, it fetches no large value.
 func (f *Flow) listSteps() error {
 	e := encoder{op: &sdk.QueueStepsOperation, route: f.job.route}
+	var extraPatience uint64
 	steps := paged(&e, func(cursor string, resumed bool) (listingPage[wire.QueueStep, string], error) {
 		request := wire.QueueStepsRequest{
 			Route: f.job.route, MessageID: f.job.id, After: cursor, HasAfter: resumed,
@@ -17,29 +21,39 @@ func (f *Flow) listSteps() error {
 		}
 		var r wire.QueueStepsReply
 		err := f.queue.ask(f.ctx, &e, &request, &r)
+		extraPatience = max(extraPatience, r.ExtraPatience)
 		return listingPage[wire.QueueStep, string]{items: r.Steps, more: r.HasNext, next: r.Next, hasNext: r.HasNext}, err
 	})
 	for step, err := range steps {
 		if err != nil {
 			return f.fail("", err)
 		}
-		f.listed[step.Name] = step
-		f.positions[step.Name] = len(f.listed)
-		if !step.HasFailure {
-			f.lastUnfailed = len(f.listed)
-		}
+		f.gate.update(func() {
+			f.order.ranks++
+			f.listed[step.Name], f.positions[step.Name] = step, f.order.ranks
+			f.journal.load(&step)
+		})
 	}
+	f.gate.update(func() {
+		f.order.extraPatience = time.Duration(min(extraPatience, bounds.QueueRetryDelayMsMax)) * time.Millisecond
+		f.order.progressAt = f.order.now()
+		f.journal.open(f.order.progressAt)
+	})
 	return nil
 }
 
-// fetchListed returns a listed step with its value. The listing does not keep a large one.
-func (f *Flow) fetchListed(name string) (QueueStep, error) {
-	step := f.listed[name]
+// withValue returns a step after fetching its value, if that is large. The listing does not keep such a value.
+func (f *Flow) withValue(step wire.QueueStep) (QueueStep, error) {
+	if !step.HasValueFile {
+		return _decodeQueueStep(step), nil
+	}
+	f.beginWork()
+	defer f.endWork()
 	value := valueFields{&step.Value, &step.ValueFile, &step.HasValueFile}
 	if err := f.job.consumer.engine.fetchValue(f.ctx, f.job.route, value); err != nil {
-		return QueueStep{}, f.failToRead(name, err)
+		return QueueStep{}, f.failToRead(step.Name, err)
 	}
-	step.HasValue = step.HasValue || step.HasValueFile
+	step.HasValue = true
 	return _decodeQueueStep(step), nil
 }
 

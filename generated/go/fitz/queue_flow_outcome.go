@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -51,32 +52,28 @@ type stepFailure struct {
 	public   *StepFailed
 	step     string
 	record   wire.QueueStepFailure
-	call     int    // the number of its call, unless an earlier run has stored it
-	follows  string // the step whose result was returned before it
-	original error  // of the function; nil if an earlier run has stored the failure
-	final    bool   // the error was final, or the step has used its own attempts
-	stored   bool   // it belongs to the consumer's lock
+	entry    *journaledCall // nil unless it is new, and that of a call
+	call     int            // the number of its call, unless an earlier run has stored it
+	follows  string         // the step whose result was returned before it
+	original error          // of the function; nil if an earlier run has stored the failure
+	final    bool           // the error was final, or the step has used its own attempts
+	stored   bool           // it belongs to the consumer's lock
 }
 
 // flowScope is what a job knows of its flow. It belongs to the consumer's lock.
 type flowScope struct {
-	rejectScope  func(step, sentence string) error // nil until the handler opens a flow
+	flow         atomic.Pointer[Flow] // nil until the handler opens one; it needs no lock
+	awaited      divergence           // set while a call or result waits for the journal
 	stepFailures []*stepFailure
 }
 
 // claimScope notes that the handler has opened its flow. A second one rejects the job, and fails with the cause of the
 // first one's end.
-func (j *job) claimScope(reject func(step, sentence string) error) error {
-	j.consumer.mu.Lock()
-	rejectFirst := j.rejectScope
-	if rejectFirst == nil {
-		j.rejectScope = reject
-	}
-	j.consumer.mu.Unlock()
-	if rejectFirst == nil {
+func (j *job) claimScope(f *Flow) error {
+	if j.flow.CompareAndSwap(nil, f) {
 		return nil
 	}
-	return rejectFirst("", sdk.MessageFlowOpenedTwice)
+	return j.flow.Load().reject("", sdk.MessageFlowOpenedTwice)
 }
 
 // rejectFlow makes the job a dead letter, unless it has an outcome.

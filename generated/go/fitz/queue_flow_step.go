@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // StepOptions are the options of a flow's step. Nil and zero fields mean the defaults.
@@ -21,6 +22,10 @@ type StepOptions struct {
 	// Timeout is how long one try may run before its context is cancelled. A value that it returns within the next 5
 	// seconds still counts (queue_timeout_grace). After that, no further try begins. The default is no limit.
 	Timeout time.Duration
+	// Added marks a step that a deploy has added for all jobs, also for those that have already passed this point. Its
+	// function may run before the flow has repeated the calls of earlier runs, and the journal does not record it. To
+	// leave those jobs out, use Flow.Patched instead. The default is false.
+	Added bool
 }
 
 // Step returns the stored value of a flow's step. If there is none, it first calls run and stores its value, which
@@ -40,9 +45,11 @@ type StepOptions struct {
 // seconds (queue_failure_join_max). A goroutine that pauses outside a step can still continue after the failure, so
 // wait for it before you undo its work.
 //
-// If the flow's code cancels ctx, Step cancels run and returns the error of ctx. That is stored likewise: in later
-// runs, Step returns only when it is cancelled again. That also happens to a step whose failure is still waiting for
-// others. Prefer the option Timeout.
+// If the flow's code cancels ctx, or its deadline passes, Step cancels run and returns the error of ctx. That also
+// happens to a step whose failure is still waiting for others. Nothing is stored: in later runs, Step waits until it is
+// cancelled again. A value that run returns within 5 seconds (queue_timeout_grace) without having looked at its context
+// is stored and returned. If other code may have reacted to the cancellation by then, the job is redelivered instead,
+// and continues with that value. Prefer the option Timeout.
 func Step[T any](
 	ctx context.Context, flow *Flow, name string, run func(context.Context) (T, error), o *StepOptions,
 ) (T, error) {
@@ -70,7 +77,7 @@ func StepWith[T any](
 	case options.Attempts < 0 || options.Timeout < 0:
 		return none, flow.reject(name, fmt.Sprintf("has a negative option: %+v", options))
 	}
-	call, err := flow.beginCall(ctx, name, flow.names.beginStep)
+	call, err := flow.beginCall(ctx, name, options.Added, flow.names.beginStep)
 	if err != nil {
 		return none, err
 	}
@@ -94,47 +101,68 @@ func StepWith[T any](
 
 // flowCall is a call of a step or send.
 type flowCall struct {
-	flow       *Flow
-	ctx        context.Context
-	name, step string
-	failures   int           // that the handler had seen when it began
-	began      time.Duration // by the client's clock
-	counted    bool          // by the flow's gate
-	number     int           // among the steps and sends of this run, from 1
-	earlier    int           // the calls up to this number began before a failure that the handler had seen
-	holdsBack  bool          // one of those calls was running when it began
-	changes    int           // of the flow's newFailures when it began
-	heldBy     *failureHold  // has its failure, or nil
+	journaledCall
+	flow        *Flow
+	ctx         context.Context
+	name, step  string
+	failures    int           // that the handler had seen when it began
+	began       time.Duration // by the client's clock
+	counted     bool          // by the flow's gate
+	number      int           // among the steps and sends of this run, from 1
+	earlier     int           // the calls up to this number began before a failure that the handler had seen
+	holdsBack   bool          // one of those calls was running when it began
+	changes     int           // of the flow's newFailures when it began
+	results     int           // how many the handler had got when it began
+	answered    bool          // the listing has its result
+	cancelled   bool          // the flow has noticed that the handler has cancelled it
+	failureHeld bool          // by the flow's newFailures
+	session     *session      // that has got its entry
 }
 
 // beginCall admits a step or send, which takes its step with claim.
 func (f *Flow) beginCall(
-	ctx context.Context, name string, claim func(name string, inOpener bool) (step, sentence string),
+	ctx context.Context, name string, added bool, claim func(name string, inOpener bool) (step, sentence string),
 ) (_ *flowCall, err error) {
 	c := &flowCall{flow: f, ctx: ctx, name: name, began: f.job.consumer.engine.clock.Now(), counted: true}
 	c.failures, err = f.admit(ctx, name, func(inOpener bool) (sentence string) {
 		c.step, sentence = claim(name, inOpener)
+		c.journaledCall = journaledCall{key: callKey{c.step, false}, added: added, threaded: !inOpener}
+		sentence = f.checkDuringWait(c.key, sentence)
 		if sentence == "" {
-			f.gate.steps++
-			f.calls++
-			c.number, c.earlier = f.calls, f.beforeFailure
-			c.holdsBack = !f.haveReturned(c.earlier)
-			f.running = append(f.running, c)
-			c.changes = f.newFailures.changes
-			f.newFailures.busy[c] = true
-			if listed := f.listed[c.step]; listed.Closed || listed.Jobs > 0 {
-				f.storedFailures.busy[c] = true
-			}
+			c.register()
 		}
 		return sentence
 	})
 	return c, err
 }
 
+// register makes the flow's other calls take this one into account. The lock is held.
+func (c *flowCall) register() {
+	f := c.flow
+	listed := f.listed[c.step]
+	c.answered = listed.Closed || listed.Jobs > 0
+	if !c.answered {
+		f.noticeCancellations()
+	}
+	f.gate.steps++
+	f.calls++
+	c.number, c.earlier = f.calls, f.beforeFailure
+	c.holdsBack = !f.haveReturned(c.earlier)
+	f.running = append(f.running, c)
+	c.changes, c.results = f.newFailures.changes, f.journal.results
+	f.newFailures.busy[c] = true
+	f.order.begin(&c.journaledCall)
+	if c.answered && !listed.Failure.Abandoned {
+		f.order.placeListed(&c.journaledCall)
+	}
+	f.order.review()
+}
+
 func (c *flowCall) finish() {
 	c.flow.gate.update(func() {
 		c.flow.names.finish(c.name)
 		c.uncount()
+		c.flow.order.leave(&c.journaledCall)
 	})
 }
 
@@ -142,9 +170,6 @@ func (c *flowCall) finish() {
 func (c *flowCall) uncount() {
 	f := c.flow
 	f.newFailures.remove(c)
-	if f.storedFailures.busy[c] || c.heldBy != nil {
-		f.storedFailures.remove(c)
-	}
 	if c.counted {
 		c.counted = false
 		f.gate.steps--
@@ -152,24 +177,58 @@ func (c *flowCall) uncount() {
 	}
 }
 
-// lookUp returns the call's step from the listing if that is closed, and otherwise from the broker.
+// lookUp returns the call's step from the listing if that has its result. Otherwise it waits until the call's function
+// may begin, and reads the step from the broker.
 func (c *flowCall) lookUp() (QueueStep, error) {
-	if c.flow.listed[c.step].Closed {
-		return c.flow.fetchListed(c.step)
+	f := c.flow
+	if c.answered {
+		return f.withValue(f.listed[c.step])
+	}
+	c.awaitJournal()
+	if c.ctx.Err() == nil && f.active.Err() == nil {
+		if err := c.awaitEarlierCalls(); err != nil {
+			return QueueStep{}, err
+		}
+	}
+	if err := f.inactive(); err != nil {
+		c.reportUnseen(nil)
+		return QueueStep{}, err
+	}
+	if c.ctx.Err() != nil {
+		return QueueStep{}, c.abandon()
 	}
 	return c.read()
 }
 
-// read asks the broker for the call's step. One that does not exist is open.
-func (c *flowCall) read() (QueueStep, error) {
+// awaitJournal returns when the run has repeated the calls of earlier runs, the call is cancelled or the scope is no
+// longer active.
+func (c *flowCall) awaitJournal() {
 	f := c.flow
-	for step, err := range f.queue.Steps(f.ctx, f.job.route, f.job.id, &QueueStepsOptions{Name: c.step}) {
-		if err != nil {
-			return step, f.failToRead(c.step, err)
-		}
-		return step, nil
+	f.gate.mu.Lock()
+	defer f.gate.mu.Unlock()
+	signalled := c.listed != nil && f.listed[c.step].State == wire.QueueStepStateDone // so no function follows
+	if !signalled && f.order.delays(&c.journaledCall) {
+		f.newFailures.markIdle(c)
+		f.order.hold(c.ctx, &heldCall{call: &c.journaledCall})
+		f.newFailures.markBusy(c)
 	}
-	return QueueStep{State: QueueStepStateOpen}, nil
+}
+
+// deliver returns when the handler may get the call's value. It fails if the scope has ended.
+func (c *flowCall) deliver() error {
+	f := c.flow
+	f.gate.mu.Lock()
+	defer f.gate.mu.Unlock()
+	f.order.take(&c.journaledCall, false)
+	// Another goroutine may have acted on the cancellation, while later runs would return this value first.
+	contested := !c.answered && c.ctx.Err() != nil && (c.threaded || c.cancelled)
+	if contested && f.journal.results == c.results+1 && f.checkActive() == nil {
+		text := fmt.Sprintf("step %q has succeeded after its cancellation", c.step)
+		cause := in(sdk.OpQueueProcess, f.job.route, local(sdk.CodeHandleStale, text, nil))
+		f.job.block(c.step, cause)
+		f.end(cause)
+	}
+	return f.checkEnd()
 }
 
 // checkpoint returns the step's stored value, after calling run if the step has no result.
@@ -182,15 +241,11 @@ func (c *flowCall) checkpoint(o StepOptions, run func(context.Context) ([]byte, 
 	case step.Failure != nil && step.Failure.Abandoned:
 		return nil, c.awaitCancellation(step.Failure.RanFor)
 	case step.Failure != nil:
-		c.holdStoredFailure()
-		return nil, f.replayFailure(c.step, step.Failure)
+		return nil, c.replayFailure(step.Failure)
 	case step.Value != nil:
-		return step.Value, f.deliver(c.step)
+		return step.Value, c.deliver()
 	case !isVacant(step):
 		return nil, f.reject(c.step, sdk.MessageFlowOtherKind)
-	}
-	if err := c.prepareFunction(); err != nil {
-		return nil, err
 	}
 	value, err := c.retry(o, run)
 	if err != nil {
@@ -208,7 +263,7 @@ func (c *flowCall) store(value []byte) ([]byte, error) {
 	if err := checkValueSize(value); err != nil {
 		return nil, f.reject(c.step, err.Error())
 	}
-	stored, err := f.job.storeStep(context.WithoutCancel(f.ctx), c.step, value)
+	stored, err := c.storeStep(context.WithoutCancel(f.ctx), value)
 	if isLarge(value) && isUnstorable(err) && !isFailedFetch(err) {
 		return nil, f.reject(c.step, fmt.Sprint("has a value that cannot be stored: ", err))
 	}
@@ -218,5 +273,5 @@ func (c *flowCall) store(value []byte) ([]byte, error) {
 	if stored.TimedOut {
 		return nil, f.reject(c.step, sdk.MessageFlowOtherKind)
 	}
-	return stored.Value, f.deliver(c.step)
+	return stored.Value, c.deliver()
 }

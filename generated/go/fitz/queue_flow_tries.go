@@ -50,10 +50,12 @@ func (c *flowCall) retry(o StepOptions, run func(context.Context) ([]byte, error
 			if c.ctx.Err() != nil {
 				return nil, c.abandon()
 			}
-			return nil, c.noteFailure(failure, failure.public)
+			return nil, c.noteFailure(failure)
 		}
 		engine := f.job.consumer.engine
+		f.beginWork()
 		f.pause(c.ctx, engine.delay(sdk.DefaultFlowStepBackoff, attempt-1))
+		f.endWork()
 	}
 }
 
@@ -87,12 +89,10 @@ func (c *flowCall) try(timeout time.Duration, run func(context.Context) ([]byte,
 		defer clock.AfterFunc(timeout, func() { cancel(errTimedOut) }).Stop()
 	}
 	watched, done := &watchedContext{Context: ctx}, make(chan tryResult, 1)
+	f.beginWork()
+	defer f.endWork()
 	go f.runFunction(watched, run, done)
-	select {
-	case result = <-done:
-	case <-ctx.Done():
-		result = c.awaitCancelled(ctx, done)
-	}
+	result = c.awaitFunction(ctx, done)
 	if ctx.Err() == nil {
 		return result
 	}
@@ -104,6 +104,20 @@ func (c *flowCall) try(timeout time.Duration, run func(context.Context) ([]byte,
 	return result
 }
 
+// awaitFunction returns the result of a function that runs under ctx.
+func (c *flowCall) awaitFunction(ctx context.Context, done <-chan tryResult) tryResult {
+	for lost := c.session.done; ; lost = nil {
+		select {
+		case result := <-done:
+			return result
+		case <-ctx.Done():
+			return c.awaitCancelled(ctx, done)
+		case <-lost:
+			go c.resendEntry(ctx)
+		}
+	}
+}
+
 // runFunction calls the function of a step or send, and reports its end however that comes.
 func (f *Flow) runFunction(ctx context.Context, run func(context.Context) ([]byte, error), done chan<- tryResult) {
 	id := goroutineID()
@@ -111,10 +125,18 @@ func (f *Flow) runFunction(ctx context.Context, run func(context.Context) ([]byt
 	var result tryResult
 	returned := false
 	defer func() {
+		var crashed *crash
 		if !returned {
-			result.err = &crash{recover(), string(debug.Stack())}
+			crashed = &crash{recover(), string(debug.Stack())}
+			result.err = crashed
 		}
-		f.gate.update(func() { delete(f.functions, id) })
+		f.gate.update(func() {
+			delete(f.functions, id)
+			f.crash = cmp.Or(f.crash, crashed)
+			if crashed != nil && f.checkEnd() == nil { // also if its call no longer waits for it
+				f.end(crashed)
+			}
+		})
 		done <- result
 	}()
 	result.value, result.err = run(ctx)
@@ -156,27 +178,41 @@ func (c *flowCall) ranFor() uint64 {
 	return min(ceilMs(c.flow.job.consumer.engine.clock.Now()-c.began), bounds.QueueRetryDelayMsMax)
 }
 
-// abandon notes that the handler has cancelled the step, and returns the error of its context.
+// abandon notes that the handler has cancelled the call, and returns the error of its context unless the scope is no
+// longer active. Nothing is stored.
 func (c *flowCall) abandon() error {
-	stored := wire.QueueStepFailure{Reason: "cancelled by the handler", Abandoned: true, RanFor: c.ranFor()}
-	return c.noteFailure(newStepFailure(c.step, stored, nil), c.ctx.Err())
+	f := c.flow
+	f.gate.mu.Lock()
+	defer f.gate.mu.Unlock()
+	c.noteCancelled()
+	f.journal.cancelled = true // results may have come while its function was stopping
+	return cmp.Or(f.checkActive(), c.ctx.Err())
 }
 
-// awaitCancellation replays an abandoned step, for which no wait holds back. A fetch may delay the winner of
-// its race, so the time starts again if one has run during it.
+// noteCancelled makes later functions wait for the calls that are running. The lock is held.
+func (c *flowCall) noteCancelled() {
+	if f := c.flow; !c.cancelled {
+		c.cancelled, f.journal.cancelled = true, true
+		f.beforeFailure = f.calls
+	}
+}
+
+// noticeCancellations precedes a new call. The handler may react to the end of a context before the calls that have
+// that context do. The lock is held.
+func (f *Flow) noticeCancellations() {
+	for _, c := range f.running {
+		if c.ctx.Err() != nil {
+			c.noteCancelled()
+		}
+	}
+}
+
+// awaitCancellation replays a step that is stored as abandoned, for which no wait holds back.
 func (c *flowCall) awaitCancellation(ranFor time.Duration) error {
 	f := c.flow
-	f.gate.update(c.uncount)
-	for again := true; again; {
-		ended := f.fetches.ended.Load()
-		f.pause(c.ctx, ranFor+sdk.DefaultFlowAbandonedGrace)
-		again = f.fetches.begun.Load() > ended && c.ctx.Err() == nil && f.active.Err() == nil
-	}
-	if err := f.inactive(); err != nil {
-		return err
-	}
-	if c.ctx.Err() == nil {
-		return f.reject(c.step, sdk.MessageFlowNotAbandoned)
-	}
-	return cmp.Or(f.deliverFailure(c.step), c.ctx.Err())
+	f.gate.update(func() {
+		c.uncount()
+		f.order.hold(c.ctx, &heldCall{call: &c.journaledCall, abandoned: true, ranFor: ranFor})
+	})
+	return c.abandon()
 }

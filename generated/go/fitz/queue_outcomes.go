@@ -132,6 +132,7 @@ func (k *QueueConsumer) nextBatches(s *session) []batch {
 	})
 	k.ready = nil
 	dropDiagnoses(ready, s)
+	dropDivergences(ready, s)
 	return batchOutcomes(ready, s.valueMax())
 }
 
@@ -256,6 +257,10 @@ func (o *outcome) size() int {
 		const element = 4 + 2*(1+4) + (1 + wire.QueueValueFileMaxSize) + 2 // its index, causes, trace, file and mark
 		const carrier = 8 + 4                                              // the trailing flags and the count
 		size += element + carrier + len(o.settlement.Causes) + len(o.settlement.Trace)
+	}
+	if d := o.settlement.Divergence; o.settlement.HasDivergence {
+		const element, carrier = 4 + 1 + wire.QueueDivergenceMinSize, 16 + 4 // as above, for its two names
+		size += element + carrier + len(d.Missing) + len(d.Called)
 	}
 	return size
 }

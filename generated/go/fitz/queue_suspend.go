@@ -14,10 +14,12 @@ import (
 
 var errWaitInFlight = errors.New("the handler returned during its flow's wait")
 
-// sendAwait returns the value of a step that is done, and whether it is.
-func (j *job) sendAwait(ctx context.Context, request wire.QueueAwaitStepRequest) (value []byte, ok bool, _ error) {
+// sendAwait returns the value of a step that is done, and whether it is. call is nil for a wait without an entry.
+func (j *job) sendAwait(
+	ctx context.Context, request wire.QueueAwaitStepRequest, call *journaledCall,
+) (value []byte, ok bool, _ error) {
 	var reply wire.QueueAwaitStepReply
-	err := j.askAwait(ctx, request, &reply)
+	err := j.askAwait(ctx, request, call, &reply)
 	if err == nil {
 		err = j.session.engine.fetchValue(ctx, j.route, valueFields{&reply.Value, &reply.ValueFile, &reply.HasValueFile})
 	}
@@ -28,26 +30,36 @@ func (j *job) sendAwait(ctx context.Context, request wire.QueueAwaitStepRequest)
 }
 
 // askAwait sends AWAIT, and gives the delivery an outcome unless it is certain that the job still runs.
-func (j *job) askAwait(ctx context.Context, request wire.QueueAwaitStepRequest, reply *wire.QueueAwaitStepReply) error {
+func (j *job) askAwait(
+	ctx context.Context, request wire.QueueAwaitStepRequest, call *journaledCall, reply *wire.QueueAwaitStepReply,
+) error {
 	op, name := &sdk.QueueAwaitStepOperation, request.Name
 	request.Route, request.MessageID, request.Token = j.route, j.id, j.token
 	if err := j.beginCommit(); err != nil { // like a commit, it can be why a KEEP is rejected
 		return in(op.Name, j.route, err)
 	}
 	defer j.endCommit(false)
-	err := j.session.engine.askAcrossSessions(ctx, op, j.route, &request, reply)
+	err := call.askWithEntry(j.session.engine, &request.Call, &request.HasCall, func() error {
+		return j.session.engine.askAcrossSessions(ctx, op, j.route, &request, reply)
+	})
 	switch code := CodeOf(err); {
 	case err == nil && reply.State == wire.QueueAwaitStateSuspended:
 		err = j.suspend(fmt.Sprintf("the job waits for its step %q", name))
 	case err == nil:
 	case code == sdk.CodeQueueInflightExpired || code == sdk.CodeQueueMessageNotFound:
-		err = j.suspend(fmt.Sprintf("the reservation had ended before the wait for step %q: %s", name, code))
-		j.postRelease() // a cancelled job holds its group until then
+		err = j.loseReservation("the wait for step", name, err)
 	case isContext(err) && j.ctx.Err() == nil:
 		j.consumer.failCancelledWait(j, name)
 	case OutcomeOf(err) != sdk.OutcomeRejected:
 		j.releaseInDoubt(err)
 	}
+	return err
+}
+
+// loseReservation ends a delivery whose token the broker has rejected before a call, and returns job.suspended.
+func (j *job) loseReservation(call, step string, rejection error) error {
+	err := j.suspend(fmt.Sprintf("the reservation had ended before %s %q: %s", call, step, CodeOf(rejection)))
+	j.postRelease() // a cancelled job holds its group until then
 	return err
 }
 
@@ -129,11 +141,20 @@ func (j *job) postRelease() {
 func (c *engine) askAcrossSessions(
 	ctx context.Context, op *sdk.Operation, route string, request sdk.Message, reply sdk.Reply,
 ) error {
+	return c.acrossSessions(ctx, op, route, func(ctx context.Context) error {
+		return c.exchange(ctx, op, route, request, reply, 0)
+	})
+}
+
+// acrossSessions is askAcrossSessions with a function that sends the request once.
+func (c *engine) acrossSessions(
+	ctx context.Context, op *sdk.Operation, route string, exchange func(context.Context) error,
+) error {
 	ctx, done := c.begin(ctx, op, route)
 	until := c.clock.Now() + c.options.limits.RequestTimeout
-	err := c.exchange(ctx, op, route, request, reply, 0)
+	err := exchange(ctx)
 	for isSessionLoss(err) && c.clock.Now() < until {
-		err = afterSending(c.exchange(ctx, op, route, request, reply, 0))
+		err = afterSending(exchange(ctx))
 	}
 	done(err)
 	return err

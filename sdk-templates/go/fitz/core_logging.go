@@ -28,7 +28,6 @@ var alertRecords = map[string]struct {
 	sdk.EventQueueConsumerFailed:     {slog.LevelError, "queue consumer stopped"},
 	sdk.EventQueueRequestFailed:      {slog.LevelWarn, "queue request failed"},
 	sdk.EventQueueStepOverdue:        {slog.LevelWarn, stepOverdue},
-	sdk.EventQueueStepUnreached:      {slog.LevelWarn, "flow has skipped a stored step"},
 	sdk.EventStreamConsumerMissing:   {slog.LevelWarn, consumerMissing},
 	sdk.EventTokenRefreshFailed:      {slog.LevelWarn, "the token was not refreshed, so the broker will end the session"},
 	sdk.EventAuthRejected:            {slog.LevelError, "the broker rejected the JWT; retrying"},

@@ -21,16 +21,19 @@ var (
 //
 // Each call has a name of up to 128 bytes (queue_step_name_bytes_max), under which its result is stored. Names are
 // counted, so that loops work: the second use of "mail" is the step "mail#2". Steps may run in several goroutines, but
-// only the goroutine that opened the flow may repeat a name. A race between goroutines can have another winner in each
-// run, so race inside one step, or use First.
+// only the goroutine that opened the flow may repeat a name. Results are returned one at a time, and in the same order
+// in every run, so a race of steps keeps its winner.
+//
+// The broker keeps a journal of the calls. Nothing new happens until a run has repeated every call of the earlier runs.
+// A run that does not has diverged, and its job is delayed until the code is rolled back or corrected. A changed
+// handler says what it means with Patched, Removed and the option Added.
 type Flow struct {
 	job    *job
 	queue  *QueueClient
 	opener string                    // the ID of the goroutine that runs the body
 	listed map[string]wire.QueueStep // the job's steps when the scope opened
 
-	positions    map[string]int // of the listed steps, from 1
-	lastUnfailed int            // the position of the last one without a failure
+	positions map[string]int // of the listed steps, from 1
 
 	given   context.Context // to QueueMessage.Flow
 	ctx     context.Context // of requests; its end cancels the running functions
@@ -38,31 +41,31 @@ type Flow struct {
 	active  context.Context // ends when no further try may begin
 	stop    context.CancelFunc
 	storing chan struct{} // holds something while failures are stored
-	fetches fetchCount    // of large values under ctx
 
 	// The gate counts the calls for which a wait and the end of the scope hold back. Its lock guards the rest, and may
 	// be held while taking the consumer's.
 	gate      stepGate
 	names     flowNames
-	functions map[string]bool // the IDs of the goroutines that run a function of a step or send
-	waiting   string          // the name of the wait that has not returned a result
-	last      string          // the step whose result was returned last
-	unstored  []*stepFailure  // in the order of their returning
-	failures  int             // how many have been added to unstored
-	cause     error           // that has ended the scope
-	overdue   Timer           // cancels the running functions after that end
-	returned  bool            // the body has
-	succeeded bool            // it has returned nil, and the scope had not ended
-	swallowed int             // calls that have failed because the scope has ended
-	unwinding bool            // the body is left by a panic, because it ignores those errors
+	functions map[string]bool         // the IDs of the goroutines that run a function of a step or send
+	waiting   []string                // the steps of the waits that have not returned a result
+	patches   map[string]*patchAnswer // by name
+	unstored  []*stepFailure          // in the order of their returning
+	failures  int                     // how many have been added to unstored
+	cause     error                   // that has ended the scope
+	crash     *crash                  // the first panic or exit of a function
+	overdue   Timer                   // cancels the running functions after that end
+	returned  bool                    // the body has
+	succeeded bool                    // it has returned nil, and the scope had not ended
+	swallowed int                     // calls that have failed because the scope has ended
+	unwinding bool                    // the body is left by a panic, because it ignores those errors
 
 	calls         int         // how many steps and sends have begun
-	beforeFailure int         // how many had begun when the last failure was returned
+	beforeFailure int         // how many had begun when the handler last got a failure or cancelled a call
 	running       []*flowCall // for which a function may hold back, in the order of their beginning
-	branched      bool        // another goroutine than the body's has made a call
 
-	newFailures    failureHold // wait for all steps and sends
-	storedFailures failureHold // wait for those that the listing answers
+	newFailures failureHold
+	journal     flowJournal
+	order       flowOrder
 }
 
 // Flow runs body as the job's flow, and returns its error. A flow can save its progress, and wait for other jobs, a
@@ -79,6 +82,7 @@ type Flow struct {
 //
 //   - job.suspended: the job waits. That uses no attempt and is not logged.
 //   - config.invalid: the call could not be replayed. The job becomes a dead letter whose reason says what to write.
+//     If the run has diverged from the journal, the job is delayed instead, without using an attempt.
 //   - A transient error, such as an outage or a full queue: the job is redelivered without using an attempt.
 //   - A failed fetch of a value above 16 KiB: likewise, but attachment.corrupt makes the job a dead letter.
 //   - payload.invalid: a stored value does not decode. That fails the attempt, as does a panic in a step's function.
@@ -133,10 +137,10 @@ func (m *QueueMessage) openFlow(ctx context.Context) (*Flow, error) {
 		positions: map[string]int{}, given: ctx,
 	}
 	f.newFailures = failureHold{flow: f, busy: map[*flowCall]bool{}}
-	f.storedFailures = failureHold{flow: f, busy: map[*flowCall]bool{}}
-	f.ctx, f.cancel = context.WithCancelCause(context.WithValue(ctx, fetchCountKey{}, &f.fetches))
+	f.order.flow = f
+	f.ctx, f.cancel = context.WithCancelCause(ctx)
 	f.active, f.stop = context.WithCancel(f.ctx)
-	if err := d.job.claimScope(f.reject); err != nil {
+	if err := d.job.claimScope(f); err != nil {
 		f.cancel(err)
 		return nil, err
 	}
@@ -148,12 +152,16 @@ func (f *Flow) close(err error) error {
 	f.gate.mu.Lock()
 	f.returned = true
 	f.stop()
-	if err == nil && f.waiting != "" {
-		_ = f.rejectLocked(f.waiting, sdk.MessageFlowUnfinishedWait) // it is the cause
+	f.order.noteAwaited()
+	if err == nil && len(f.waiting) > 0 {
+		_ = f.rejectLocked(f.waiting[0], sdk.MessageFlowUnfinishedWait) // it is the cause
+	}
+	settledByBody := f.cause == nil && f.job.unlessSettled(func() {}) != nil && f.ctx.Err() == nil
+	if f.journal.unreached.all > 0 && !settledByBody && f.checkEnd() == nil {
+		f.checkReplayed(err)
 	}
 	f.succeeded = err == nil && f.cause == nil
 	failures := f.failures
-	settledByBody := f.cause == nil && f.job.unlessSettled(func() {}) != nil && f.ctx.Err() == nil
 	f.gate.mu.Unlock()
 	if err == nil && !settledByBody {
 		err = f.storeFailures(failures)
@@ -164,12 +172,10 @@ func (f *Flow) close(err error) error {
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
 	stopTimer(f.overdue)
+	stopTimer(f.order.timer)
 	if !settledByBody && f.checkEnd() != nil {
 		f.reportLateRejection()
 		return f.cause
-	}
-	if f.succeeded {
-		f.warnOfUnreachedStep()
 	}
 	return f.job.withOriginalErrors(err)
 }
@@ -200,14 +206,20 @@ func (f *Flow) admit(ctx context.Context, name string, claim func(inOpener bool)
 	if f.functions[caller] || ctx.Value(insideStep{&f.gate}) != nil {
 		return 0, f.rejectLocked(name, sdk.MessageFlowInsideStep)
 	}
-	if f.waiting != "" {
-		return 0, f.rejectLocked(name, sdk.MessageFlowDuringWait)
-	}
 	if sentence := claim(caller == f.opener); sentence != "" {
 		return 0, f.rejectLocked(name, sentence)
 	}
-	f.branched = f.branched || caller != f.opener
 	return f.failures, nil
+}
+
+// checkDuringWait returns the sentence that rejects a call, or "". It is given the sentence of the call's name. A call
+// may begin during a wait if an earlier run has made it, because goroutines are not equally fast in each run. The lock
+// is held.
+func (f *Flow) checkDuringWait(key callKey, sentence string) string {
+	if len(f.waiting) > 0 && (sentence != "" || f.journal.entries[key] == nil) {
+		return sdk.MessageFlowDuringWait
+	}
+	return sentence
 }
 
 // checkEnd returns the cause of the scope's end, or nil. It notices a cancellation and an outcome. The lock is held.
@@ -252,6 +264,7 @@ func (f *Flow) ended() error {
 func (f *Flow) end(cause error) {
 	f.cause = cause
 	f.stop()
+	f.order.noteAwaited()
 	if !f.returned && f.ctx.Err() == nil { // otherwise close limits the time
 		f.overdue = f.job.consumer.engine.clock.AfterFunc(sdk.DefaultQueueFailureJoinMax, func() { f.cancel(cause) })
 	}
@@ -298,12 +311,4 @@ func (f *Flow) rejectLocked(step, sentence string) error {
 	f.end(in(sdk.OpQueueProcess, f.job.route, local(sdk.CodeConfigInvalid, text, nil)))
 	f.job.rejectFlow(fmt.Sprintf("%s: %s", sdk.CodeConfigInvalid, text))
 	return f.cause
-}
-
-// deliver notes that a step's result is returned to the handler. It fails if the scope has ended.
-func (f *Flow) deliver(step string) error {
-	f.gate.mu.Lock()
-	defer f.gate.mu.Unlock()
-	f.last = step
-	return f.checkEnd()
 }

@@ -17,7 +17,7 @@ func (f *Flow) Send(ctx context.Context, name string, send func(ctx context.Cont
 	if send == nil {
 		return f.reject(name, "needs a function")
 	}
-	call, err := f.beginCall(ctx, name, f.names.beginSend)
+	call, err := f.beginCall(ctx, name, false, f.names.beginSend)
 	if err != nil {
 		return err
 	}
@@ -25,10 +25,7 @@ func (f *Flow) Send(ctx context.Context, name string, send func(ctx context.Cont
 	if f.listed[incompleteMark(call.step)].HasFailure {
 		return f.reject(call.step, sdk.MessageFlowSentInPart)
 	}
-	step := _decodeQueueStep(f.listed[call.step])
-	if step.Jobs == 0 {
-		step, err = call.lookUp()
-	}
+	step, err := call.lookUp()
 	if err == nil && isVacant(step) {
 		step, err = call.sendChildren(send)
 	}
@@ -40,7 +37,7 @@ func (f *Flow) Send(ctx context.Context, name string, send func(ctx context.Cont
 	case step.Jobs == 0 && (step.Value != nil || step.TimedOut || len(step.Any) > 0): // unlike an empty batch
 		return f.reject(call.step, sdk.MessageFlowOtherKind)
 	}
-	return f.deliver(call.step)
+	return call.deliver()
 }
 
 // isVacant reports whether a step can still take a value or children.
@@ -51,15 +48,9 @@ func isVacant(step QueueStep) bool {
 // sendChildren runs the function of a send, and returns the step afterwards.
 func (c *flowCall) sendChildren(send func(context.Context, *QueueParent) error) (QueueStep, error) {
 	f := c.flow
-	if err := c.prepareFunction(); err != nil {
-		return QueueStep{}, err
-	}
 	if err := f.inactive(); err != nil {
 		c.reportUnseen(nil)
 		return QueueStep{}, err
-	}
-	if c.holdsBack && c.ctx.Err() != nil { // the earlier calls may still run
-		return QueueStep{}, f.fail(c.step, c.ctx.Err())
 	}
 	try := c.try(0, func(ctx context.Context) ([]byte, error) {
 		return nil, send(ctx, &QueueParent{Route: f.job.route, ID: f.job.id, Step: c.step})
@@ -72,6 +63,7 @@ func (c *flowCall) sendChildren(send func(context.Context, *QueueParent) error) 
 	if try.err != nil {
 		return QueueStep{}, f.fail(c.step, try.err)
 	}
+	f.gate.update(func() { f.order.placeNew(&c.journaledCall) }) // as close as possible to the storing of its children
 	return c.read()
 }
 
@@ -107,6 +99,7 @@ func ResultsWith[T any](ctx context.Context, flow *Flow, name string, codec Code
 	var step string
 	_, err := flow.admit(ctx, name, func(bool) (sentence string) {
 		step, sentence = flow.names.children(name)
+		sentence = flow.checkDuringWait(callKey{}, sentence)
 		if sentence == "" {
 			flow.gate.steps++
 		}
@@ -116,6 +109,8 @@ func ResultsWith[T any](ctx context.Context, flow *Flow, name string, codec Code
 		return nil, err
 	}
 	defer flow.gate.endStep()
+	flow.beginWork()
+	defer flow.endWork()
 	var children []StepJob[T]
 	for listed, err := range flow.queue.StepJobs(flow.ctx, flow.job.route, flow.job.id, step, nil) {
 		if err != nil {

@@ -22,6 +22,9 @@ type nameUses struct {
 	sent      string // the step of its last send
 	waited    bool   // a wait has taken that step
 
+	waitRemoved bool // Removed has taken it instead, so its children may not have ended
+	removedOpen bool // Removed has counted a step that is not closed
+
 	// A name is for steps or for waits, because an early signal would otherwise become a step's value.
 	forStep, forWait bool
 }
@@ -93,7 +96,7 @@ func (n *flowNames) beginSend(name string, inOpener bool) (step, sentence string
 	}
 	step, sentence = n.begin(name, inOpener)
 	if sentence == "" {
-		n.change(name, func(uses *nameUses) { uses.sent, uses.waited = step, false })
+		n.change(name, func(uses *nameUses) { uses.sent, uses.waited, uses.waitRemoved = step, false, false })
 	}
 	return step, sentence
 }
@@ -130,7 +133,7 @@ func (n *flowNames) takeWait(name string, inOpener bool) (step, sentence string)
 
 // children returns the step of the send that a wait has taken.
 func (n *flowNames) children(name string) (step, sentence string) {
-	if uses := n.uses[name]; uses.waited {
+	if uses := n.uses[name]; uses.waited && !uses.waitRemoved {
 		return uses.sent, ""
 	}
 	return "", sdk.MessageFlowResultsTooEarly

@@ -47,14 +47,14 @@ func (f *Flow) Wait(ctx context.Context, name string, timeout time.Duration) (*F
 func WaitWith[T any](
 	ctx context.Context, flow *Flow, name string, codec Codec[T], timeout time.Duration,
 ) (*FlowSignal[T], error) {
-	result, err := flow.wait(ctx, name, timeout, timeout != 0)
+	result, err := flow.wait(ctx, &flowWait{name: name, timeout: timeout, timed: timeout != 0})
 	return signalOf(flow, codec, result, err)
 }
 
 // Sleep suspends the job as Wait does, until a duration has passed since the first run that got here. A signal with the
 // name ends the sleep early.
 func (f *Flow) Sleep(ctx context.Context, name string, duration time.Duration) error {
-	_, err := f.wait(ctx, name, duration, true)
+	_, err := f.wait(ctx, &flowWait{name: name, timeout: duration, timed: true, sleeps: true})
 	return err
 }
 
@@ -97,20 +97,29 @@ func signalOf[T any](f *Flow, codec Codec[T], result waitResult, err error) (*Fl
 
 // flowWait is a wait for one step.
 type flowWait struct {
+	journaledCall
 	name, step string
 	timeout    time.Duration
 	timed      bool
+	sleeps     bool
 	anyOf      []string
+	answered   bool // the listing shows that it cannot suspend the job
+	holdsBack  bool // other calls may be running
 	cancelable bool // the flow's code has made its context, and so may cancel it
 }
 
-func (f *Flow) wait(ctx context.Context, name string, timeout time.Duration, timed bool) (waitResult, error) {
-	w := flowWait{name: name, timeout: timeout, timed: timed}
-	claim := func(inOpener bool) (step, sentence string) { return f.names.takeWait(name, inOpener) }
-	if err := f.beginWait(ctx, &w, claim); err != nil {
+func (f *Flow) wait(ctx context.Context, w *flowWait) (waitResult, error) {
+	err := f.beginWait(ctx, w, func(inOpener bool) (step, sentence string) {
+		if sentence = f.names.checkWaitAfterRemoved(w.name); sentence != "" && !w.sleeps {
+			return "", sentence
+		}
+		return f.names.takeWait(w.name, inOpener)
+	})
+	if err != nil {
 		return waitResult{}, err
 	}
-	return f.endWait(f.await(w))
+	result, err := f.await(w, &w.journaledCall)
+	return f.endWait(w, result, err)
 }
 
 // first waits for the step that stores the winner, and then for the winner.
@@ -118,11 +127,13 @@ func (f *Flow) first(ctx context.Context, names []string, timeout time.Duration)
 	if len(names) == 0 {
 		return waitResult{}, f.reject("", "first needs at least one name")
 	}
-	w := flowWait{name: "first:" + slices.Min(names), timeout: timeout, timed: timeout != 0}
+	w := &flowWait{name: "first:" + slices.Min(names), timeout: timeout, timed: timeout != 0}
 	nameOf := map[string]string{} // by step
-	var ordered bool
-	err := f.beginWait(ctx, &w, func(inOpener bool) (step, sentence string) {
+	err := f.beginWait(ctx, w, func(inOpener bool) (step, sentence string) {
 		for _, name := range names {
+			if sentence = f.names.checkWaitAfterRemoved(name); sentence != "" {
+				return "", sentence
+			}
 			if step, sentence = f.names.nextWait(name, inOpener); sentence != "" {
 				return "", sentence
 			}
@@ -131,30 +142,31 @@ func (f *Flow) first(ctx context.Context, names []string, timeout time.Duration)
 			}
 			nameOf[step] = name
 		}
-		ordered = inOpener
 		return f.names.use(w.name, inOpener)
 	})
 	if err != nil {
 		return waitResult{}, err
 	}
 	w.anyOf = slices.Sorted(maps.Keys(nameOf))
-	result, err := f.await(w)
+	result, err := f.await(w, &w.journaledCall)
 	if err != nil || result.timedOut {
-		return f.endWait(result, err)
+		return f.endWait(w, result, err)
 	}
-	winner := flowWait{name: nameOf[string(result.value)]}
+	winner := &flowWait{name: nameOf[string(result.value)]}
 	if winner.name == "" {
 		return waitResult{}, f.reject(w.step, sdk.MessageFlowOtherKind)
 	}
 	var sentence string
-	f.gate.update(func() { winner.step, sentence = f.names.takeWait(winner.name, ordered) })
+	f.gate.update(func() { winner.step, sentence = f.names.takeWait(winner.name, !w.threaded) })
 	if sentence != "" {
 		return waitResult{}, f.reject(winner.name, sentence)
 	}
-	return f.endWait(f.await(winner))
+	result, err = f.await(winner, nil)
+	return f.endWait(w, result, err)
 }
 
-// beginWait admits a wait, which takes its step with claim, and holds back for the running calls.
+// beginWait admits a wait, which takes its step with claim, and waits for the journal and the running calls
+//
 func (f *Flow) beginWait(
 	ctx context.Context, w *flowWait, claim func(inOpener bool) (step, sentence string),
 ) (err error) {
@@ -167,17 +179,39 @@ func (f *Flow) beginWait(
 	if ofRun, _ := f.ctx.Deadline(); !w.timed && !deadline.IsZero() && !deadline.Equal(ofRun) {
 		return f.reject(w.name, sdk.MessageFlowTimerAroundWait)
 	}
-	holdsBack := false
 	_, err = f.admit(ctx, w.name, func(inOpener bool) (sentence string) {
 		w.step, sentence = claim(inOpener)
-		f.waiting, holdsBack = w.step, f.gate.steps > 0
-		return sentence
+		w.key, w.threaded = callKey{w.step, true}, !inOpener
+		if sentence = f.checkDuringWait(w.key, sentence); sentence != "" {
+			return sentence
+		}
+		f.waiting = append(f.waiting, w.step)
+		if !f.listed[w.step].Closed {
+			f.noticeCancellations()
+		}
+		f.order.begin(&w.journaledCall)
+		f.order.review()
+		w.holdsBack = f.gate.steps > 0
+		return ""
 	})
 	if err != nil {
 		return err
 	}
-	if holdsBack {
-		f.holdBack(ctx, math.MaxInt, func() bool { return false })
+	listed := f.listed[w.step]
+	w.answered = listed.Closed || listed.State == wire.QueueStepStateDone && w.listed != nil
+	if !w.answered {
+		f.gate.update(func() {
+			if f.order.delays(&w.journaledCall) {
+				f.order.hold(ctx, &heldCall{call: &w.journaledCall})
+				w.holdsBack = true
+			}
+		})
+	}
+	if w.holdsBack {
+		// The calls that wait for the journal may need the calls that follow a replayed wait.
+		f.holdBack(ctx, math.MaxInt, func() bool { return w.answered && f.gate.steps <= f.order.heldSteps })
+	}
+	if w.holdsBack && (!w.answered || w.listed == nil) {
 		// Go cannot tell when other goroutines have reacted to their steps, and a suspension would hide a failure.
 		f.pause(ctx, sdk.DefaultFlowReactionPause)
 	}
@@ -202,7 +236,7 @@ func (f *Flow) holdBack(ctx context.Context, number int, enough func() bool) {
 	}
 	f.job.warnOfOverdueStep("queue_wait_join_max")
 	for _, c := range slices.Clone(f.running) {
-		if c.number <= number && c.heldBy == nil {
+		if c.number <= number && !c.failureHeld {
 			c.uncount()
 		}
 	}
@@ -210,25 +244,27 @@ func (f *Flow) holdBack(ctx context.Context, number int, enough func() bool) {
 	_ = f.gate.until(ctx, func() bool { return f.haveReturned(number) }) // the caller looks at both contexts
 }
 
-// await returns the result of a step from the listing if that is closed, and otherwise sends AWAIT_STEP.
-func (f *Flow) await(w flowWait) (waitResult, error) {
+// await returns the result of a step from the listing if that is closed, and otherwise sends AWAIT_STEP with the
+// entry of call, which is nil for the winner of a first.
+func (f *Flow) await(w *flowWait, call *journaledCall) (waitResult, error) {
 	j, listed := f.job, f.listed[w.step]
 	if listed.HasFailure {
 		return waitResult{}, f.reject(w.step, sdk.MessageFlowOtherKind)
 	}
 	if listed.Closed {
-		step, err := f.fetchListed(w.step)
+		step, err := f.withValue(listed)
 		return waitResult{w.name, w.step, step.Value, step.TimedOut}, err
 	}
 	var failures int
 	f.gate.update(func() {
-		f.gate.steps++ // the end of the scope holds back for the answer
-		failures = f.failures
-		if listed.State != wire.QueueStepStateDone {
-			f.warnOfUnreachedStep()
+		f.gate.steps++                                                  // the end of the scope holds back for the answer
+		if f.journal.unreached.all == 0 || call != nil && !w.answered { // a replay stores no failure
+			failures = f.failures
 		}
 	})
 	defer f.gate.endStep()
+	f.beginWork()
+	defer f.endWork()
 	if err := f.storeFailures(failures); err != nil {
 		return waitResult{}, err
 	}
@@ -239,7 +275,7 @@ func (f *Flow) await(w flowWait) (waitResult, error) {
 	value, done, err := j.sendAwait(f.ctx, wire.QueueAwaitStepRequest{
 		Name: w.step, Timeout: ceilMs(max(w.timeout, 0)), HasTimeout: w.timed, Any: w.anyOf, HasAny: w.anyOf != nil,
 		ResetAttempts: true, HasResetAttempts: true,
-	})
+	}, call)
 	if CodeOf(err) == sdk.CodeJobSuspended {
 		f.warnOfSuspension(w)
 	}
@@ -249,11 +285,18 @@ func (f *Flow) await(w flowWait) (waitResult, error) {
 	return waitResult{w.name, w.step, value, !done}, nil
 }
 
-// endWait lets calls begin again, if the wait has a result.
-func (f *Flow) endWait(result waitResult, err error) (waitResult, error) {
+// endWait returns a wait's result in its turn, if it has one, and then lets calls begin again.
+func (f *Flow) endWait(w *flowWait, result waitResult, err error) (waitResult, error) {
 	if err != nil {
 		return result, err
 	}
-	f.gate.update(func() { f.waiting = "" })
-	return result, f.deliver(result.step)
+	f.gate.mu.Lock()
+	defer f.gate.mu.Unlock()
+	if w.answered {
+		f.order.placeListed(&w.journaledCall)
+	}
+	f.order.take(&w.journaledCall, false)
+	f.waiting = slices.DeleteFunc(f.waiting, func(step string) bool { return step == w.step })
+	f.order.leave(&w.journaledCall)
+	return result, f.checkEnd()
 }

@@ -7,30 +7,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
-// afterStep has the jobs that a commit's After names. It is done before the first run.
-const afterStep = "after"
-
-// warnOfUnreachedStep names the first ended step that no call has taken, which shows that an earlier run took another
-// path. The lock is held.
-func (f *Flow) warnOfUnreachedStep() {
-	first := ""
-	for name, step := range f.listed {
-		unreached := (step.Closed || step.TimedOut) && !f.names.taken[name] && name != afterStep
-		if unreached && (first == "" || f.positions[name] < f.positions[first]) {
-			first = name
-		}
-	}
-	if first == "" {
-		return
-	}
-	f.job.inHandler(func(j *job) {
-		err := fmt.Errorf("step %q %s", first, sdk.MessageFlowNotReached)
-		j.consumer.alert(Event{Name: sdk.EventQueueStepUnreached, Route: j.route, Err: err}, "id", j.id, "attempt", j.attempt)
-	})
-}
-
 // warnOfSuspension reports a suspension that may have cut off a timer or other work.
-func (f *Flow) warnOfSuspension(w flowWait) {
+func (f *Flow) warnOfSuspension(w *flowWait) {
 	if goroutineID() != f.opener {
 		f.warnOnce(w.step, sdk.MessageFlowWaitInThread)
 	} else if w.cancelable {

@@ -181,6 +181,9 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 			j.watched.Context = context.WithValue(j.watched.Context, runningJobKey{}, j)
 		}
 		err = k.handler(&j.watched, &j.message)
+		if f := j.flow.Load(); f != nil {
+			err = f.endHandler(err)
+		}
 	}
 	returned = true
 	return nil
@@ -239,6 +242,10 @@ func (k *QueueConsumer) finish(j *job, success wire.QueueSettlement, err error, 
 	if err != nil && (!cancelled || crashed) && !j.suspended && j.blockedBy == nil {
 		k.reportFailure(j, err)
 	}
+	if crashed && j.hasDiverged() { // the flow has seen only that its code has not returned
+		j.blockedBy.divergence.reason = reason
+		k.reportFailure(j, err)
+	}
 	switch {
 	case j.unstarted:
 		k.decide(j, j.unstartedRelease())
@@ -289,7 +296,7 @@ func (k *QueueConsumer) settleCancelled(j *job) {
 	if j.decided {
 		return
 	}
-	if j.blockedBy != nil && !j.timedOut { // without an attempt, a handler could time out forever
+	if j.hasDiverged() || j.blockedBy != nil && !j.timedOut { // without an attempt, a handler could time out forever
 		k.snoozeBlocked(j)
 		return
 	}
@@ -351,6 +358,9 @@ func (k *QueueConsumer) reviewTimeout(j *job, now time.Duration) time.Duration {
 		return due
 	}
 	if j.ctx.Err() == nil {
+		if j.awaited.missing != "" { // a slow machine must not use up the attempts of a correct flow
+			_ = j.diverge(j.awaited) // the handler gets the timeout
+		}
 		j.timedOut = true
 		j.cancel(fmt.Errorf("handler timed out after %v", k.options.Timeout))
 	}

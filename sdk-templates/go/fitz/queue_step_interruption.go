@@ -10,15 +10,16 @@ import (
 // interruptedStep is a step whose request has failed although the step itself has not. Its job is snoozed, so that the
 // handler cannot take an outage for the step's failure and undo work that has succeeded.
 type interruptedStep struct {
-	name  string
-	cause error
+	name       string
+	cause      error
+	divergence divergence // set if the run has diverged from its journal
 }
 
 // block has the job snoozed when its handler returns, unless it has an outcome.
 func (j *job) block(step string, cause error) {
 	j.inHandler(func(j *job) {
 		if !j.hasOutcome() {
-			j.blockedBy = &interruptedStep{step, cause}
+			j.blockedBy = &interruptedStep{name: step, cause: cause}
 		}
 	})
 }
@@ -58,9 +59,14 @@ func (j *job) interrupts(err error) bool {
 
 // snoozeBlocked settles a job that has an interrupted step. The lock is held.
 func (k *QueueConsumer) snoozeBlocked(j *job) {
-	k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: j.route, Err: j.blockedBy.cause},
-		"id", j.id, "attempt", j.attempt, "step", j.blockedBy.name)
 	snooze := j.settlement(wire.QueueOutcomeSnooze, "")
 	snooze.Delay, snooze.HasDelay = ceilMs(sdk.DefaultQueueStepPause), true
+	if j.hasDiverged() {
+		k.reportFailure(j, j.blockedBy.cause)
+		snooze = j.blockedBy.divergence.addTo(snooze)
+	} else {
+		k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: j.route, Err: j.blockedBy.cause},
+			"id", j.id, "attempt", j.attempt, "step", j.blockedBy.name)
+	}
 	k.decide(j, snooze)
 }

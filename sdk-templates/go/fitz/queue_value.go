@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"sync/atomic"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -99,11 +98,6 @@ func (v valueFields) reuseUpload(uploaded wire.QueueValueFile, value []byte) {
 	}
 }
 
-// fetchCount counts the fetches under a context that has it as the value of fetchCountKey.
-type fetchCount struct{ begun, ended atomic.Int64 }
-
-type fetchCountKey struct{}
-
 // fetchValue puts a large value into its inline field. The client's body_max does not apply.
 func (c *engine) fetchValue(ctx context.Context, route string, v valueFields) error {
 	if !*v.hasFile {
@@ -112,10 +106,6 @@ func (c *engine) fetchValue(ctx context.Context, route string, v valueFields) er
 	size := v.file.Size
 	if size == 0 || size > bounds.QueueValueBytesMax { // download would read a size of 0 without a limit
 		return in(downloadOperation.Name, route, violation(fmt.Sprintf("a value's file has %d bytes", size), nil))
-	}
-	if count, ok := ctx.Value(fetchCountKey{}).(*fetchCount); ok {
-		count.begun.Add(1)
-		defer count.ended.Add(1)
 	}
 	whole := bytes.NewBuffer(make([]byte, 0, size))
 	file := &Attachment{ID: hex.EncodeToString(v.file.ID[:]), Size: size}

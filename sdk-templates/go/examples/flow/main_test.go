@@ -85,6 +85,41 @@ func TestShippedOrderIsNotRefunded(t *testing.T) {
 	}
 }
 
+func TestWaitingOrderSurvivesTheDeploy(t *testing.T) {
+	ctx, client, shop := t.Context(), fitztest.Start(t).Connect(), new(fakeShop)
+	deploy := func(body func(context.Context, *fitz.Flow) error) *fitz.QueueConsumer {
+		handle := func(ctx context.Context, m *fitz.QueueMessage) error { return m.Flow(ctx, body) }
+		worker, err := client.Queue().Consume(ctx, orders, handle, nil)
+		must(t, err)
+		return worker
+	}
+	before := func(ctx context.Context, flow *fitz.Flow) error {
+		_, err := flow.Wait(ctx, "approval", 7*day)
+		return err
+	}
+	after := func(ctx context.Context, flow *fitz.Flow) error {
+		patched, err := flow.Patched(ctx, "deposit")
+		if patched {
+			charge := func(ctx context.Context) error { return shop.Charge(ctx, "deposit") }
+			err = flow.Step(ctx, "deposit", charge, nil)
+		}
+		if err != nil {
+			return err
+		}
+		return before(ctx, flow)
+	}
+	old := deploy(before)
+	id, err := client.Queue().Send(ctx, orders, nil, nil)
+	must(t, err)
+	fitztest.RunFlow(t, client, orders, id, &fitztest.FlowOptions{Until: "approval"})
+	must(t, old.Drain(ctx))
+	deploy(after)
+	record := fitztest.RunFlow(t, client, orders, id, nil) // fails if the job diverges
+	if record.State != fitz.QueueJobStateCompleted || len(shop.calls) > 0 {
+		t.Errorf("the order is %s after %q", record.State, shop.calls)
+	}
+}
+
 func TestLoopMailsEachPersonOnce(t *testing.T) {
 	check(t, nil, "mailed ada\nmailed bob\nmailed cy\n", remind)
 }

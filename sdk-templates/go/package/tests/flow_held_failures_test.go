@@ -251,18 +251,21 @@ func TestCancellingAHeldFailureAbandonsItsStep(t *testing.T) {
 	})
 }
 
-// the first run ends like one that crashes between storing two failures. In the second, the goroutine of the
-// charge is late, and must still precede the refund.
-func TestUndoAfterTheLastStoredFailureWaitsForALateGoroutine(t *testing.T) {
+// the first run ends like one that crashes during the charge. In the second, the goroutine of the charge
+// is late, and must still precede the refund.
+func TestUndoAfterAStoredFailureWaitsForALateGoroutine(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
 		r := x.handle(func(ctx context.Context, m *fitz.QueueMessage) error {
 			err := m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
 				if m.Attempt == 1 {
+					charging, cancel := context.WithTimeout(ctx, time.Second)
+					defer cancel()
+					inBackground(func() error { return flow.Step(charging, "charge", untilCancelled, nil) })
 					_ = flow.Step(ctx, "ship", x.effect("ship", errDeclined), once)
 					return nil
 				}
 				charged := branches(func() error {
-					pass(10 * time.Millisecond)
+					pass(time.Second)
 					return flow.Step(ctx, "charge", x.slowEffect(time.Second, "charge", nil), nil)
 				})
 				_ = flow.Step(ctx, "ship", x.effect("ship", errDeclined), once)

@@ -378,26 +378,6 @@ func TestValueWithinTheGraceOfATimeoutCounts(t *testing.T) {
 	})
 }
 
-// the function returns nil because it was cancelled, and only the first run cancels it.
-func TestAbandonedStepIsRejectedUnlessItIsCancelledAgain(t *testing.T) {
-	testFlow(t, func(x *flowTest) {
-		limit := time.Second
-		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
-			limited, cancel := context.WithTimeout(ctx, limit)
-			defer cancel()
-			limit = time.Hour
-			if err := flow.Step(limited, "ship", func(ctx context.Context) error {
-				<-ctx.Done()
-				return nil
-			}, nil); errors.Is(err, context.DeadlineExceeded) {
-				x.note("cancelled")
-			}
-			return flow.Sleep(ctx, "nap", time.Hour)
-		})
-		x.want(r, "dead 1", sdk.MessageFlowNotAbandoned, "cancelled")
-	})
-}
-
 // neither the error nor the value of such a function counts.
 func TestFunctionThatPausesItsJobEndsTheScope(t *testing.T) {
 	for _, result := range []error{errDeclined, nil} {
@@ -569,6 +549,7 @@ func TestUndoAfterAStoredFailureWaitsForRunningSteps(t *testing.T) {
 		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
 			runs++
 			if runs == 2 {
+				flow.Removed("nap")
 				inBackground(func() error {
 					return flow.Step(ctx, "charge", x.slowEffect(time.Minute, "charge", nil), nil)
 				})
@@ -583,20 +564,10 @@ func TestUndoAfterAStoredFailureWaitsForRunningSteps(t *testing.T) {
 	})
 }
 
-// the step "quote" is abandoned in the first run, and is still running in the second.
-func TestUndoWaitsNeitherForAbandonedStepsNorForLaterOnes(t *testing.T) {
+// the refund does not wait for the mail, which has begun after the failure.
+func TestUndoDoesNotWaitForLaterSteps(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
-		runs := 0
 		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
-			runs++
-			loser, cancel := context.WithCancel(ctx)
-			defer cancel()
-			quoted := inBackground(func() error { return flow.Step(loser, "quote", untilCancelled, nil) })
-			if runs == 1 {
-				cancel()
-				<-quoted
-				return flow.Sleep(ctx, "nap", time.Hour)
-			}
 			_ = flow.Step(ctx, "reserve", x.effect("reserve", errDeclined), once)
 			mailed := inBackground(func() error {
 				return flow.Step(ctx, "mail", x.slowEffect(time.Second, "mail", nil), nil)
@@ -625,7 +596,7 @@ func TestUndoContinuesWithoutAnOverdueStep(t *testing.T) {
 	})
 }
 
-// the send's function does not begin, and the failure is not stored, so the next run reserves again.
+// the send's function does not begin, and leaves no entry that the next run would miss.
 func TestUndoThatIsCancelledWhileItWaitsDoesNotBegin(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
 		runs := 0

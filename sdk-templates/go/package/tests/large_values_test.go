@@ -94,7 +94,7 @@ func TestLargeStepRunsOnceAndIsReplayed(t *testing.T) {
 	}
 }
 
-// Go's races keep no winner, so the small step does not wait for the fetch. The stored order stays.
+// in the replay, the small step waits for the fetch of the large one.
 func TestConcurrentLargeAndSmallStepsKeepTheirValuesAndOrder(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
 		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
@@ -117,39 +117,29 @@ func TestConcurrentLargeAndSmallStepsKeepTheirValuesAndOrder(t *testing.T) {
 	})
 }
 
-// in the replay, the loser's time runs out while the winner is fetched.
-func TestSlowFetchRestartsTheTimeOfAnAbandonedStep(t *testing.T) {
-	for _, cancelsAgain := range []bool{true, false} {
-		testFlow(t, func(x *flowTest) {
-			replay := false
-			r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
-				racing, cancel := context.WithCancel(ctx)
-				defer cancel()
-				lost := make(chan error, 1)
-				go func() { lost <- flow.Step(racing, "loser", untilCancelled, nil) }()
-				if replay {
-					<-time.After(sdk.DefaultFlowAbandonedGrace - time.Second)
-					held := x.broker.Network().Hold(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeAttachmentRead})
-					time.AfterFunc(2*time.Second, held.Remove)
-				}
-				got, err := fitz.Step(ctx, flow, "winner", returning(largeValue), nil)
-				if x.noteValue(largeValue, got, err) != nil {
-					return err
-				}
-				if !replay || cancelsAgain {
-					cancel()
-				}
-				<-lost
-				replay = true
-				return flow.Sleep(ctx, "nap", time.Hour)
-			})
-			if cancelsAgain {
-				x.want(r, "completed 0", "", "true", "true")
-			} else {
-				x.want(r, "dead 1", sdk.MessageFlowNotAbandoned, "true", "true")
+// in the replay, the loser waits for the journal while the winner's fetch outlasts the patience.
+func TestSlowFetchIsNoDivergence(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		replay := false
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			racing, cancel := context.WithCancel(ctx)
+			defer cancel()
+			lost := inBackground(func() error { return flow.Step(racing, "loser", untilCancelled, nil) })
+			if replay {
+				held := x.broker.Network().Hold(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeAttachmentRead})
+				time.AfterFunc(sdk.DefaultFlowPatience+time.Second, held.Remove)
 			}
+			got, err := fitz.Step(ctx, flow, "winner", returning(largeValue), nil)
+			if x.noteValue(largeValue, got, err) != nil {
+				return err
+			}
+			cancel()
+			<-lost
+			replay = true
+			return flow.Sleep(ctx, "nap", time.Hour)
 		})
-	}
+		x.want(r, "completed 0", "", "true", "true")
+	})
 }
 
 //
