@@ -7,8 +7,11 @@ import json
 import select
 import socket
 import sys
+import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
+from queue import SimpleQueue
 from typing import Any, TypeAlias
 
 import fitzwire
@@ -24,6 +27,15 @@ Address: TypeAlias = tuple[str, int]
 
 def seconds(op: Op, member: str = "timeout_ms") -> float | None:
     return op[member] / 1000 if op.get(member) else None
+
+
+def options_of(op: Op) -> Op:
+    return {"attempts": op.get("attempts"), "timeout": seconds(op), "added": op.get("added")}
+
+
+def ops_after(race: Op, winner: int) -> list[Op]:
+    then: list[list[Op] | None] = race.get("then", [])
+    return (then[winner] if winner < len(then) else None) or []
 
 
 def value_of(answer: Op) -> str:
@@ -97,10 +109,26 @@ class AsyncRun:
 
         try:
             async with asyncio.timeout(seconds(op, "cancel_after_ms")):
-                value = await self.flow.step(name, function, str, attempts=op.get("attempts"), timeout=seconds(op))
+                value = await self.flow.step(name, function, str, **options_of(op))
         except TimeoutError:
-            value = "cancelled"
-        self.trace.append(f"{name}={value}")
+            self.trace.append(f"{name}=cancelled")
+            await self.run(op.get("catch", []))
+        else:
+            self.trace.append(f"{name}={value}")
+
+    async def op_pause(self, op: Op) -> None:
+        if op.get("block"):
+            time.sleep(seconds(op) or 0)  # noqa: ASYNC251
+        else:
+            await asyncio.sleep(seconds(op) or 0)
+
+    async def op_patched(self, op: Op) -> None:
+        patched = await self.flow.patched(op["name"])
+        self.trace.append(f"{op['name']} {'patched' if patched else 'unpatched'}")
+        await self.run(op.get("body", []) if patched else [])
+
+    async def op_removed(self, op: Op) -> None:
+        self.flow.removed(op["name"])
 
     async def op_try(self, op: Op) -> None:
         try:
@@ -112,9 +140,12 @@ class AsyncRun:
                 raise
 
     def start_branches(self, op: Op) -> list[asyncio.Task[list[str]]]:
+        slots = asyncio.Semaphore(op.get("limit") or len(op["branches"]))
+
         async def branch(trace: list[str], ops: list[Op]) -> list[str]:
             start = len(trace)
-            await replace(self, trace=trace).run(ops)
+            async with slots:
+                await replace(self, trace=trace).run(ops)
             return trace[start:]
 
         return [asyncio.create_task(branch([*self.trace, f"branch {n}"], ops)) for n, ops in enumerate(op["branches"])]
@@ -130,8 +161,9 @@ class AsyncRun:
         finally:
             for branch in branches:
                 branch.cancel()
-        winner = done.pop()
-        self.trace += [f"won {branches.index(winner)}", *winner.result()]
+        number = min(map(branches.index, done))
+        self.trace += [f"won {number}", *branches[number].result()]
+        await self.run(ops_after(op, number))
 
     async def op_sleep(self, op: Op) -> None:
         await self.flow.sleep(op["name"], seconds(op) or 0)
@@ -165,7 +197,7 @@ def ask_blocking(world: Address, question: Op, flow: sync.Flow | None = None) ->
 
 @dataclass
 class BlockingRun:
-    """Is `AsyncRun` with threads, which can neither be cancelled nor race."""
+    """Is `AsyncRun` with threads, which cannot be cancelled."""
 
     world: Address
     client: sync.Client
@@ -193,8 +225,19 @@ class BlockingRun:
             self.run(op.get("body", []))
             return value_of(ask_blocking(self.world, question, None if op.get("stubborn") else self.scope))
 
-        value = self.flow.step(name, function, str, attempts=op.get("attempts"), timeout=seconds(op))
+        value = self.flow.step(name, function, str, **options_of(op))
         self.trace.append(f"{name}={value}")
+
+    def op_pause(self, op: Op) -> None:
+        time.sleep(seconds(op) or 0)
+
+    def op_patched(self, op: Op) -> None:
+        patched = self.flow.patched(op["name"])
+        self.trace.append(f"{op['name']} {'patched' if patched else 'unpatched'}")
+        self.run(op.get("body", []) if patched else [])
+
+    def op_removed(self, op: Op) -> None:
+        self.flow.removed(op["name"])
 
     def op_try(self, op: Op) -> None:
         try:
@@ -205,15 +248,32 @@ class BlockingRun:
             if op.get("rethrow"):
                 raise
 
-    def op_all(self, op: Op) -> None:
-        def branch(number: int) -> list[str]:
-            trace = [*self.trace, f"branch {number}"]
-            replace(self, trace=trace).run(op["branches"][number])
-            return trace[len(self.trace) + 1 :]
+    def branch(self, trace: list[str], number: int, ops: list[Op]) -> list[str]:
+        own = [*trace, f"branch {number}"]
+        replace(self, trace=own).run(ops)
+        return own[len(trace) + 1 :]
 
-        with ThreadPoolExecutor(len(op["branches"])) as threads:
-            branches = [threads.submit(branch, number) for number in range(len(op["branches"]))]
+    def op_all(self, op: Op) -> None:
+        with ThreadPoolExecutor(op.get("limit") or len(op["branches"])) as threads:
+            branches = [threads.submit(self.branch, self.trace, n, ops) for n, ops in enumerate(op["branches"])]
         self.trace += [entry for one in branches for entry in one.result()]
+
+    def op_race(self, op: Op) -> None:
+        trace, ended = list(self.trace), SimpleQueue[tuple[int, list[str] | BaseException]]()
+
+        def run(number: int, ops: list[Op]) -> None:
+            try:
+                ended.put((number, self.branch(trace, number, ops)))
+            except BaseException as error:
+                ended.put((number, error))
+
+        for branch in enumerate(op["branches"]):
+            threading.Thread(target=run, args=branch, daemon=True).start()
+        number, entries = ended.get()
+        if isinstance(entries, BaseException):
+            raise entries
+        self.trace += [f"won {number}", *entries]
+        self.run(ops_after(op, number))
 
     def op_sleep(self, op: Op) -> None:
         self.flow.sleep(op["name"], seconds(op) or 0)

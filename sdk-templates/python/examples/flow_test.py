@@ -33,6 +33,28 @@ def test_a_trial_ends_with_a_plan_or_is_closed(fitz_broker: BrokerProcess) -> No
     asyncio.run(run())
 
 
+async def trial_with_survey(job: fitzwire.QueueMessage) -> None:
+    async with job.flow() as flow:
+        if await flow.patched("survey"):
+            await flow.wait("survey", timedelta(days=1))
+        await flow.sleep("trial", timedelta(days=30))
+        plan = await flow.wait("plan", timedelta(days=7), type=str)
+        job.set_result("closed" if plan is None else plan.value)
+
+
+def test_a_waiting_trial_survives_the_deploy(fitz_broker: BrokerProcess) -> None:
+    async def run() -> None:
+        async with fitzwire.connect(fitz_broker.url) as client:
+            async with client.queue.consume(TRIALS, trial):
+                ada = await client.queue.send(TRIALS, "ada")
+                await run_flow(client, TRIALS, ada, until="plan")
+            async with client.queue.consume(TRIALS, trial_with_survey):
+                record = await run_flow(client, TRIALS, ada, signals={"plan": ["pro"]})
+            assert record.result == b"pro"
+
+    asyncio.run(run())
+
+
 class FakeShop(Shop):
     def __init__(self) -> None:
         self.calls: list[str] = []

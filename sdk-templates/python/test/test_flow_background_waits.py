@@ -12,6 +12,7 @@ import anyio
 import pytest
 from faults import Faults
 from flow_runs import scoped
+from test_durable import route
 from test_flow_interruptions import errors
 from test_flow_scope import Site, finish_blocking, hang, site  # noqa: F401  # pyright: ignore[reportUnusedImport]
 
@@ -228,9 +229,7 @@ async def under_anyio_timer(wait: Branch) -> None:
 @pytest.mark.parametrize(
     "shape", [under_timeout, under_timeout_in_group, under_wait_for_itself, under_wait, under_anyio_timer]
 )
-async def test_a_timer_around_a_wait_without_a_timeout_is_rejected(
-    site: Site, shape: Callable[[Branch], Awaitable[None]]
-) -> None:
+async def test_a_timer_around_a_wait_is_rejected(site: Site, shape: Callable[[Branch], Awaitable[None]]) -> None:
     async def body(flow: Flow, _: QueueMessage) -> None:
         async def wait() -> None:
             await flow.wait("go")
@@ -238,16 +237,39 @@ async def test_a_timer_around_a_wait_without_a_timeout_is_rejected(
         await shape(wait)
 
     record, _ = await site.deliver_once(scoped(body))
-    assert (record.state, record.last_error) == ("dead", f'step "go" {defaults.FLOW_TIMER_AROUND_WAIT_MESSAGE}')
+    assert (record.state, record.last_error) == ("dead", f'step "go" {defaults.FLOW_TIMER_BESIDE_WAIT_MESSAGE}')
 
 
 @pytest.mark.asyncio
-async def test_a_timer_around_a_wait_with_a_timeout_is_reported(site: Site) -> None:
-    async def body(flow: Flow, _: QueueMessage) -> None:
-        await asyncio.wait_for(flow.wait("cancel", 86_400), 600)
+async def test_a_timer_around_a_wait_with_a_timeout_is_rejected(site: Site) -> None:
+    record, _ = await site.deliver_once(scoped(lambda flow, _: asyncio.wait_for(flow.wait("go", 86_400), 600)))
+    assert (record.state, record.last_error) == ("dead", f'step "go" {defaults.FLOW_TIMER_BESIDE_WAIT_MESSAGE}')
 
-    assert (await site.deliver_once(scoped(body)))[0].state == "blocked"
-    assert [one.endswith(REPORT) for one in errors(site.faults, "handler_failed")] == [True]
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize("shape", SHAPES)
+async def test_a_wait_beside_a_sleep_is_rejected(
+    site: Site, shape: Callable[[Branch, Branch], Awaitable[None]]
+) -> None:
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        await shape(lambda: flow.sleep("nap", 60), lambda: asyncio.sleep(600))
+
+    record, _ = await site.deliver_once(scoped(body))
+    assert (record.state, record.last_error) == ("dead", f'step "nap" {defaults.FLOW_TIMER_BESIDE_WAIT_MESSAGE}')
+
+
+@pytest.mark.asyncio
+async def test_a_wait_that_cannot_suspend_the_job_may_be_under_a_timer(site: Site) -> None:
+    async def body(flow: Flow, job: QueueMessage) -> None:
+        async with asyncio.timeout(600):
+            signals = [await flow.wait("go"), await flow.first(["yes", "no"]), await flow.wait("stop", 0)]
+        job.set_result(str([signal and signal.name for signal in signals]))
+
+    id = await site.client.queue.send(jobs := route("queue"), "")
+    for name in "go", "no":
+        await site.client.queue.signal(jobs, id, name, "")
+    async with site.client.queue.consume(jobs, scoped(body)):
+        assert (await site.client.queue.wait(jobs, id, 60)).result == b"['go', 'no', None]"
 
 
 @pytest.mark.asyncio

@@ -5,10 +5,11 @@ from __future__ import annotations
 
 import asyncio
 import threading
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
+from typing import Any
 
 import anyio.to_thread
 import pytest
@@ -26,8 +27,10 @@ from test_flow_scope import (  # noqa: F401
 )
 
 from fitzwire import Flow, QueueMessage, QueueParent, StepFailed, sync
+from fitzwire._base.clock import TICK
 from fitzwire._gen import defaults
 from fitzwire._gen.queue import QUEUE_FAIL_STEP
+from fitzwire._queue.scope.awaits import probe_gather
 from fitzwire.testing import ManualClock
 
 
@@ -267,7 +270,7 @@ async def test_a_wait_that_reaches_its_limit_does_not_hide_a_held_failure(site: 
 
 
 @pytest.mark.asyncio
-@pytest.mark.parametrize("cause", ["semaphore", "error", "error and rethrow"])
+@pytest.mark.parametrize("cause", ["error", "error and rethrow"])
 @pytest.mark.parametrize("joins", [False, True])
 async def test_a_step_that_outlives_its_gather_is_reported(site: Site, cause: str, joins: bool) -> None:
     began, caught, shipped = asyncio.Event(), asyncio.Event(), asyncio.Event()
@@ -279,18 +282,12 @@ async def test_a_step_that_outlives_its_gather_is_reported(site: Site, cause: st
         shipped.set()
 
     async def body(flow: Flow, _: QueueMessage) -> None:
-        slots = asyncio.Semaphore(1 if cause == "semaphore" else 2)
-
         async def pay() -> None:
-            async with slots:
-                if cause == "semaphore":
-                    await flow.step("pay", decline)
-                await began.wait()
-                raise ValueError("declined")
+            await began.wait()
+            raise ValueError("declined")
 
         async def send() -> None:
-            async with slots:
-                await asyncio.gather(flow.step("ship", ship))
+            await asyncio.gather(flow.step("ship", ship))
 
         branches = [asyncio.create_task(pay()), asyncio.create_task(send())]
         try:
@@ -307,6 +304,53 @@ async def test_a_step_that_outlives_its_gather_is_reported(site: Site, cause: st
         await run.ends.get()
     reports = [one for one in errors(site.faults, "handler_failed") if defaults.FLOW_STRAY_BRANCH_MESSAGE in one]
     assert (shipped.is_set(), ['step "ship"' in one for one in reports]) == (True, [] if joins else [True])
+
+
+@pytest.fixture(params=["as it is", "with a callback of its own"])
+def gather(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """Some patch releases of Python add a callback to the future of `gather`."""
+    original = asyncio.gather
+
+    def with_callback(*branches: Awaitable[object], return_exceptions: bool = False) -> asyncio.Future[Any]:
+        gathered = original(*branches, return_exceptions=return_exceptions)
+        gathered.add_done_callback(lambda _: None)
+        return gathered
+
+    if request.param != "as it is":
+        monkeypatch.setattr(asyncio, "gather", with_callback)
+    probe_gather.cache_clear()
+    yield
+    probe_gather.cache_clear()
+
+
+@pytest.mark.asyncio
+@pytest.mark.usefixtures("gather")
+@pytest.mark.parametrize("cause", ["failure", "error"])
+@pytest.mark.parametrize("joins", [False, True])
+async def test_a_step_that_would_begin_in_a_failed_gather_is_rejected(
+    site: Site, shop: Shop, cause: str, joins: bool
+) -> None:
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        slots = asyncio.Semaphore(1)
+
+        async def pay() -> None:
+            async with slots:
+                await flow.step("pay", decline if cause == "failure" else lambda: None)
+                raise ValueError("declined")
+
+        async def send() -> None:
+            async with slots:
+                await asyncio.gather(shop.quick(flow, "ship"))
+
+        branches = [asyncio.create_task(pay()), asyncio.create_task(send())]
+        try:
+            await asyncio.gather(*branches)
+        except Exception:
+            await (asyncio.wait(branches) if joins else hang())
+
+    record = await site.finish(scoped(body))
+    rejected = "dead", f'step "ship" {defaults.FLOW_FAILED_GATHER_MESSAGE}', list[str]()
+    assert (record.state, record.last_error, shop.effects) == (("completed", "", ["ship"]) if joins else rejected)
 
 
 # Functions in threads, which a cancellation does not stop.
@@ -374,11 +418,15 @@ class ThreadClock(ManualClock):
         super().__init__()
         self.pausing = threading.Event()
         """Set when a failure waits for the reaction of threads."""
+        self.replaying = threading.Event()
+        """Set when a stored result waits for the calls that preceded it."""
 
     def call_later(self, delay: float, callback: Callable[[], object]) -> Callable[[], None]:
         self._loop = asyncio.get_running_loop()
         if delay == defaults.FLOW_REACTION_PAUSE:
             self.pausing.set()
+        elif abs(delay - defaults.FLOW_PATIENCE / 2) < TICK:
+            self.replaying.set()
         return super().call_later(delay, callback)
 
     def advance_from_thread(self, by: float) -> None:
@@ -425,20 +473,16 @@ def test_a_stored_failure_lets_a_pool_replay_its_other_items(broker: dict[str, s
 
     def handle(job: sync.QueueMessage) -> None:
         booked, failed = list[str](), threading.Event()
-        clock.pausing.clear()
         with job.flow() as flow:
 
             def book(item: str) -> None:
                 if item == "flight":
-                    try:
-                        return flow.step(item, decline if lists else partial(decline_after, failed))
-                    finally:
-                        clock.pausing.set()
+                    return flow.step(item, partial(decline_after, failed))
                 if lists and item == "hotel":
-                    clock.pausing.wait(60)  # in the replay this thread is slower than the failure
+                    clock.replaying.wait(60)  # in the replay this thread is slower than the failure
                 flow.step(item, lambda: None)
                 booked.append(item)
-                if item == "boat":
+                if item == "boat" and not lists:
                     failed.set()
                     clock.pausing.wait(60)
                     clock.advance_from_thread(defaults.FLOW_REACTION_PAUSE)

@@ -381,60 +381,12 @@ async def test_a_native_timeout_ends_a_step_in_every_run(site: Site, how: str) -
             else:
                 await asyncio.wait([task := asyncio.create_task(flow.step("ship", ship))], timeout=0.05)
                 task.cancel()
-        await flow.step(
-            "refund", lambda: calls.append(site.faults.tap.requests(QUEUE_FAIL_STEP)[0].name + " is stored")
-        )
+        await flow.step("refund", lambda: calls.append("refund"))
         await flow.sleep("nap", 60)
 
     assert (await site.finish(scoped(body))).state == "completed"
-    assert calls in (["ship", "ship is stored"], ["ship is stored"])  # the timeout may precede the function
-
-
-@pytest.mark.asyncio
-async def test_a_timer_that_fires_in_a_slow_replay_does_not_change_the_branch(site: Site) -> None:
-    effects: list[str] = []
-    runs = 0
-
-    async def body(flow: Flow, _: QueueMessage) -> None:
-        nonlocal runs
-        runs += 1
-
-        async def order(name: str, timer: asyncio.Timeout) -> None:
-            await flow.step(name, lambda: None)
-            if runs == 2:
-                site.faults.clock.advance(1)
-                timer.reschedule(0)
-
-        try:
-            async with asyncio.timeout(None) as timer:
-                await asyncio.gather(order("charge", timer), order("reserve", timer))
-        except TimeoutError:
-            await flow.step("refund", lambda: effects.append("refund"))
-        else:
-            await flow.step("ship", lambda: effects.append("ship"))
-        await flow.sleep("nap", 60)
-
-    assert (await site.finish(scoped(body))).state == "completed"
-    assert (effects, runs) == (["ship"], 3)
-
-
-@pytest.mark.asyncio
-async def test_an_abandoned_step_that_is_not_cancelled_again_is_rejected(site: Site) -> None:
-    runs, resumed = 0, asyncio.Event()
-
-    async def body(flow: Flow, _: QueueMessage) -> None:
-        nonlocal runs
-        if (runs := runs + 1) > 1:
-            resumed.set()
-        with suppress(TimeoutError):
-            async with asyncio.timeout(0 if runs == 1 else None):
-                await flow.step("ship", hang)
-        await flow.sleep("nap", 60)
-
-    finishing = asyncio.create_task(site.finish(scoped(body)))
-    await resumed.wait()
-    await site.pass_time(defaults.FLOW_ABANDONED_GRACE + 1)
-    assert (await finishing).last_error == f'step "ship" {defaults.FLOW_NOT_ABANDONED_MESSAGE}'
+    assert calls in (["ship", "refund"], ["refund"])  # the timeout may precede the function
+    assert site.faults.tap.requests(QUEUE_FAIL_STEP) == []
 
 
 @pytest.mark.asyncio
@@ -606,7 +558,7 @@ async def test_a_refund_after_gather_waits_for_the_charge(site: Site, how: str) 
         await flow.sleep("nap", 60)
 
     assert (await site.finish(scoped(body))).state == "completed"
-    assert seen == ["charge", ["reserve", "charge"] if how == "failing step" else ["reserve"]]
+    assert seen == ["charge", ["charge"] if how == "failing step" else []]
 
 
 @pytest.mark.asyncio
@@ -628,26 +580,10 @@ async def test_a_refund_after_a_stored_failure_waits_for_the_charge(site: Site) 
             await asyncio.gather(flow.step("charge", charge), flow.step("reserve", lambda: seen.append("reserve")))
         except StepFailed:
             caught.set()
+            flow.removed("note")
             await flow.step("refund", lambda: seen.append("refund"))
 
     assert ((await site.finish(scoped(body))).state, seen) == ("completed", ["charge", "refund"])
-
-
-@pytest.mark.asyncio
-async def test_no_failure_or_refund_waits_for_a_step_that_an_earlier_run_has_abandoned(site: Site) -> None:
-    async def body(flow: Flow, job: QueueMessage) -> None:
-        shipping = asyncio.create_task(flow.step("ship", hang))
-        await flow.step("quote", lambda: None)
-        if job.attempt == 1:
-            shipping.cancel()
-            await flow.step("note", lambda: None)
-            raise ConnectionError
-        with suppress(StepFailed):
-            await flow.step("reserve", decline)
-        await flow.step("refund", lambda: None)
-        shipping.cancel()
-
-    assert (await site.finish(scoped(body))).state == "completed"
 
 
 @pytest.mark.asyncio
@@ -924,7 +860,8 @@ def test_a_blocking_refund_waits_for_the_charge_in_another_thread(broker: dict[s
                     flow.step("reserve", decline)
                 flow.step("note", lambda: None)
                 raise ConnectionError
-            pool.submit(flow.step, "charge", charge)
+            flow.removed("note")
+            pool.submit(flow.step, "charge", charge, added=True)
             began.wait(60)
             try:
                 flow.step("reserve", decline)

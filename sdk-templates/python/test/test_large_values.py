@@ -25,7 +25,7 @@ from fitzwire._core.session import Session
 from fitzwire._gen.attachment import ATTACHMENT_CREATE
 from fitzwire._gen.bounds import QUEUE_RESULT_BYTES_MAX, QUEUE_VALUE_BYTES_MAX
 from fitzwire._gen.commit import COMMIT_APPLY
-from fitzwire._gen.defaults import FLOW_ABANDONED_GRACE, QUEUE_FETCH_PAUSE, RETRY_ATTEMPTS
+from fitzwire._gen.defaults import FLOW_PATIENCE, QUEUE_FETCH_PAUSE, RETRY_ATTEMPTS
 from fitzwire._gen.queue import QUEUE_SET_STEP, QUEUE_SIGNAL
 from fitzwire._transfer import values
 from fitzwire.testing import run_flow, settle
@@ -189,9 +189,7 @@ async def test_a_large_step_also_wins_its_race_in_a_replay(client: Client, wire:
 
 
 @pytest.mark.asyncio
-async def test_a_slow_fetch_of_the_winner_does_not_reject_the_abandoned_loser(
-    broker: dict[str, str], wire: Wire
-) -> None:
+async def test_a_slow_fetch_of_the_winner_does_not_stop_the_job(broker: dict[str, str], wire: Wire) -> None:
     async def body(flow: Flow, _: QueueMessage) -> None:
         loser = asyncio.create_task(flow.step("loser", hang))
         await flow.step("winner", lambda: LARGE)
@@ -200,7 +198,7 @@ async def test_a_slow_fetch_of_the_winner_does_not_reject_the_abandoned_loser(
 
     async with faulty(broker) as (client, faults), running(client, scoped(body)) as run:
         assert await run.suspended_at() == "nap"
-        wire.before_download = lambda: Site(client, faults).pass_time(FLOW_ABANDONED_GRACE + 2)
+        wire.before_download = lambda: Site(client, faults).pass_time(2 * FLOW_PATIENCE)
         await run.signal("nap")
         assert (await run.finished()).state == "completed"
 

@@ -16,10 +16,10 @@ from .._base.awaiting import not_async
 from .._base.background import in_background
 from .._base.clock import TICK, Seconds
 from .._base.error import FitzError
-from .._base.failures import failure, invalid
+from .._base.failures import failure, invalid, naming
 from .._base.logging import describe
 from .._base.telemetry import FitzEvent
-from .._commit.client import Draft
+from .._commit.client import COMMIT, Draft
 from .._core.session import Session
 from .._core.window import Data
 from .._durable.own_key import OWN_JOB
@@ -100,6 +100,7 @@ class Job:
             returned = cast(object, await running)
             if self._message.scope is not None:
                 await self._message.scope.requests.join_waits()
+                self._message.scope.journal.check_end()
             if returned is not None:
                 self._keep_returned(message, returned)
         except BaseException as error:
@@ -228,6 +229,12 @@ class Job:
         if not self._task.done():
             self.renewal.renew()
 
+    def resume(self) -> None:
+        """Continues in a new session."""
+        self.renew()
+        if self._message.scope is not None:
+            self._message.scope.requests.resend_entries()
+
     def _check_stall(self) -> None:
         """Cancels the handler and tells the consumer if a blocked event loop has cost the reservation."""
         if (since := self.renewal.stalled_since()) is not None:
@@ -262,6 +269,8 @@ class Job:
         self._in_grace = True
         self._timed_out = not self._cancelled
         self._limit += QUEUE_TIMEOUT_GRACE
+        if self._message.scope is not None:
+            self._message.scope.journal.check_timeout()
         self.cancel()
 
     # The outcome.
@@ -284,8 +293,15 @@ class Job:
         if self._chose or not self._abandoned or message.outcome is QueueOutcome.COMPLETE or message.interruption:
             message.check_open()
 
+    def _check_replayed(self) -> None:
+        """Fails if the handler's flow has not repeated the calls of its earlier runs (Q-233)."""
+        if self._message.scope is not None:
+            self._message.scope.journal.check_end()
+            self._message.check_not_interrupted()
+
     async def complete(self) -> None:
         self._consumer.engine.check_process()
+        self._check_replayed()
         self.check_open()
         absorbed = await self._upload_result()
         try:
@@ -312,6 +328,8 @@ class Job:
 
     async def commit(self, parts: tuple[Draft, ...], fence: CommitFence | None, file: Attachment | None) -> list[int]:
         """Sends the handler's commit. If that completes the message, the renewals end and nothing else is sent."""
+        with naming(COMMIT, self._message.route):
+            self._check_replayed()
         with self.renewal.postponing_rejections():
             try:
                 return await self._message.commit(parts, fence, file)
@@ -343,6 +361,14 @@ class Job:
                 if message.outcome is None:
                     self._explain(message.interruption)
                     self._deliver(message.settlement(QueueOutcome.REJECT, message.interruption.text))
+                return
+            if message.divergence is not None:
+                self._report(message.interruption.__cause__ or message.interruption)
+                if message.outcome is None:
+                    divergence, reason = message.divergence
+                    settlement = message.settlement(QueueOutcome.SNOOZE, reason)
+                    settlement.divergence = divergence
+                    self._deliver(settlement)
                 return
             self.report_failure(message.interruption.__cause__ or message.interruption)
             if message.outcome is not None:

@@ -30,7 +30,6 @@ WARNINGS: Final[dict[EventName, str]] = {
     "fitz.queue.stuck": "queue consumer is stuck: every handler is overdue (count {count})",
     "fitz.queue.consumer_failed": "queue consumer stopped: {error}",
     "fitz.queue.step_overdue": "{error}",
-    "fitz.queue.step_unreached": "flow has skipped a stored step: {error}",
     "fitz.token.refresh_failed": "the token was not refreshed, so the broker will end the session: {error}",
     "fitz.kv.key_permanent": "key is permanent: nobody can hold it until it is deleted",
     "fitz.outbox.resent": "outbox resends messages that may already be stored (count {count})",

@@ -322,7 +322,7 @@ class Consumer:
         """Continues in a new session."""
         self.outcomes.flush()
         for job in self._running:
-            job.renew()
+            job.resume()
         self._wake.set()
 
     def leave(self) -> None:

@@ -82,6 +82,8 @@ class Reserved:
     """Why the handler can no longer choose the outcome, which is a snooze after an interrupted step (Q-155)."""
     rejected: bool = False
     """Whether the interruption is a call that the scope has rejected. The outcome is then `reject` (Q-176)."""
+    divergence: tuple[wire.QueueDivergence, str | None] | None = None
+    """Set if the interruption is a run that differs from its journal, with the error of its code, if any (Q-233)."""
     diagnosis: Diagnosis | None = None
     """What its retry or rejection carries."""
 

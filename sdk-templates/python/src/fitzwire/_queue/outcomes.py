@@ -16,10 +16,12 @@ from .._core.engine import Engine
 from .._core.reporter import Reporter
 from .._core.session import Call, Session
 from .._gen.bounds import QUEUE_BATCH_MAX
-from .._gen.defaults import RETRY_BACKOFF
+from .._gen.defaults import QUEUE_STEP_PAUSE, RETRY_BACKOFF
 from .._gen.queue import QUEUE_SETTLE, QueueSettlement, QueueSettleRequest
-from .message import Reserved, reservation_ended
+from .._gen.session import Capability
+from .message import Reserved, delay_ms, reservation_ended
 from .settle_size import (
+    DIVERGENCE_BYTES,
     LARGE_RESULT_BYTES,
     PAUSE_BYTES,
     RESULT_BYTES,
@@ -59,6 +61,8 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
     """Groups outcomes by queue into as few requests as the limits allow."""
     by_route: dict[str, list[Outcome]] = {}
     for outcome in outcomes:
+        if (one := outcome.settlement).divergence is not None and not session.capabilities & Capability.FLOW_JOURNAL:
+            one.divergence, one.reason, one.delay = None, None, delay_ms(QUEUE_STEP_PAUSE)  # a plain interruption
         by_route.setdefault(outcome.message.route, []).append(outcome)
     for route, group in by_route.items():
         room = settle_room(session, route)
@@ -73,6 +77,8 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
                 size += LARGE_RESULT_BYTES
             elif outcome.settlement.pause is not None:
                 size += PAUSE_BYTES
+            elif (divergence := outcome.settlement.divergence) is not None:
+                size += DIVERGENCE_BYTES + len((divergence.missing + divergence.called).encode())
             if outcome.settlement.unstarted:
                 size += UNSTARTED_BYTES
             elif outcome.settlement.undecodable:

@@ -35,6 +35,9 @@ DIAGNOSIS_BYTES: Final = 25
 LARGE_RESULT_BYTES: Final = 41
 """At most what a large result adds to a SETTLE: its index, flags and file, and the start of their list."""
 
+DIVERGENCE_BYTES: Final = 31
+"""At most what a divergence adds to a SETTLE besides its names, including the start of their list."""
+
 REQUEST_BYTES: Final = 37
 """Room for what a SETTLE adds to its route and settlements: lengths, record headers and the correlation ID."""
 

@@ -16,6 +16,7 @@ from .._base.error import FitzError
 from .._base.threads import Work, in_thread, work_for
 from .._gen.queue_methods import QueueParent
 from .._queue.scope.closures import Closure
+from .._queue.scope.errors import Exited
 from .._queue.scope.run import Run
 from .._queue.scope.values import FlowSignal, StepJob
 from .._values.codec import Kind
@@ -52,9 +53,15 @@ def unwrap(result: T | FlowEnded) -> T:
 def awaiting(start: Start, fn: Callable[..., object]) -> Callable[..., Any]:
     """Returns the async form of a function. Cancelling that sets `Flow.cancelled`, and waits for the function."""
 
+    def call(*args: object) -> object:
+        try:
+            return fn(*args)
+        except (SystemExit, KeyboardInterrupt) as error:
+            raise Exited(error) from error
+
     async def run(*args: object) -> object:
         TRY_CANCELLED.set(cancelled := threading.Event())
-        running = start(partial(fn, *args))
+        running = start(partial(call, *args))
         try:
             await asyncio.wait([running])  # `shield` would log the function's error after a cancellation
         except asyncio.CancelledError:
@@ -93,23 +100,35 @@ class Flow(Handle[Run]):
         *,
         attempts: int | None = None,
         timeout: Seconds | timedelta | None = None,
+        added: bool | None = False,
     ) -> T:
         """Returns a step's stored value, after calling fn if there is none: see `fitzwire.Flow.step`.
 
         fn runs in this thread. With a timeout it runs in another one, and should check `cancelled`.
 
         While steps or sends run in other threads, a failure is raised only when none has run for 50 ms. A thread may
-        pause for longer between its steps, and the flow's own thread gets a stored failure at once. So join your
-        threads before you undo their work.
+        pause for longer between its steps, so join your threads before you undo their work.
         """
         closure = Closure(name, fn)
 
         def call(here: Start, ordered: bool) -> Awaitable[T]:
             return self._inner.step(
-                name, awaiting(in_thread if timeout else here, fn), closure, type, attempts, timeout, ordered
+                name, awaiting(in_thread if timeout else here, fn), closure, type, attempts, timeout, added, ordered
             )
 
         return self._serve(call)
+
+    def patched(self, name: str) -> bool:
+        """Returns whether this job takes the code that a deploy has added here: see `fitzwire.Flow.patched`."""
+        return self._serve(lambda _, ordered: self._inner.patched(name, ordered))
+
+    def removed(self, name: str) -> None:
+        """Stands where a deploy has removed a call: see `fitzwire.Flow.removed`."""
+
+        async def call(_: Start, ordered: bool) -> None:
+            self._inner.removed(name, ordered)
+
+        self._serve(call)
 
     def send(self, name: str, fn: Callable[[QueueParent], object]) -> None:
         """Calls fn in this thread to send children, unless an earlier run has: see `fitzwire.Flow.send`."""
@@ -205,3 +224,6 @@ class FlowBlock:
             if cause.code == "job.suspended":  # an `except Exception` around the block must not take it for a failure
                 raise FlowEnded from cause
             raise
+        finally:
+            if self._run.life.exit is not None:
+                raise self._run.life.exit from None

@@ -46,6 +46,10 @@ async def run_flow(
 
     It raises `config.invalid` if the job has ended without waiting for one of the given names, while a wait or sleep
     got no signal: that name is probably misspelled.
+
+    It also raises `config.invalid`, with the job's last error, if a run diverges from the calls of the earlier ones. A
+    job that has diverged before this call runs once more. To test a deploy, begin a job with the old handler and
+    `until`, and continue it with the new one.
     """
     limit = check_span("timeout", FLOW_TEST_TIMEOUT if timeout is None else timeout, QUEUE_JOB_WAIT_MS_MAX / SECOND_MS)
     message_id = encode_id("message_id", message_id)
@@ -82,6 +86,7 @@ class Driver:
             for name, values in signals.items()
         }
         self._awaited_names = set[str]()
+        self._seen = set[tuple[str, int]]()
         self.unanswered = False  # whether a wait has got no signal
 
     def describe_unused(self) -> str:
@@ -94,7 +99,11 @@ class Driver:
         """Helps a job and its children over one wait each. Returns its record instead if it waits for until."""
         try:
             record = await self._queue.get(route, id)
-            if record.state == "delayed" and is_far(record.ready_at):
+            diverged = record.state == "delayed" and any(wait.cause == "diverged" for wait in record.waits)
+            if diverged and (route, id) in self._seen:
+                raise failure("config.invalid", f"job {id} of {route} has diverged: {record.last_error}")
+            self._seen.add((route, id))
+            if diverged or (record.state == "delayed" and is_far(record.ready_at)):
                 await self._queue.reschedule(route, id)
             elif record.state == "blocked" and (awaited := await self._awaited(route, record)):
                 if until in awaited:

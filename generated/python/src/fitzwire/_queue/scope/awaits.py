@@ -11,10 +11,14 @@ import asyncio
 import gc
 import sys
 from collections.abc import Container, Iterable, Iterator
+from enum import Enum, auto
+from functools import cache, partial
 from inspect import getclosurevars, isasyncgen, iscoroutine
 from math import inf
 from types import FrameType, MethodType
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
+
+from .closures import content
 
 ANYIO_THREAD: Final = ("anyio", "AsyncIOBackend.run_sync_in_worker_thread")
 
@@ -24,18 +28,27 @@ def is_unawaited(task: asyncio.Task[Any] | None) -> bool:
     return not getattr(task, "_callbacks", True)
 
 
-def awaits_only(task: asyncio.Task[Any], calls: Container[asyncio.Future[Any]]) -> bool:
-    """Whether a task, and every task that it joins, awaits nothing but those calls."""
+class Pause(Enum):
+    """What a branch awaits instead of a call."""
+
+    SLEEP = auto()
+    OTHER = auto()
+
+
+def pauses_of(task: asyncio.Task[Any], calls: Container[asyncio.Future[Any]]) -> Iterator[Pause]:
+    """Yields all that a task, and every task that it joins, awaits apart from those calls."""
     pending: list[asyncio.Future[Any]] = [task]
     seen = set[asyncio.Future[Any]]()
     while pending:
         if (one := pending.pop()).done() or one in calls or one in seen:
             continue
         seen.add(one)
-        if not (parts := list(awaited_by(one, calls))):
-            return False
-        pending += parts
-    return True
+        if isinstance(one, asyncio.Task) and function_of(innermost_frame(one)) == ("asyncio", "sleep"):
+            yield Pause.SLEEP
+        elif parts := list(awaited_by(one, calls)):
+            pending += parts
+        else:
+            yield Pause.OTHER
 
 
 def awaited_by(future: asyncio.Future[Any], calls: Container[asyncio.Future[Any]]) -> Iterable[asyncio.Future[Any]]:
@@ -155,12 +168,42 @@ def awaits_thread(task: asyncio.Task[Any]) -> bool:
     return False
 
 
+class GatherCallbacks(NamedTuple):
+    """The callbacks that `gather` adds, by their code."""
+
+    of_branches: dict[object, int]
+    """Each has the index of the captured variable that holds the gather's future."""
+    of_itself: frozenset[object]
+    """These only keep asyncio's books, and stand for no code that awaits the gather."""
+
+
+@cache
+def probe_gather() -> GatherCallbacks:
+    """Finds the callbacks of `gather` by calling it, because even patch releases of Python change them."""
+    branch: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+    gathered = asyncio.gather(branch)
+    of_branches = {
+        code_of(callback): index
+        for callback in callbacks_of(branch)
+        for index, cell in enumerate(getattr(callback, "__closure__", None) or ())
+        if content(cell) is gathered
+    }
+    found = GatherCallbacks(of_branches, frozenset(map(code_of, callbacks_of(gathered))) - {None})
+    branch.set_result(None)
+    return found
+
+
+def code_of(callback: Any) -> object:
+    return getattr(callback.func if type(callback) is partial else callback, "__code__", None)
+
+
 def is_stray(future: asyncio.Future[Any] | None) -> bool:
     """Whether a task is awaited only, directly or through other tasks, by a `gather` that has already failed."""
-    callbacks = callbacks_of(future)
+    known = probe_gather()
+    callbacks = [one for one in callbacks_of(future) if code_of(one) not in known.of_itself]
     for callback in callbacks:
-        if name_of(callback) == "gather.<locals>._done_callback":
-            waiter = getclosurevars(callback).nonlocals.get("outer")
+        if (index := known.of_branches.get(code_of(callback))) is not None:
+            waiter = content(callback.__closure__[index])
         else:
             waiter = getattr(callback, "__self__", None)  # the task that it wakes
         if not asyncio.isfuture(waiter) or not (waiter.done() or is_stray(waiter)):

@@ -60,6 +60,14 @@ class Stopped(Exception):
     """Ends the work for a call that has been cancelled, or whose scope has ended."""
 
 
+class Exited(Exception):
+    """Carries a function's SystemExit or KeyboardInterrupt out of a thread. Bare, it would stop the event loop."""
+
+    def __init__(self, error: BaseException) -> None:
+        super().__init__(error)
+        self.error: BaseException = error
+
+
 def wrapped(error: BaseException, kind: type[E]) -> Iterator[E]:
     """Yields the outermost errors of a kind that an error is, was raised from, or groups.
 

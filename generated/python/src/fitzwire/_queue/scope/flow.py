@@ -28,6 +28,10 @@ class Flow:
     runs, into a step. Repeated names are counted: the second use of `mail` is the step `mail#2`. Concurrent steps need
     names of their own.
 
+    Nothing new happens until a run has repeated every call of the earlier runs. A run that does not has diverged: its
+    job is delayed, uses no attempt, and continues after a rollback or a corrected deploy. A deploy that adds or removes
+    a call says so with `patched`, `added` or `removed`.
+
     Values are JSON. `type` takes a type or a codec, as the handles of `fitzwire.typed` do, and the default is JSON's
     own types. With `bytes`, a value is stored as it is. Without a type or with `str`, plain text is read too.
 
@@ -49,6 +53,7 @@ class Flow:
         *,
         attempts: int | None = None,
         timeout: Seconds | timedelta | None = None,
+        added: bool | None = False,
     ) -> Coroutine[Any, Any, T]: ...
 
     @overload
@@ -60,6 +65,7 @@ class Flow:
         *,
         attempts: int | None = None,
         timeout: Seconds | timedelta | None = None,
+        added: bool | None = False,
     ) -> Coroutine[Any, Any, T]: ...
 
     def step(
@@ -70,6 +76,7 @@ class Flow:
         *,
         attempts: int | None = None,
         timeout: Seconds | timedelta | None = None,
+        added: bool | None = False,
     ) -> Coroutine[Any, Any, T]:
         """Returns a step's stored value. If there is none, it first calls fn and stores what that returns.
 
@@ -84,23 +91,46 @@ class Flow:
         A new failure is raised only when no other step or send runs. Concurrent branches therefore finish first, and an
         `except` block knows all that it must undo. Give a timeout to a step that can hang: it delays the failure for up
         to an hour (queue_wait_join_max), with a warning after 30 s. A branch that has a fallback, waits for a semaphore
-        or pauses outside a step can continue after the `except` block, so run such branches in a `TaskGroup`. After any
-        failure, fn first waits for the steps and sends that were running then.
+        or pauses outside a step can continue after the `except` block, so run such branches in a `TaskGroup`. A step
+        that would begin in a branch of a `gather` that has failed is rejected. After any failure, fn first waits for
+        the steps and sends that were running then.
+
+        `sys.exit` in fn is no failure of the step. It ends the flow and leaves the block, as if the handler had exited.
 
         For concurrent steps, bind a loop's variable with `functools.partial`. A lambda would see its last value, and is
         rejected.
 
         A step that the handler cancels, as `asyncio.timeout` does, must be cancelled in every later run too. The next
-        function waits up to 5 s for the cancelled one, and the worker warns if that still runs then. A function in
-        `asyncio.to_thread` is cancelled only after those 5 s. Other threads, as of `run_in_executor`, are not seen.
+        function waits up to 5 s for the cancelled one, and the worker warns if that still runs then. A value that it
+        returns meanwhile is stored, and unless another result has beaten it, the job runs again and gets that value. A
+        function in `asyncio.to_thread` is cancelled only after those 5 s. A thread that fn does not await is not seen.
 
         attempts: How often fn is tried, with exponential backoff. The default is 3, or the job's `max_attempts` if that
         is lower. No try follows a `FinalError`.
         timeout: How long one try may run before it is cancelled. A value that it returns within 5 s of that counts. If
         it still runs then, no try follows. A function in `asyncio.to_thread` is cancelled only after those 5 s, because
         its thread cannot be stopped. None or zero sets no limit.
+        added: Marks a step that a deploy has added for all jobs, also those that have passed this point. It is not
+        compared with earlier runs, so do not use it to rename a step. The default is false.
         """
-        return self._run.step(name, fn, Closure(name, fn), type, attempts, timeout)
+        return self._run.step(name, fn, Closure(name, fn), type, attempts, timeout, added)
+
+    async def patched(self, name: str) -> bool:
+        """Returns whether this job takes the code that a deploy has added here.
+
+        It is false for a job that had passed this point before, and true for all others. The first answer is stored as
+        the step `patch:NAME`, so every run, and every call with the name, gets the same.
+        """
+        return await self._run.patched(name)
+
+    def removed(self, name: str) -> None:
+        """Stands where a deploy has removed a call, until the jobs that have made that call have ended.
+
+        It counts one use of the name, and neither waits nor stores. It stands for a step, a wait, a sleep, a send with
+        its wait, or the wait alone. The name of a `patched` is `patch:NAME`, and that of a `first` is `first:` and the
+        smallest of its names. A later wait with the name is rejected if its signal would go to the removed call.
+        """
+        self._run.removed(name)
 
     def send(self, name: str, fn: Callable[[QueueParent], object]) -> Coroutine[Any, Any, None]:
         """Calls fn to send children, unless an earlier run has. Use `wait` or `first` with the name to wait for them.
@@ -127,8 +157,8 @@ class Flow:
 
         Until then the job is suspended, and gets back its used attempts. Running steps finish first, and no other call
         may begin during a wait. Do not race or cancel it: use the timeout, or `first`. A wait in a task that nothing
-        awaits is rejected. The worker warns of one that suspends the job while another branch is paused outside a step,
-        because that branch is cancelled.
+        awaits is rejected, as is one that would suspend the job under a timer or beside `asyncio.sleep`. The worker
+        warns if another branch awaits anything else outside a step, because that branch is cancelled.
 
         The timeout counts from the first run that reaches this wait, is rounded up to milliseconds, and is at most a
         year.
@@ -180,4 +210,8 @@ class FlowBlock:
         return Flow(self._run)
 
     async def __aexit__(self, kind: object, error: BaseException | None, trace: object) -> None:
-        await self._run.close(error)
+        try:
+            await self._run.close(error)
+        finally:
+            if self._run.life.exit is not None:
+                raise self._run.life.exit from None

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 from typing import Final
 
 from ..._gen import defaults
@@ -25,12 +26,20 @@ class Names:
         self._is_step: dict[str, bool] = {}  # false for the name of a wait
         self._sent: dict[str, str | None] = {}  # the step of a name's latest send, or None once a wait has taken it
         self._waited: dict[str, str] = {AFTER: AFTER}
+        self._diverted = set[str]()  # the names whose next signal would go to a removed step
 
     def _next(self, name: str) -> str:
         return f"{name}#{uses + 1}" if (uses := self._uses[name]) else name
 
     def is_taken(self, step: str) -> bool:
         return step in self._steps or step == AFTER
+
+    def note_taken(self, step: str) -> None:
+        self._steps.add(step)
+
+    def upcoming(self, name: str, is_wait: bool) -> str:
+        """Returns the step that the next call with a name would have, without counting a use."""
+        return (is_wait and self._sent.get(name)) or self._next(name)
 
     def use(self, name: str, ordered: bool) -> str:
         """Counts a use, and returns its step."""
@@ -87,6 +96,20 @@ class Names:
             self.use(name, ordered)
         self._waited[name] = step
         return step
+
+    def remove(self, name: str, ordered: bool, is_closed: Callable[[str], bool]) -> str:
+        """Returns the step of a removed call of any kind. That of a send which was made stands for its wait."""
+        self._waited.pop(name, None)
+        if (step := self._sent.get(name)) is not None:
+            self._sent[name] = None
+        elif not is_closed(step := self.use(name, ordered)):
+            self._diverted.add(name)
+        return step
+
+    def check_signal(self, name: str) -> None:
+        """Rejects a wait for a signal that would go to the step of a removed call."""
+        if name in self._diverted and name not in self._sent:
+            raise Rejected(name, defaults.FLOW_WAIT_AFTER_REMOVED_MESSAGE)
 
     def finished(self, name: str) -> str:
         """Returns the step whose children `results` reads."""

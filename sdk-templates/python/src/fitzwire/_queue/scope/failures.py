@@ -49,10 +49,6 @@ def timed_out(timeout: Seconds, still_running: bool, ran_for: Seconds) -> QueueS
     return replace(details("", f"timed out after {timeout:g}s", ran_for), timed_out=True, still_running=still_running)
 
 
-def abandoned(ran_for: Seconds) -> QueueStepFailure:
-    return replace(details("", "the handler cancelled it", ran_for), abandoned=True)
-
-
 @dataclass(eq=False, slots=True)
 class Failure:
     step: str
@@ -64,8 +60,6 @@ class Failure:
     follows: str | None = None
     call: int = 0
     """The number that `Running` has given its call."""
-    unwinding: asyncio.Task[None] | None = None
-    """The work of an abandoned step, whose function should end before the handler acts."""
 
 
 class Failures:
@@ -123,8 +117,6 @@ class Failures:
                 self._stored += 1
 
     async def _store(self, one: Failure) -> None:
-        if one.unwinding is not None:
-            await asyncio.wait([one.unwinding])
         self._life.check_live()
         try:
             one.stored = await self._requests.fail_step(one.step, one.details, one.follows, one.original)

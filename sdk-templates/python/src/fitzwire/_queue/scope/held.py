@@ -21,6 +21,8 @@ class Held(NamedTuple):
     since: Seconds
     pause: Seconds
     """For how long no call must have been busy."""
+    exempt: bool
+    """Whether it overtakes the results that the journal holds."""
 
 
 class HeldFailures:
@@ -37,21 +39,20 @@ class HeldFailures:
         self._pause = pause
         self._held = deque[Held]()
 
-    def add(self, call: int, result: asyncio.Future[Any], failure: Failure) -> None:
+    def add(self, call: int, result: asyncio.Future[Any], failure: Failure, exempt: bool) -> None:
         """Holds the failure of the call with a number."""
         self._running.note_waiting(call)
-        # Another thread may be between two steps, or in a replay be about to make its first call.
-        pause = 0 if self._running.has_run_alone(call) and not failure.stored else self._pause
+        pause = 0 if self._running.has_run_alone(call) else self._pause  # another thread may be between two steps
         if not self._held:
             self._life.spawn(None, self._return_all)
-        self._held.append(Held(result, failure, self._life.clock.now(), pause))
+        self._held.append(Held(result, failure, self._life.clock.now(), pause, exempt))
 
     async def _return_all(self) -> None:
         while self._held:
             in_time = await self._hold(self._held[0])
             for _ in range(1 if in_time else len(self._held)):  # the others have waited for the same overdue calls
                 one = self._held.popleft()
-                self._order.offer(one.result, one.failure)
+                self._order.offer(one.result, one.failure, exempt=one.exempt)
 
     async def _hold(self, one: Held) -> bool:
         """Waits until a failure is due, or is no longer wanted. Returns false if the limit comes first."""

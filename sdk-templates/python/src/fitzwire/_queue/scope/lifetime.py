@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Container, Coroutine
+from collections.abc import Awaitable, Callable, Container, Coroutine, Generator
+from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar
 
 from ..._base.clock import Bell, Clock, Seconds, first
 from ..._base.error import FitzError
 from ..._base.failures import failure, invalid, is_transient, named
-from ..._gen.defaults import FLOW_SWALLOWED_ERRORS_MAX
-from ..._gen.queue import QueueOutcome
-from .awaits import anyio_deadline, awaits_only, count_timers, count_timers_between, groups_of, is_unawaited
+from ..._base.logging import describe
+from ..._gen.defaults import FLOW_DIVERGED_MESSAGE, FLOW_SWALLOWED_ERRORS_MAX
+from ..._gen.queue import QueueDivergence, QueueOutcome
+from .awaits import Pause, anyio_deadline, count_timers, count_timers_between, groups_of, is_unawaited, pauses_of
 from .errors import Rejected, Stopped
 
 if TYPE_CHECKING:
@@ -45,6 +47,8 @@ class Lifetime:
         self.clock: Clock = message.session.engine.clock
         self.cause: Exception | None = None
         """The first cause of the end, which leaves the scope."""
+        self.exit: BaseException | None = None
+        """A function's SystemExit or KeyboardInterrupt, which leaves the scope in place of any cause."""
         self.returned: bool = False
         """Whether the scope's code has returned."""
         self.closed: bool = False
@@ -65,7 +69,7 @@ class Lifetime:
         self._outcome_cause: Exception | None = None
         self._callers = set[asyncio.Future[Any]]()
         self._workers: dict[asyncio.Task[None], str | None] = {}  # with their steps
-        self._punctual = set[asyncio.Task[None]]()  # the workers that are not overdue
+        self._punctual = set[asyncio.Task[None]]()  # the workers for which a wait holds back
         self._changed = Bell()
         # Timers and task groups around the whole scope belong to one run. They show only while the owner is paused.
         self._outer_timers = 0
@@ -137,6 +141,28 @@ class Lifetime:
             self._message.interruption = failure("handle.stale", text, error)
         self._end(error)
 
+    def diverge(self, missing: str, called: str, error: BaseException | None = None) -> None:
+        """Is `interrupt` for a run that differs from its journal, unless the delivery's end is decided (Q-233).
+
+        called is the step that this run has called instead, and error the one with which its code has failed.
+        """
+        message = self._message
+        if self.cause or self.exit or message.interruption or message.outcome is not None or not self._job.active:
+            return
+        instead = f'. This run has called step "{called}" instead' if called not in ("", missing) else ""
+        cause = self._error(invalid(f'step "{missing}" {FLOW_DIVERGED_MESSAGE}{instead}'))
+        cause.__cause__ = error
+        message.interruption = failure("handle.stale", "the flow has diverged, so the job is delayed", cause)
+        message.divergence = QueueDivergence(missing=missing, called=called), None if error is None else describe(error)
+        self._end(cause)
+
+    def end_for_exit(self, error: BaseException) -> None:
+        """Ends the scope for a function's exit, so that the handler raises it as if it were its own (Q-235)."""
+        self.exit = self.exit or error
+        self._end(None)
+        if isinstance(error, KeyboardInterrupt):
+            self.cancel_functions()
+
     def _error(self, error: FitzError) -> FitzError:
         return named("queue.process", self._message.route, error)
 
@@ -196,13 +222,13 @@ class Lifetime:
         """Whether a task of the scope's code runs in the background, with nothing that awaits it."""
         return self._owner is not None and task is not self._owner and is_unawaited(task)
 
-    def has_code_beside(self, task: asyncio.Task[Any] | None) -> bool:
-        """Whether another branch of the scope's code than a task's awaits something other than a call."""
+    def pauses_beside(self, task: asyncio.Task[Any] | None) -> set[Pause]:
+        """Returns what the other branches of the scope's code than a task's await, apart from calls."""
         if self._owner is None:
-            return False
+            return set()
         groups = groups_of(self._owner) - self._outer_groups
         branches = [self._owner, *(one for group in groups for one in getattr(group, "_tasks", ()))]
-        return any(one is not task and not awaits_only(one, self._callers) for one in branches)
+        return {pause for one in branches if one is not task for pause in pauses_of(one, self._callers)}
 
     def is_left_behind(self, ordered: bool) -> bool:
         """Whether the caller is another thread, or a task that has outlived the scope, of a suspended flow."""
@@ -215,8 +241,8 @@ class Lifetime:
             return False
         return deadline < self._outer_deadline or count_timers_between(self._owner, task) > self._outer_timers
 
-    def spawn(self, step: str | None, work: Callable[[], Awaitable[None]]) -> asyncio.Task[None]:
-        """Starts the work of a call. Its error ends the scope."""
+    def spawn(self, step: str | None, work: Callable[[], Awaitable[None]], is_wait: bool = False) -> asyncio.Task[None]:
+        """Starts the work of a call. Its error ends the scope. Waits do not hold back for each other."""
 
         async def run() -> None:
             try:
@@ -234,8 +260,25 @@ class Lifetime:
         task = start(run())
         task.add_done_callback(ended)
         self._workers[task] = step
-        self._punctual.add(task)
+        if not is_wait:
+            self._punctual.add(task)
         return task
+
+    @property
+    def has_punctual_work(self) -> bool:
+        return bool(self._punctual)
+
+    @contextmanager
+    def standing_aside(self) -> Generator[None]:
+        """Runs a block of a call's work for which no wait holds back, because it may need that wait's result."""
+        task = asyncio.current_task()
+        assert task is not None
+        self._punctual.discard(task)
+        self._changed.ring()
+        try:
+            yield
+        finally:
+            self._punctual.add(task)
 
     def note_overdue(self, steps: Container[str | None]) -> None:
         """Notes that no wait holds back for the running work of these steps."""

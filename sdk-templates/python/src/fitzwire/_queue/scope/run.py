@@ -22,13 +22,15 @@ from .closures import Closure, Closures
 from .errors import Rejected, Stopped
 from .failures import Failures
 from .held import HeldFailures
+from .journal import Call, Journal
 from .lifetime import Lifetime
 from .names import Names
-from .order import REACTION_TURNS, Order
+from .order import Order
+from .patches import Patches
 from .requests import StepRequests, check_function, timeout_ms
 from .running import Running
 from .step_warnings import StepWarnings
-from .steps import StepCall, send
+from .steps import Admission, StepCall, send
 from .tries import Limits
 from .turns import turns_of
 from .values import FlowSignal, StepJob, Values
@@ -54,8 +56,7 @@ async def open_run(message: Reserved, job: Job | None, blocking: bool) -> Run:
     run = message.scope = Run(message, job, blocking)
     try:
         run.life.check_live()
-        run.listed = {step.name: step for step in await run.requests.list_steps()}
-        run.positions = {name: position for position, name in enumerate(run.listed)}
+        run.load(*await run.requests.list_steps())
         run.life.check_live()
     except BaseException as error:
         if isinstance(error, Exception):
@@ -80,8 +81,9 @@ class Run:
         self.warnings: StepWarnings = StepWarnings(job, message.delivery.message_id)
         self.life: Lifetime = Lifetime(message, job, None if blocking else asyncio.current_task())
         self.names: Names = Names()
-        reaction_turns = 0 if blocking else REACTION_TURNS  # threads do not react in turns
-        self.order: Order = Order(turns_of(self.engine), reaction_turns)
+        turns = turns_of(self.engine)
+        self.journal: Journal = Journal(self.life, turns, job.start)
+        self.order: Order = Order(turns, self.journal, blocking)
         self.failures: Failures = Failures(self.life, self.requests)
         self.running: Running = Running(self.life, self.warnings)
         pause = defaults.FLOW_REACTION_PAUSE if blocking else 0
@@ -90,8 +92,8 @@ class Run:
         """Makes the broker list new values in the order in which the handler gets them."""
         self.listed: dict[str, QueueStep] = {}
         self.positions: dict[str, int] = {}
-        self.waiting: str | None = None
-        """The step of the wait that has not returned."""
+        self.waits: dict[str, None] = {}
+        """The steps of the waits that have not returned. Only a replay can have more than one."""
         self.unbegun: list[str] = []
         """The calls whose functions could not begin, because the code had returned."""
         self._succeeded = False  # the scope has been left without an error
@@ -99,6 +101,13 @@ class Run:
         self._job = job
         self._blocking = blocking
         self._closures = Closures(blocking)
+        self._patches = Patches(self.journal, self.names)
+
+    def load(self, steps: list[QueueStep], extra_patience: Seconds) -> None:
+        self.listed = {step.name: step for step in steps}
+        self.positions = {name: position for position, name in enumerate(self.listed)}
+        self.journal.load(steps, extra_patience)
+        self._patches.load(steps)
 
     def _report_unbegun(self, name: str) -> None:
         text = f'step "{name}" has not run, because the flow\'s code returned without awaiting it'
@@ -108,18 +117,11 @@ class Run:
         """Reports a step of a branch that its `gather` no longer awaits, because its job may need a repair."""
         self._job.report_error(RuntimeError(f'step "{step}" {defaults.FLOW_STRAY_BRANCH_MESSAGE}'))
 
-    def warn_of_unreached_step(self) -> None:
-        """Names the first ended step that no call has taken, which shows that an earlier run took another path."""
-        for name, step in self.listed.items():
-            if (step.closed or step.timed_out) and not self.names.is_taken(name):
-                error = invalid(f'step "{name}" {defaults.FLOW_NOT_REACHED_MESSAGE}')
-                return self._job.warn("fitz.queue.step_unreached", error)
-        return None
-
     @asynccontextmanager
     async def _calling(self, name: object, ordered: bool) -> AsyncGenerator[None]:
         """Admits a call. Apart from StepFailed, its errors end the scope, and its caller sees only a cancellation."""
         life = self.life
+        self.order.note_call()
         if life.is_left_behind(ordered):
             self.warnings.suspended_in_background(str(name), defaults.FLOW_AFTER_SUSPENSION_MESSAGE)
         if self._succeeded and life.current_step() is None and str(name) not in self.unbegun:
@@ -132,13 +134,17 @@ class Run:
             if life.returned:
                 self.unbegun.append(str(name))
                 raise Stopped
-            if self.waiting is not None:
-                raise Rejected(name, defaults.FLOW_DURING_WAIT_MESSAGE)
             yield
             return
         except (FitzError, Rejected, Stopped) as error:
             life.end_for(error, name)
         await life.unwind(ordered)
+
+    def _check_call(self, name: str, is_wait: bool) -> None:
+        """Checks a call's name, and rejects it during a wait, unless an earlier run has made it."""
+        check_name(name)
+        if self.waits and not self.journal.lists(Call(self.names.upcoming(name, is_wait), is_wait)):
+            raise Rejected(name, defaults.FLOW_DURING_WAIT_MESSAGE)
 
     async def step(
         self,
@@ -148,11 +154,14 @@ class Run:
         kind: object,
         attempts: int | None,
         timeout: Seconds | timedelta | None,
+        added: bool | None,
         ordered: bool = True,
     ) -> Any:
         async with self._calling(name, ordered):
-            check_name(name)
+            self._check_call(name, False)
             check_function(fn)
+            if added is not None:
+                check_type("added", added, bool)
             usual = min(defaults.FLOW_STEP_ATTEMPTS, self._message.delivery.max_attempts or defaults.FLOW_STEP_ATTEMPTS)
             limits = Limits(
                 attempts=usual if attempts is None else check_number("attempts", attempts, 1, None),
@@ -161,18 +170,48 @@ class Run:
             )
             values = Values(kind, self._message.route)
             with self._closures.using(closure):
-                step = self.names.begin_step(name, ordered)
-                return await StepCall(self, name, step, fn, values, limits, ordered).result()
+                admission = Admission(self, self.names.begin_step(name, ordered), ordered, bool(added))
+                return await StepCall(self, name, admission, fn, values, limits).result()
+
+    async def patched(self, name: str, ordered: bool = True) -> bool:
+        async with self._calling(name, ordered):
+            check_name(name)
+            if not self._patches.is_asked(step := f"patch:{name}"):
+                self._check_call(step, False)
+            patch = self._patches.ask(step)
+            async with patch.storing:
+                self.life.check_live()
+                if patch.answer is None:
+                    admission = Admission(self, step, ordered, added=not patch.proposal)
+                    values, limits = Values(bool, self._message.route), Limits(1, False, None)
+                    stored = await StepCall(self, step, admission, lambda: patch.proposal, values, limits).result()
+                    patch.answer = bool(stored)
+                return patch.answer
+
+    def removed(self, name: str, ordered: bool = True) -> None:
+        """An error ends the scope, which the handler sees at its next call or at the end of its block."""
+        self.order.note_call()
+        try:
+            self.life.check_live()
+            if self.life.current_step() is not None:
+                raise Rejected(name, defaults.FLOW_INSIDE_STEP_MESSAGE)
+            check_name(name)
+            self.journal.note_removed(self.names.remove(name, ordered, self._is_closed))
+        except (FitzError, Rejected, Stopped) as error:
+            self.life.end_for(error, name)
+
+    def _is_closed(self, step: str) -> bool:
+        return step in self.listed and bool(self.listed[step].closed)
 
     async def send(self, name: str, fn: Callable[[QueueParent], Any], closure: Closure, ordered: bool = True) -> None:
         async with self._calling(name, ordered):
-            check_name(name)
+            self._check_call(name, False)
             if not callable(fn):
                 raise invalid(f"send takes a function that takes the parent, not {type(fn).__name__}")
             step = self.names.begin_send(name, ordered)
             try:
                 with self._closures.using(closure):
-                    await send(self, step, fn)
+                    await send(self, step, fn, ordered)
             finally:
                 self.names.end(name)
 
@@ -180,13 +219,14 @@ class Run:
         self, name: str, timeout: Seconds | timedelta | None, kind: object, ordered: bool = True
     ) -> FlowSignal[Any] | None:
         async with self._calling(name, ordered):
-            check_name(name)
+            self._check_call(name, True)
+            self.names.check_signal(name)
             values, ms = Values(kind, self._message.route), None if timeout is None else timeout_ms("timeout", timeout)
             return signal_of(await WaitCall(self, self.names.take(name, ordered), ms, ordered).one(name), values)
 
     async def sleep(self, name: str, duration: Seconds | timedelta, ordered: bool = True) -> None:
         async with self._calling(name, ordered):
-            check_name(name)
+            self._check_call(name, True)
             ms = timeout_ms("duration", duration)
             await WaitCall(self, self.names.take(name, ordered), ms, ordered).one(name)
 
@@ -200,6 +240,9 @@ class Run:
                 raise
         own = f"first:{min(names)}"
         async with self._calling(own, ordered):
+            self._check_call(own, True)
+            for name in names:
+                self.names.check_signal(name)
             values, ms = Values(kind, self._message.route), None if timeout is None else timeout_ms("timeout", timeout)
             steps = {self.names.awaitable(name): name for name in names}
             return signal_of(await WaitCall(self, self.names.use(own, ordered), ms, ordered).first(steps), values)
@@ -207,13 +250,15 @@ class Run:
     async def results(self, name: str, kind: object, ordered: bool = True) -> list[StepJob[Any]]:
         async with self._calling(name, ordered):
             check_name(name)
+            if self.waits:
+                raise Rejected(name, defaults.FLOW_DURING_WAIT_MESSAGE)
             message, values, step = self._message, Values(kind, self._message.route), self.names.finished(name)
             result: asyncio.Future[list[StepJob[Any]]] = asyncio.get_running_loop().create_future()
 
             async def work() -> None:
                 jobs = QueueMethods(self.engine).step_jobs(message.route, message.delivery.message_id, step)
-                with self.requests.fetching():
-                    self.order.offer(result, [values.child(job) async for job in jobs])
+                with self.requests.fetching(), self.journal.progress:
+                    self.order.offer(result, [values.child(job) async for job in jobs], exempt=True)
 
             self.life.spawn(step, work)
             return await self.life.receive(result)
@@ -226,6 +271,8 @@ class Run:
             if error is None:
                 await self._finish_code()
             else:
+                if not isinstance(error, SystemExit | KeyboardInterrupt | GeneratorExit):
+                    self.journal.check_failure(error)
                 life.stop()
             if not await life.join(defaults.QUEUE_FAILURE_JOIN_MAX, lambda: life.handler_cancelled):
                 self.warnings.outlasted("queue_failure_join_max")
@@ -234,6 +281,7 @@ class Run:
         finally:
             life.stop()
             life.cancel_functions()
+            self.journal.close()
             try:
                 await life.join(defaults.QUEUE_TIMEOUT_GRACE, lambda: False)
             finally:
@@ -246,7 +294,7 @@ class Run:
             for name in self.unbegun:
                 self._report_unbegun(name)
             self._succeeded = True
-            return self.warn_of_unreached_step()
+            return None
         if self._job.suspended and self._message.rejected:  # a wait in flight has overtaken it, so it is no dead letter
             self._job.report_error(life.cause)
         if self._blocking or not life.handler_cancelled:
@@ -256,11 +304,12 @@ class Run:
 
     async def _finish_code(self) -> None:
         """Checks and stores what the scope's code leaves behind when it returns."""
-        if self.waiting is None:
+        if not self.waits:
             await asyncio.sleep(0)  # tasks that the code has only just created make their calls
+        self.journal.check_end()
         self.life.note_return()
-        if self.waiting is not None:
-            self.life.end_for(Rejected(self.waiting, defaults.FLOW_UNFINISHED_WAIT_MESSAGE), self.waiting)
+        if (step := next(iter(self.waits), None)) is not None:
+            self.life.end_for(Rejected(step, defaults.FLOW_UNFINISHED_WAIT_MESSAGE), step)
         elif self._message.outcome is None and not self.failures.all_stored:
             await asyncio.wait([self.life.spawn(None, partial(self.failures.store, self.failures.count))])
 

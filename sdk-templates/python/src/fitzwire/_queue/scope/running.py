@@ -26,7 +26,8 @@ class Barrier(NamedTuple):
 class Running:
     """The steps and sends whose results the handler has not got, numbered in the order of their calls.
 
-    Such a call is busy unless it waits for other calls, because its failure is held or it is behind a barrier.
+    Such a call is busy unless it waits for other calls, because its failure is held, it is behind a barrier, or the
+    journal holds it. A cancelled call is not busy either, but barriers wait for it until its function has ended.
     """
 
     def __init__(self, life: Lifetime, warnings: StepWarnings) -> None:
@@ -34,6 +35,8 @@ class Running:
         """Rings when the last busy call stops being busy."""
         self.idle_since: Seconds = life.clock.now()
         """When that last happened."""
+        self.has_failed: bool = False
+        """Whether the handler has got a failure or cancelled a step."""
         self._life = life
         self._warnings = warnings
         self._next = 0
@@ -66,6 +69,11 @@ class Running:
             self.idle_since = self._life.clock.now()
             self.became_idle.ring()
 
+    def note_resumed(self, number: int) -> None:
+        """Notes that a call is busy again."""
+        if number in self._steps:
+            self._busy[number] = self._steps[number]
+
     def note_behind(self, number: int, barrier: Barrier) -> None:
         """Notes that a call is not busy until its barrier is cleared."""
         if not barrier.cleared.done():
@@ -84,6 +92,7 @@ class Running:
 
     def note_failure(self) -> None:
         """Makes later calls wait for those that are running."""
+        self.has_failed = True
         if self._steps:
             self._barriers.append(Barrier(self._next, asyncio.get_running_loop().create_future(), []))
 

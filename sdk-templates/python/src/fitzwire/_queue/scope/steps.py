@@ -1,4 +1,4 @@
-"""The calls of a flow that have a function: `step` and `send` (Q-171 to Q-174)."""
+"""The calls of a flow that have a function: `step` and `send` (Q-171 to Q-174, Q-230)."""
 
 from __future__ import annotations
 
@@ -7,14 +7,12 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from ..._base.clock import Seconds
 from ..._base.error import FitzError
+from ..._base.failures import failure
 from ..._core.method import SECOND_MS
 from ..._gen.defaults import (
-    FLOW_ABANDONED_GRACE,
-    FLOW_NOT_ABANDONED_MESSAGE,
+    FLOW_FAILED_GATHER_MESSAGE,
     FLOW_OTHER_KIND_MESSAGE,
-    FLOW_RACE_TIME,
     FLOW_SENT_IN_PART_MESSAGE,
     FLOW_SENT_NOTHING_MESSAGE,
     QUEUE_WAIT_JOIN_MAX,
@@ -23,9 +21,11 @@ from ..._gen.queue import QueueStep, QueueStepState
 from ..._gen.queue_methods import QueueParent
 from .awaits import is_stray
 from .errors import Rejected, Stopped, wrapped
-from .failures import Failure, abandoned, details
+from .failures import Failure, details
+from .journal import Call
 from .order import Arrival
 from .requests import has_value
+from .running import Barrier
 from .tries import Function, Limits
 from .values import Values
 
@@ -55,56 +55,92 @@ def stored_result(step: QueueStep) -> bytes | Failure | None:
 
 
 class Admission:
-    """Decides when the function of a step or send may begin, from the failures that precede its call (Q-172)."""
+    """Decides when the function of a step or send may begin, from the journal and the failures that precede its call.
 
-    def __init__(self, run: Run, step: str) -> None:
+    An added step has no entry, and the journal holds neither its function nor its result.
+    """
+
+    def __init__(self, run: Run, step: str, ordered: bool, added: bool = False) -> None:
+        self.call: Call = Call(step, False)
+        self.added: bool = added
+        self.caller: asyncio.Task[Any] | None = asyncio.current_task()
         self._run = run
-        self._step = step
+        self._threaded = not ordered
+        self._entry = run.journal.enter(self.call, self._threaded)  # an added step also reaches an earlier run's entry
         self._failures_before = run.failures.count
+        self._had_failed = run.running.has_failed
         self.number, self._barrier = run.running.begin(step)
 
-    async def wait(self, function: Function) -> None:
-        """Waits for the calls that were running at those failures, and stores the failures of both."""
-        run, count = self._run, self._failures_before
-        if (barrier := self._barrier) is not None:
-            run.running.note_behind(self.number, barrier)
-            await function.hold_back(QUEUE_WAIT_JOIN_MAX, barrier.cleared)
-            if not barrier.cleared.done():
-                if run.life.returned:
-                    run.unbegun.append(self._step)
-                    raise Stopped
-                run.running.skip(barrier)
-            await run.order.idle()  # the handler may react to their results by failing, or by cancelling this call
-            function.check_wanted()
-            count = run.failures.count_through(barrier.below, count)
-        await run.failures.store(count)
+    def is_exempt(self, position: int | None) -> bool:
+        """Whether its result, with this position in the listing, overtakes those that the journal holds."""
+        return self.added or (position is not None and not self._run.journal.lists(self.call))
 
-    def end(self) -> None:
-        """Lets the calls proceed that wait for this one."""
-        self._run.running.end(self.number)
+    async def wait(self, function: Function) -> QueueStep | None:
+        """Waits until the function may begin, stores the call's entry, and returns what the step has by then."""
+        run = self._run
+        function.check_wanted()
+        self._check_branch()  # a turn after the call, because a failing branch frees its semaphore before it ends
+        if not self.added and run.journal.holds_call(self._threaded):
+            run.running.note_waiting(self.number)
+            with run.life.standing_aside():
+                await run.journal.admit(self.call.step, self._threaded, function.abandonment)
+            function.check_wanted()
+            run.running.note_resumed(self.number)
+        count = self._failures_before if self._barrier is None else await self._pass(self._barrier, function)
+        with run.journal.progress:
+            await run.failures.store(count)
+            function.check_wanted()
+            if self._had_failed:  # the failure may have had to pass several gathers
+                self._check_branch()
+            stored = await run.requests.begin_step(self.call.step, None if self.added else self._entry)
+        function.check_wanted()
+        return stored
+
+    async def _pass(self, barrier: Barrier, function: Function) -> int:
+        """Waits for the calls that were running at the last failure. Returns how many failures to store (Q-172)."""
+        run = self._run
+        run.running.note_behind(self.number, barrier)
+        await function.hold_back(QUEUE_WAIT_JOIN_MAX, barrier.cleared)
+        if not barrier.cleared.done():
+            if run.life.returned:
+                run.unbegun.append(self.call.step)
+                raise Stopped
+            run.running.skip(barrier)
+        await run.order.idle()  # the handler may react to their results by failing, or by cancelling this call
+        function.check_wanted()
+        return run.failures.count_through(barrier.below, self._failures_before)
+
+    def _check_branch(self) -> None:
+        """Rejects a call in a branch of a `gather` that has failed, unless an earlier run has begun it."""
+        if not self._run.journal.lists(self.call) and is_stray(self.caller):
+            raise Rejected(self.call.step, FLOW_FAILED_GATHER_MESSAGE)
+
+    def end(self, worker: asyncio.Task[None] | None = None) -> None:
+        """Lets the calls proceed that wait for this one, once its worker has ended."""
+        if worker is None or worker.done():
+            self._run.running.end(self.number)
+        else:
+            worker.add_done_callback(lambda _: self.end())
 
 
 class StepCall:
     """One call of `step`."""
 
     def __init__(
-        self, run: Run, name: str, step: str, fn: Callable[[], Any], values: Values, limits: Limits, ordered: bool
+        self, run: Run, name: str, admission: Admission, fn: Callable[[], Any], values: Values, limits: Limits
     ) -> None:
         self._run = run
-        self._ordered = ordered
         self._name = name
-        self._step = step
-        self._function = Function(run.life, run.warnings, step, fn)
+        self._step = admission.call.step
+        self._function = Function(run.life, run.warnings, self._step, fn)
         self._values = values
         self._limits = limits
-        self._began = run.life.clock.now()
-        self._admission = Admission(run, step)
+        self._admission = admission
         self._results_before = run.order.returned
         self._result = Result()
-        self._caller = asyncio.current_task()
         self._was_stray = False  # when the scope's end cancelled the caller
         self._worker: asyncio.Task[None] | None = None  # a step that is answered from the listing has none
-        self._stop_timer: Callable[[], None] | None = None  # for a step that an earlier run has abandoned
+        self._stop_timer: Callable[[], None] | None = None  # for a step that SDK 0.5.0 has abandoned
 
     async def result(self) -> Any:
         run, step = self._run, self._step
@@ -119,106 +155,85 @@ class StepCall:
             self._cancel()  # the result was ready, but the cancellation has overtaken it
             raise
         finally:
-            self._finish()
+            self._finish(None)
         if isinstance(result, bytes):
-            run.order.note_returned(step)
+            run.order.note_returned(step, self._admission.call)
             return self._values.decode(step, result, "queue.steps")
         if run.life.returned:  # the failure could no longer be stored
             raise Stopped
         run.running.note_failure()
         run.failures.add(result, self._admission.number, run.order.last)
-        run.order.note_returned(step)
+        run.order.note_returned(step, self._admission.call)
         raise run.failures.error_of(result)
 
-    def _finish(self) -> None:
-        self._admission.end()
-        if self._result.on_cancel is not None:
-            self._result.on_cancel = None
-            self._run.names.end(self._name)
+    def _finish(self, worker: asyncio.Task[None] | None) -> None:
+        """Ends the call, only once. Later functions still wait for the worker, if one is given."""
+        if self._result.on_cancel is None:
+            return
+        self._result.on_cancel = None
+        self._admission.end(worker)
+        self._run.names.end(self._name)
         if self._stop_timer is not None:
             self._stop_timer()
 
     def _cancel(self) -> None:
-        """Abandons the step if the handler itself has cancelled it (Q-173)."""
+        """Abandons the step if the handler itself has cancelled it. Nothing is stored for that (Q-173)."""
         run = self._run
         if self._result.on_cancel is None:
             return
-        self._finish()
+        self._finish(self._worker)
         if not run.life.is_live():
-            self._was_stray = is_stray(self._caller)
-            return
-        if self._stop_timer is not None:  # an earlier run has stored this failure
-            return run.running.note_failure()
-        if self._has_lost_race():
+            self._was_stray = is_stray(self._admission.caller)
             return
         self._function.abandon()
-        cancelled = abandoned(run.life.clock.now() - self._began)
+        run.failures.unseen.pop(self._step, None)
+        run.journal.note_cancelled()
+        run.running.note_waiting(self._admission.number)
         run.running.note_failure()
-        run.failures.add(Failure(self._step, cancelled, unwinding=self._worker), self._admission.number, run.order.last)
-
-    def _has_lost_race(self) -> bool:
-        """Whether a listed step is cancelled for another's result, and not by a timer that a slow replay has outlasted.
-
-        That timer did not fire in the run that stored the result, so the handler must not act on it.
-        """
-        run = self._run
-        in_time = not run.life.clock.reached(max(self._began, run.requests.fetched_at) + FLOW_RACE_TIME)
-        return self._worker is None and run.order.returned > self._results_before and in_time
 
     def _answer(self, stored: QueueStep, position: int | None) -> bool:
         """Offers a step's stored result. Returns false if it has none."""
+        run, exempt = self._run, self._admission.is_exempt(position)
         if stored.value_file is not None:
-            arrival = self._run.order.reserve(self._result, position)
-            self._run.life.spawn(self._step, partial(self._fetch, stored, arrival))
+            run.life.spawn(self._step, partial(self._fetch, stored, run.order.reserve(self._result, position, exempt)))
             return True
         result = stored_result(stored)
         if isinstance(result, Failure) and result.details.abandoned:
             self._admission.end()
-            self._expect_cancellation(result.details.ran_for / SECOND_MS + FLOW_ABANDONED_GRACE)
-        elif isinstance(result, Failure) and not self._ordered:  # a pool would skip the items that it ran last time
-            self._run.held.add(self._admission.number, self._result, result)
+            self._stop_timer = run.journal.limit_abandoned(self._step, result.details.ran_for / SECOND_MS)
         elif result is not None:
-            self._run.order.offer(self._result, result, position)
+            run.order.offer(self._result, result, position, exempt)
         return result is not None
-
-    def _expect_cancellation(self, limit: Seconds) -> None:
-        """Rejects an abandoned step unless it is cancelled in time. A fetch may delay the winner, and restarts that."""
-        life, began = self._run.life, self._run.life.clock.now()
-
-        def expire() -> None:
-            if self._run.requests.has_fetched_after(began):
-                return self._expect_cancellation(limit)
-            life.end_for(Rejected(self._step, FLOW_NOT_ABANDONED_MESSAGE), self._step)
-
-        self._stop_timer = life.clock.call_later(limit, expire)
 
     async def _fetch(self, stored: QueueStep, arrival: Arrival) -> None:
         """Fetches a large value. A failure ends the scope, which cancels the call and so the arrival."""
-        value = await self._run.requests.value_of(stored)
+        with self._run.journal.progress:
+            value = await self._run.requests.value_of(stored)
         if not arrival.done():
             arrival.set_result(value)
 
     async def _work(self) -> None:
-        run, step, function = self._run, self._step, self._function
-        function.check_wanted()
-        stored = await run.requests.read_step(step)
-        function.check_wanted()
-        if stored is not None and self._answer(stored, None):
-            return
-        await self._admission.wait(function)
+        stored = await self._admission.wait(self._function)
+        if stored is None or not self._answer(stored, None):
+            with self._run.journal.progress:
+                await self._run_function()
+
+    async def _run_function(self) -> None:
+        run, step, function, admission = self._run, self._step, self._function, self._admission
         last = await function.try_until_done(run.engine, self._limits, run.failures.unseen)
         if isinstance(last, Failure):
-            return run.held.add(self._admission.number, self._result, last)
-        if self._was_stray or is_stray(self._caller):
+            return run.held.add(admission.number, self._result, last, admission.added)
+        if self._was_stray or is_stray(admission.caller):
             run.report_stray_step(step)
         if run.life.may_have_settled(step):
             return run.life.check_live()
-        body, results_before = self._values.encode(step, last.value), run.order.returned
+        body = self._values.encode(step, last.value)
         async with run.storing:
             await run.order.idle()
-            if function.abandoned and run.order.returned > results_before:  # it has lost a tie
-                return
-            run.order.offer(self._result, await run.requests.set_step(step, body))
+            run.order.offer(self._result, await run.requests.set_step(step, body), exempt=admission.added)
+        if function.abandoned and run.order.returned == self._results_before and not run.life.winding_down.done():
+            # No other result has beaten it, so the handler would act as if a step that has succeeded had timed out.
+            run.life.interrupt(failure("handle.stale", f'step "{step}" has a result, which the next run gets'))
 
 
 def has_children(step: QueueStep | None) -> bool:
@@ -237,40 +252,43 @@ def is_bad_request(error: BaseException | None) -> bool:
 SENT: Final = b""
 
 
-async def send(run: Run, step: str, fn: Callable[[QueueParent], Any]) -> None:
+async def send(run: Run, step: str, fn: Callable[[QueueParent], Any], ordered: bool) -> None:
     """Sends children unless the step has them. A cancelled send continues, because its name counts as sent."""
-    result, admission = Result(), Admission(run, step)
+    result, admission = Result(), Admission(run, step, ordered)
     mark = f"incomplete:{step}"  # its failure records that the send lacks some of its children (Q-176)
     if mark in run.listed and run.listed[mark].failure is not None:
         raise Rejected(step, FLOW_SENT_IN_PART_MESSAGE)
 
-    async def work() -> None:
+    async def run_function(function: Function) -> None:
+        sent = await function.try_once(None)
+        if is_bad_request(sent.error) and has_children(await run.requests.read_step(step)):
+            await run.requests.fail_step(mark, details("", FLOW_SENT_IN_PART_MESSAGE, 0), None, sent.error)
+        if isinstance(sent.error, Exception):
+            raise sent.error
         run.life.check_live()
+        if sent.error is not None:
+            raise RuntimeError(f'the function of step "{step}" raised {sent.error!r}') from sent.error
         if not has_children(await run.requests.read_step(step)):
-            function = Function(run.life, run.warnings, step, partial(fn, run.requests.parent(step)))
-            await admission.wait(function)
-            sent = await function.try_once(None)
-            if is_bad_request(sent.error) and has_children(await run.requests.read_step(step)):
-                await run.requests.fail_step(mark, details("", FLOW_SENT_IN_PART_MESSAGE, 0), None, sent.error)
-            if isinstance(sent.error, Exception):
-                raise sent.error
-            run.life.check_live()
-            if sent.error is not None:
-                raise RuntimeError(f'the function of step "{step}" raised {sent.error!r}') from sent.error
-            if not has_children(await run.requests.read_step(step)):
-                raise Rejected(step, FLOW_SENT_NOTHING_MESSAGE)
+            raise Rejected(step, FLOW_SENT_NOTHING_MESSAGE)
+
+    async def work() -> None:
+        function = Function(run.life, run.warnings, step, partial(fn, run.requests.parent(step)))
+        if not has_children(await admission.wait(function)):
+            with run.journal.progress:
+                await run_function(function)
+        run.requests.note_stored(step)
         run.order.offer(result, SENT)
 
     worker: asyncio.Task[None] | None = None
     if has_children(run.listed.get(step)):
-        run.order.offer(result, SENT, run.positions[step])
+        run.order.offer(result, SENT, run.positions[step], admission.is_exempt(run.positions[step]))
     else:
         worker = run.life.spawn(step, work)
     try:
         await run.life.receive(result)
+    except asyncio.CancelledError:
+        run.journal.note_cancelled()
+        raise
     finally:
-        if worker is None or worker.done():
-            admission.end()
-        else:
-            worker.add_done_callback(lambda _: admission.end())
-    run.order.note_returned(step)
+        admission.end(worker)
+    run.order.note_returned(step, admission.call)

@@ -12,7 +12,7 @@ from ..._base.clock import Seconds, first
 from ..._core.engine import Engine
 from ..._gen.defaults import FLOW_STEP_BACKOFF, QUEUE_TIMEOUT_GRACE
 from .awaits import awaits_thread
-from .errors import FinalError, Stopped, wrapped
+from .errors import Exited, FinalError, Stopped, wrapped
 from .failures import Failure, raised, timed_out
 from .lifetime import INSIDE, Lifetime, start
 from .step_warnings import StepWarnings
@@ -54,6 +54,11 @@ class Function:
     def abandoned(self) -> bool:
         return self._abandoned.done()
 
+    @property
+    def abandonment(self) -> asyncio.Future[None]:
+        """Done when the call is abandoned."""
+        return self._abandoned
+
     def abandon(self) -> None:
         """Cancels the running try, and prevents further ones."""
         self._abandoned.set_result(None)
@@ -74,7 +79,12 @@ class Function:
             self.check_wanted()
             value = self._fn()
             return Try(value=await value if isawaitable(value) else value)
-        except SystemExit, KeyboardInterrupt, GeneratorExit:
+        except (SystemExit, KeyboardInterrupt, Exited) as error:
+            if self._life.closed:  # no handler is left to raise it
+                raise
+            self._life.end_for_exit(error.error if isinstance(error, Exited) else error)
+            return Try(error=Stopped())
+        except GeneratorExit:
             raise
         except BaseException as error:
             return Try(error=error)
@@ -84,9 +94,8 @@ class Function:
         life.functions.add(task)
         await first(life.clock, timeout, task, self._abandoned)
         late = not task.done()
-        in_thread = late and awaits_thread(task)
         if late:
-            if not in_thread:
+            if not awaits_thread(task):
                 life.cancel_function(task)
             await first(life.clock, QUEUE_TIMEOUT_GRACE, task)
             life.cancel_function(task)
@@ -95,8 +104,6 @@ class Function:
             if self.abandoned:  # no StepFailed tells the handler
                 self._warnings.outlasted_cancellation(self._step)
             return Try(timed_out=True, still_running=True)
-        if in_thread and self.abandoned and life.is_live():  # the handler acts on the cancellation, so no value counts
-            raise Stopped
         result = Try(error=asyncio.CancelledError()) if task.cancelled() else task.result()
         result.timed_out = late
         return result

@@ -9,6 +9,11 @@ from weakref import WeakKeyDictionary
 
 from ..._core.engine import Engine
 
+REACTION_TURNS: Final = 16
+"""The turns of the event loop in which a handler reacts to a result. asyncio cannot tell when some tasks are idle.
+A result takes two turns to pass each nested `gather`, `wait`, `wait_for` or `TaskGroup`, and a new task takes one.
+"""
+
 
 class Turns:
     """A counter that advances once in each turn, for as long as a callback waits."""
