@@ -165,6 +165,12 @@ test('a waiting job continues with new code', async () => {
   await runFlow(client, route, id, { until: 'packed' });
   code = samples.upgraded;
   await runFlow(client, route, id, { signals: { packed: [null] } });
+  assert.deepEqual(shop.effects, ['charge', 'ship']);
+});
+
+test('a new job takes the patched code', async () => {
+  const shop = new FakeShop();
+  await run((flow) => samples.upgraded(flow, shop), { signals: { packed: [null] } });
   assert.deepEqual(shop.effects, ['charge', 'mail customer', 'ship']);
 });
 

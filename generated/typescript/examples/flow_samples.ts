@@ -100,10 +100,10 @@ export async function original(flow: Flow, shop: Shop): Promise<void> {
   await flow.step('ship', () => shop.ship());
 }
 
-/** Replaces `original` while its jobs wait. Steps are found by name, so those jobs are not charged again. */
+/** Replaces `original` while its jobs wait. Those jobs have passed the new step, so they skip it. */
 export async function upgraded(flow: Flow, shop: Shop): Promise<void> {
   await flow.step('charge', () => shop.charge());
-  await flow.step('receipt', () => shop.mail('customer'));
+  if (await flow.patched('receipt')) await flow.step('receipt', () => shop.mail('customer'));
   await flow.wait('packed');
   await flow.step('ship', () => shop.ship());
 }

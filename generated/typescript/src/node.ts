@@ -16,6 +16,7 @@ import { checkOptions } from './core/unknown.js';
 import { UnobservedFailures } from './exit_code.js';
 import { tokenBytesMax } from './gen/bounds.js';
 import { tlsEnvs, tokenFileEnv, urlEnv } from './gen/defaults.js';
+import { takeUnhandled } from './rejections.js';
 import { reportAtExit, runUntilSignal } from './signals.js';
 
 export type { TlsOptions } from './core/tls_options.js';
@@ -83,6 +84,7 @@ function newClient(url: string | undefined, options: NodeConnectOptions): Client
     crc32,
     host: `${hostname()}-${process.pid}`,
     unobserved: new UnobservedFailures(),
+    takeUnhandled,
     url: process.env[urlEnv],
     tls: tls !== undefined || tlsEnvs.split(' ').some((name) => process.env[name]),
   };

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, connect } from '@fitzwire/client';
 import { FinalError, type Flow, type QueueMessage, queue, StepFailed } from '@fitzwire/client/queue';
 
@@ -12,6 +13,10 @@ interface Op {
   readonly body?: Op[];
   readonly catch?: Op[];
   readonly branches?: Op[][];
+  readonly then?: (Op[] | null)[];
+  readonly limit?: number;
+  readonly block?: boolean;
+  readonly added?: boolean;
   readonly children?: string[];
   readonly attempts?: number;
   readonly timeout_ms?: number;
@@ -93,9 +98,20 @@ class Run {
       case 'all':
         return void trace.push(...(await Promise.all(this.#branches(op, trace))).flat());
       case 'race': {
-        const branches = this.#branches(op, trace).map(async (own, i) => [`won ${i}`, ...(await own)]);
-        return void trace.push(...(await Promise.race(branches)));
+        const branches = this.#branches(op, trace).map(async (own, i) => [i, await own] as const);
+        const [winner, entries] = await Promise.race(branches);
+        trace.push(`won ${winner}`, ...entries);
+        return await this.ops(op.then?.[winner] ?? [], trace);
       }
+      case 'pause':
+        if (op.block) return void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, timeoutMs ?? 0);
+        return await delay(timeoutMs ?? 0);
+      case 'patched':
+        if (!(await this.#flow.patched(name))) return void trace.push(`${name} unpatched`);
+        trace.push(`${name} patched`);
+        return await this.ops(op.body, trace);
+      case 'removed':
+        return this.#flow.removed(name);
       case 'sleep':
         return await this.#flow.sleep(name, timeoutMs ?? 0);
       case 'wait': {
@@ -129,7 +145,7 @@ class Run {
       if (error !== undefined) throw final ? new FinalError(error) : new Error(error);
       return value;
     };
-    return await this.#flow.step(name, work, { attempts: op.attempts, timeoutMs: op.timeout_ms });
+    return await this.#flow.step(name, work, { attempts: op.attempts, timeoutMs: op.timeout_ms, added: op.added });
   }
 
   async #try(op: Op, trace: string[]): Promise<void> {
@@ -143,11 +159,19 @@ class Run {
   }
 
   /** Starts the branches in order. Each returns its own entries. */
-  #branches({ branches = [] }: Op, trace: readonly string[]): Promise<string[]>[] {
+  #branches({ branches = [], limit }: Op, trace: readonly string[]): Promise<string[]>[] {
+    const queued: (() => void)[] = [];
+    let free = limit || branches.length;
     return branches.map(async (ops, i) => {
       const copy = [...trace, `branch ${i}`];
       const start = copy.length;
-      await this.ops(ops, copy);
+      free--;
+      if (free < 0) await new Promise<void>((resolve) => queued.push(resolve));
+      try {
+        await this.ops(ops, copy);
+      } finally {
+        queued.shift()?.();
+      }
       return copy.slice(start);
     });
   }

@@ -11,7 +11,7 @@ import {
   queueWaitJoinMaxMs,
 } from '../src/gen/defaults.js';
 import { QueueOutcome, queueSetStep } from '../src/gen/queue.js';
-import { afterReadOf, failForGood, jobs, newRoute, type Site, shop } from './flow_shop.js';
+import { afterCall, failForGood, jobs, newRoute, type Site, shop } from './flow_shop.js';
 
 /** Returns a function that fails, and a promise that resolves when the worker has had the time to return its failure. */
 function failing(site: Site): [fail: () => never, failed: Promise<void>] {
@@ -95,11 +95,11 @@ test('held failures are returned in the order of failing, and each gets its fall
 test("a step that waits because of a stored failure does not delay another's failure", async (t) => {
   const site = await shop(t);
   await site.storeFailure('reserve');
-  const [seen, slow] = [[] as string[], afterReadOf('refund', site)];
+  const [seen, [note, slow]] = [[] as string[], afterCall(site)];
   await site.resultOf((flow) =>
     Promise.all([
       flow.step('charge', () => slow.then(failForGood)).catch(() => seen.push('caught')),
-      flow.step('reserve', assert.fail as never).catch(() => flow.step('refund', () => seen.push('refund'))),
+      flow.step('reserve', assert.fail as never).catch(() => note(flow.step('refund', () => seen.push('refund')))),
     ]),
   );
   assert.deepEqual([seen, site.reports], [['caught', 'refund'], []]);

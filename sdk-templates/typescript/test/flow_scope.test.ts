@@ -14,10 +14,9 @@ import { z } from 'zod';
 import { Deferred } from '../src/base/clock.js';
 import { queueValueBytesMax } from '../src/gen/bounds.js';
 import {
-  flowAbandonedGraceMs,
   flowAfterSuspensionMessage,
   flowDuringWaitMessage,
-  flowNotAbandonedMessage,
+  flowPatienceMs,
   flowStoredFailureMessage,
   flowStrayBranchMessage,
   flowSwallowedErrorsMax,
@@ -27,7 +26,7 @@ import {
   queueWaitJoinMaxMs,
 } from '../src/gen/defaults.js';
 import { QueueOutcome, queueAwaitStep, queueSetStep, queueSteps } from '../src/gen/queue.js';
-import { afterReadOf, failForGood, jobs, newRoute, operator, shop } from './flow_shop.js';
+import { afterCall, failForGood, jobs, newRoute, operator, shop } from './flow_shop.js';
 
 const dayMs = 86_400_000;
 
@@ -96,7 +95,7 @@ test('a rejected call makes a dead letter, whatever the handler does', async (t)
 });
 
 for (const [call, advice, code] of [
-  ['step', 'Valid options: type, attempts, timeoutMs', (flow, options) => flow.step('x', () => {}, options)],
+  ['step', 'Valid options: type, attempts, timeoutMs, added', (flow, options) => flow.step('x', () => {}, options)],
   ['wait', 'Valid options: timeoutMs, type', (flow, options) => flow.wait('x', options)],
   ['first', 'Valid options: timeoutMs, type', (flow, options) => flow.first(['x'], options)],
   ['results', 'Valid options: type', (flow, options) => flow.results('x', options)],
@@ -145,7 +144,7 @@ for (const undo of ['step', 'send']) {
   test(`a ${undo} that follows a stored failure waits for the other steps, and stores their failures`, async (t) => {
     const site = await shop(t);
     await site.storeFailure('reserve');
-    const [seen, slow] = [[] as string[], afterReadOf('refund', site)];
+    const [seen, [note, slow]] = [[] as string[], afterCall(site)];
     await site.resultOf(async (flow) => {
       const charge = flow.step('charge', () => slow).then(() => seen.push('charged'));
       const mail = flow.step('mail', () => slow.then(failForGood));
@@ -153,8 +152,8 @@ for (const undo of ['step', 'send']) {
       try {
         await Promise.all([charge, mail, flow.step('reserve', failForGood)]);
       } catch {
-        if (undo === 'step') await flow.step('refund', refund);
-        else await flow.send('refund', (parent) => refund().then(() => jobs.send(newRoute(), '', { parent })));
+        if (undo === 'step') await note(flow.step('refund', refund));
+        else await note(flow.send('refund', (parent) => refund().then(() => jobs.send(newRoute(), '', { parent }))));
       }
     });
     assert.deepEqual(seen, ['charged', 'refund', 'charge', 'mail', 'reserve']);
@@ -170,11 +169,11 @@ test('a step that follows a stored failure waits for a step that runs again', as
     throw new Error('503');
   });
   await jobs.reschedule(site.route, site.id);
-  const [seen, slow] = [[] as string[], afterReadOf('refund', site)];
+  const [seen, [note, slow]] = [[] as string[], afterCall(site)];
   await site.resultOf(async (flow) => {
     const charge = flow.step('charge', () => slow).then(() => seen.push('charged'));
     const all = [charge, flow.step('reserve', assert.fail as never), flow.step('log', assert.fail as never)];
-    await Promise.all(all).catch(() => flow.step('refund', () => seen.push('refund')));
+    await Promise.all(all).catch(() => note(flow.step('refund', () => seen.push('refund'))));
   });
   assert.deepEqual(seen, ['charged', 'refund']);
 });
@@ -182,11 +181,11 @@ test('a step that follows a stored failure waits for a step that runs again', as
 test('an undo waits even if the code has returned without awaiting it', async (t) => {
   const site = await shop(t);
   await site.storeFailure('reserve');
-  const [seen, slow] = [[] as string[], afterReadOf('refund', site)];
+  const [seen, [note, slow]] = [[] as string[], afterCall(site)];
   await site.resultOf(async (flow) => {
     const charge = flow.step('charge', () => slow.then(() => seen.push('charged')));
     await Promise.all([charge, flow.step('reserve', failForGood)]).catch(() => {
-      void flow.step('refund', () => seen.push('refund'));
+      void note(flow.step('refund', () => seen.push('refund')));
     });
   });
   assert.deepEqual(seen, ['charged', 'refund']);
@@ -195,13 +194,14 @@ test('an undo waits even if the code has returned without awaiting it', async (t
 test('the steps after a stored failure wait only once for a step that hangs', async (t) => {
   const site = await shop(t);
   await site.storeFailure('reserve');
-  const [held, charged] = [afterReadOf('refund', site), new Deferred<void>()];
+  const [[note, held], charged] = [afterCall(site), new Deferred<void>()];
   let refunded = false;
   const result = site.resultOf(async (flow) => {
     await Promise.all([flow.step('charge', () => charged.promise), flow.step('reserve', failForGood)]).catch(() => {});
-    await flow.step('refund', () => {
+    const refund = (): void => {
       refunded = true;
-    });
+    };
+    await note(flow.step('refund', refund));
     await flow.step('mail', () => charged.resolve());
   });
   await held;
@@ -371,7 +371,7 @@ test('a handler that does not await its flow makes a dead letter', async (t) => 
   assert.match(reason ?? '', /the handler has returned before its flow/);
 });
 
-test('a step that another SDK has abandoned never returns, and is rejected after its time', async (t) => {
+test('a step that another SDK has abandoned never returns, and the run diverges after its time', async (t) => {
   const { route, id, run, pass, storeFailure } = await shop(t);
   await storeFailure('ship', true);
   await jobs.signal(route, id, 'go', '');
@@ -386,10 +386,10 @@ test('a step that another SDK has abandoned never returns, and is rejected after
     await ship;
   });
   await waited.promise;
-  await pass(2000 + flowAbandonedGraceMs - 1);
+  await pass(2000 + flowPatienceMs - 1);
   assert(!returned);
   await pass(1);
-  assert.equal((await outcome).reason, `config.invalid: step "ship" ${flowNotAbandonedMessage}`);
+  assert.deepEqual((await outcome).divergence, { missing: 'ship', called: 'ship' });
 });
 
 test('StepFailed has the original error only after it has left the scope', async (t) => {

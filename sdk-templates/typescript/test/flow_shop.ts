@@ -8,7 +8,7 @@ import { FinalError, type Flow, type QueueHandler, type QueueMessage, queue } fr
 import { ManualClock } from '@fitzwire/client/testing';
 import { Deferred } from '../src/base/clock.js';
 import type { Engine } from '../src/core/engine.js';
-import { QueueOutcome, type QueueSettlement, queueFailStep, queueSettle, queueSteps } from '../src/gen/queue.js';
+import { QueueOutcome, type QueueSettlement, queueFailStep, queueSettle } from '../src/gen/queue.js';
 import { startBroker } from './fitzd.js';
 import { Interceptor } from './intercepted.js';
 
@@ -84,6 +84,7 @@ export async function shop(t: TestContext) {
   };
   return {
     client,
+    clock,
     wire,
     route,
     id,
@@ -102,13 +103,12 @@ export async function shop(t: TestContext) {
 
 export type Site = Awaited<ReturnType<typeof shop>>;
 
-/** Resolves when the broker has answered the read of a step, and the worker has had the time to act on that. */
-export async function afterReadOf(step: string, { wire, catchUp }: Site): Promise<void> {
-  const read = new Deferred<void>();
-  wire.on(queueSteps, ({ name }) => {
-    if (name === step) read.resolve();
-    return 'pass';
-  });
-  await read.promise;
-  await catchUp();
+/** Returns a function that passes on a call's promise, and a promise that resolves when that call has had time to run. */
+export function afterCall({ catchUp }: Site): [note: <T>(call: T) => T, later: Promise<void>] {
+  const called = new Deferred<void>();
+  const note = <T>(call: T): T => {
+    called.resolve();
+    return call;
+  };
+  return [note, called.promise.then(catchUp)];
 }

@@ -1,10 +1,10 @@
 // A worker process for flow_unawaited.test.ts. It runs one flow that leaves a call unawaited, and prints its reports.
 import { once } from 'node:events';
 import { connect, type FitzEvent } from '@fitzwire/client';
-import { FinalError, type Flow, queue } from '@fitzwire/client/queue';
+import { FinalError, type Flow, type QueueHandler, queue } from '@fitzwire/client/queue';
 import { Deferred } from '../src/base/clock.js';
 
-const [url = '', route = '', name = ''] = process.argv.slice(2);
+const [url = '', route = '', name = '', listener = ''] = process.argv.slice(2);
 const left = new Deferred<void>(); // resolves when the handler has ended
 const nothing = (): void => {};
 const fail = (): never => {
@@ -97,6 +97,27 @@ const flows: Record<string, (flow: Flow, signal: AbortSignal) => Promise<unknown
     void flow.step('mail', fail).then(nothing).catch(nothing);
     await flow.sleep('nap', 0);
   },
+  async 'a helper whose step fails before a wait'(flow) {
+    void notify(flow, fail);
+    await flow.sleep('nap', 0);
+  },
+  async 'a helper that wraps a failure'(flow) {
+    void notify(flow, fail).catch((cause: unknown) => Promise.reject(new Error('not notified', { cause })));
+    await flow.sleep('nap', 0);
+  },
+  async 'a helper that fails after the handler has ended'(flow) {
+    void notify(flow, fail).finally(() => left.promise);
+    await flow.sleep('nap', 0);
+  },
+  async 'another rejection between two failures'(flow) {
+    await flow.step('ship', fail).catch(nothing);
+    void Promise.reject(new SyntaxError('its own'));
+    void notify(flow, fail);
+    await flow.sleep('nap', 0);
+  },
+  async 'an exit in a step'(flow) {
+    await flow.step('report', () => process.exit(3)).catch(() => console.log('caught'));
+  },
   async 'a callback with an error of its own'(flow) {
     void flow.step('mail', nothing).then(() => JSON.parse('{'));
     await flow.sleep('nap', 0);
@@ -106,11 +127,15 @@ const flows: Record<string, (flow: Flow, signal: AbortSignal) => Promise<unknown
 const event = ({ name, error }: FitzEvent): void => {
   if (name.startsWith('fitz.queue')) console.log((error as Error).message);
 };
+if (listener === 'rejection') process.once('unhandledRejection', (reason) => console.log(`once: ${reason}`));
+if (listener === 'exception') process.on('uncaughtException', (error, origin) => console.log(`${origin}: ${error}`));
 const client = await connect(url, { hooks: { event } });
 const ended = new Deferred<void>();
-const consumer = await queue(client).consume(route, (job, signal) =>
-  job.flow((flow) => flows[name]?.(flow, signal)).finally(ended.resolve),
-);
+const handle: QueueHandler = (job, signal) => {
+  if (name === 'an exit in a handler') process.exit(3);
+  return job.flow((flow) => flows[name]?.(flow, signal)).finally(ended.resolve);
+};
+const consumer = await queue(client).consume(route, handle, name.startsWith('an exit') ? { reservationMs: 2000 } : {});
 await ended.promise;
 await consumer.drain();
 left.resolve();

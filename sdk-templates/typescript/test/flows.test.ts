@@ -245,20 +245,16 @@ test('typed steps, signals and results', async (t) => {
   const orders = typedQueue(client, newRoute(), z.string(), json<unknown[]>());
   const packing = typedQueue(client, newRoute(), z.string(), z.int());
   await packing.consume((item) => item.length);
-  const packed = Promise.withResolvers<void>();
   await orders.consume((item, job) =>
     job.flow(async (flow) => {
       const paidAt = await flow.step('charge', async () => new Date(5), { type: z.date() });
       await flow.send('pack', (parent) => packing.sendMany([{ body: item }, { body: 'cups' }], { parent }));
       await flow.wait('pack');
-      packed.resolve();
       const signals = [(await flow.wait('tip'))?.value, (await flow.wait('late', { timeoutMs: 1 })) ?? 'timed out'];
       return [paidAt.getTime(), await all(packing.results(job, 'pack'), ({ result }) => result), ...signals];
     }),
   );
   const id = await orders.send('tea');
-  // A run that listed the step before it could reach it would report it as skipped.
-  await packed.promise;
   await orders.setStep(id, 'tip', null);
   assert.deepEqual((await orders.wait(id, waitMs)).result, [5, [3, 4], null, 'timed out']);
   assert.deepEqual(reports, []);

@@ -14,12 +14,7 @@ import { Deferred } from '../src/base/clock.js';
 import type { Engine } from '../src/core/engine.js';
 import { attachmentCreate, attachmentRead } from '../src/gen/attachment.js';
 import { queueResultBytesMax, queueValueBytesMax } from '../src/gen/bounds.js';
-import {
-  flowAbandonedGraceMs,
-  flowNotAbandonedMessage,
-  queueFetchPauseMs,
-  retryAttempts,
-} from '../src/gen/defaults.js';
+import { flowPatienceMs, queueFetchPauseMs, retryAttempts } from '../src/gen/defaults.js';
 import {
   QueueOutcome,
   type QueueSettlement,
@@ -145,12 +140,12 @@ for (const races of [true, false]) {
       }),
     );
     await begun.promise;
-    await pass(flowAbandonedGraceMs - 1);
+    await pass(flowPatienceMs - 1);
     late.resolve();
     assert.ok((await raced.promise) === large);
     if (races) return assert.equal((await outcome()).outcome, QueueOutcome.complete);
-    await pass(2 * flowAbandonedGraceMs);
-    assert.equal((await outcome()).reason, `config.invalid: step "loser" ${flowNotAbandonedMessage}`);
+    await pass(2 * flowPatienceMs);
+    assert.deepEqual((await outcome()).divergence, { missing: 'loser', called: 'loser' });
   });
 }
 

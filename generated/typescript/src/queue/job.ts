@@ -8,14 +8,8 @@ import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { runWithOwnKey } from '../durable/own_key.js';
 import { handleTraced } from '../durable/propagation.js';
-import {
-  flowNotReachedMessage,
-  flowStillRunningMessage,
-  queueKeepAfterMs,
-  queueStepPauseMs,
-  queueTimeoutGraceMs,
-} from '../gen/defaults.js';
-import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
+import { flowStillRunningMessage, queueKeepAfterMs, queueStepPauseMs, queueTimeoutGraceMs } from '../gen/defaults.js';
+import { type QueueDivergence, QueueOutcome, type QueueSettlement } from '../gen/queue.js';
 import { isLarge } from '../transfer/values.js';
 import type { Alarm } from './alarm.js';
 import { originOf, withCause } from './causes.js';
@@ -77,9 +71,12 @@ export interface Workshop {
   readonly paused: (route: string, group: string) => void;
 }
 
-/** Why a delivery ends with a snooze: this error has interrupted a step (Q-175, Q-219). */
+/** Why a delivery ends with a snooze: an error has interrupted a step, or the flow has diverged (Q-175, Q-233). */
 interface Postponement {
   readonly cause: unknown;
+  readonly divergence?: QueueDivergence;
+  /** The error with which the code of a diverged flow has failed. */
+  readonly reason?: string;
 }
 
 /** The start of an arrow function whose parameters have no defaults and no rest. */
@@ -100,7 +97,6 @@ let handlerEnded: DOMException | undefined;
 export class Job implements Handling {
   readonly startedAt: number;
   readonly message: QueueMessage;
-  readonly fetches: Handling['fetches'] = { begun: 0, ended: 0 };
   readonly #shop: Workshop;
   readonly #session: Session;
   readonly #renewal: Renewal;
@@ -189,7 +185,7 @@ export class Job implements Handling {
   /** Completes the message, unless the handler may have returned only because it was cancelled. */
   #returned(): Promise<void> | void {
     if (this.#rejection !== undefined) return this.#reject(this.#rejection);
-    if (this.#postponed !== undefined && !this.#timedOut) return this.#snooze(this.#postponed);
+    if (this.#snoozing !== undefined) return this.#snooze(this.#snoozing);
     if (this.#settledBy === 'handler') return;
     const { signalled, completeOnReturn } = this.#shop;
     if (this.cancelled && this.#flowEnd !== undefined && this.#postponed === undefined)
@@ -224,7 +220,7 @@ export class Job implements Handling {
 
   #threw(error: unknown): void {
     if (this.#rejection !== undefined) return this.#reject(this.#rejection);
-    if (this.#postponed !== undefined && !this.#timedOut) return this.#snooze(this.#postponed);
+    if (this.#snoozing !== undefined) return this.#snooze(this.#snoozing);
     if (this.#suspended) return;
     // A step that pauses or snoozes its job ends the flow, which is no failure.
     if (this.#settledBy === 'handler' && error === this.#flowEnd?.cause && codeOf(error) === 'handle.stale') return;
@@ -240,19 +236,26 @@ export class Job implements Handling {
     reportHandler(this.#shop.engine, this.message, error);
   }
 
-  get #timedOut(): boolean {
+  get timedOut(): boolean {
     return this.#state === 'timed out' || this.#state === 'overdue';
   }
 
-  /**
-   * Has a postponed job redelivered without using an attempt. The pause keeps it from spinning. A job that has timed
-   * out is retried instead, or it could time out forever.
-   */
+  /** Why the job is snoozed. One that has timed out is retried unless it has diverged, or it could time out forever. */
+  get #snoozing(): Postponement | undefined {
+    return this.timedOut && this.#postponed?.divergence === undefined ? undefined : this.#postponed;
+  }
+
   #snooze(postponed: Postponement): void {
-    if (this.#settledBy === undefined) {
-      this.#deliver(settlementOf(this.message.delivery, QueueOutcome.snooze, '', BigInt(queueStepPauseMs)));
-    }
-    this.reportFailure(postponed.cause);
+    this.#sendSnooze(postponed);
+    if (postponed.divergence === undefined) this.reportFailure(postponed.cause);
+    else reportHandler(this.#shop.engine, this.message, postponed.cause);
+  }
+
+  /** Has a postponed job redelivered without using an attempt. The pause keeps it from spinning. */
+  #sendSnooze({ divergence, reason }: Postponement): void {
+    if (this.#settledBy !== undefined) return;
+    const snooze = settlementOf(this.message.delivery, QueueOutcome.snooze, reason, BigInt(queueStepPauseMs));
+    this.#deliver({ ...snooze, divergence });
   }
 
   /** Settles a message whose body has not arrived, without using an attempt (T-46). */
@@ -331,7 +334,7 @@ export class Job implements Handling {
     if (this.#suspended) return undefined;
     const mayComplete = error === undefined && this.#postponed === undefined;
     const completes = mayComplete && (!this.#shop.signalled || this.#shop.completeOnReturn);
-    return this.#timedOut && !completes && this.#settledBy !== 'handler' ? this.#timeout() : error;
+    return this.timedOut && !completes && this.#settledBy !== 'handler' ? this.#timeout() : error;
   }
 
   /** Makes fetching a large body the first part of the handler, so that renewals and the timeout cover it. */
@@ -380,6 +383,7 @@ export class Job implements Handling {
   sessionChanged(now: number): void {
     this.#detectStall(now);
     this.#renewal.sessionChanged();
+    this.message.noteSessionChanged();
     this.look(now);
   }
 
@@ -447,6 +451,10 @@ export class Job implements Handling {
     if (this.#settledBy !== 'handler') this.#postponed ??= { cause };
   }
 
+  diverge(cause: Error, divergence: QueueDivergence, reason: string): void {
+    this.#postponed = { cause, divergence, reason };
+  }
+
   rejectFlow(error: Error): void {
     if (this.#settledBy === undefined && this.#postponed === undefined) this.#rejection ??= error;
   }
@@ -464,12 +472,6 @@ export class Job implements Handling {
     const error = new Error(`job ${message.id}: step ${quote(step)} was cancelled. ${flowStillRunningMessage}`);
     const warning = { name: 'fitz.queue.step_overdue', route: message.route, error } as const;
     this.#shop.reporter.report(warning, message, 'stillRunning');
-  }
-
-  warnOfUnreachedStep(step: string): void {
-    const { message } = this;
-    const error = new Error(`job ${message.id}: step ${quote(step)} ${flowNotReachedMessage}`);
-    this.#shop.reporter.report({ name: 'fitz.queue.step_unreached', route: message.route, error }, message);
   }
 
   setAwaiting(awaiting: boolean): void {
@@ -549,6 +551,7 @@ export class Job implements Handling {
   /** `thrown` is what the handler has thrown after its timeout. Its stack may show where the handler was waiting. */
   #failByTimeout(thrown?: unknown): void {
     if (this.#suspended) return;
+    if (this.#snoozing !== undefined) return this.#sendSnooze(this.#snoozing);
     const error = this.#timeout();
     if (this.#fetching) this.#failFetch(error);
     else if (thrown === undefined || thrown === this.#life?.signal.reason) this.#fail(error, error.message, undefined);

@@ -163,15 +163,11 @@ export async function fetchInto<K extends string, R extends Valued<K>>(
   key: K,
   signal: AbortSignal | undefined,
 ): Promise<R> {
-  const fetches = record[`${key}File`] && handling?.fetches;
-  if (fetches) fetches.begun++;
   try {
     return await withValue(engine, route, record, key, signal);
   } catch (error) {
     if (codeOf(error) === 'attachment.corrupt') handling?.rejectFlow(error as Error);
     else if (!signal?.aborted) handling?.postpone(error);
     throw error;
-  } finally {
-    if (fetches) fetches.ended++;
   }
 }

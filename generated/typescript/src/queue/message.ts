@@ -16,6 +16,7 @@ import type { CommitPartComplete } from '../gen/commit.js';
 import { queueReservationMs } from '../gen/defaults.js';
 import {
   type QueueDelivery,
+  type QueueDivergence,
   QueueOutcome,
   type QueueSettlement,
   queueComplete,
@@ -85,8 +86,10 @@ export interface Handling {
   blame(error: unknown): void;
   /** Whether failures carry their causes and stack trace. */
   readonly traces: boolean;
-  /** Counts the handler's fetches of large values. */
-  readonly fetches: { begun: number; ended: number };
+  /** When the delivery began, on the client's clock. */
+  readonly startedAt: number;
+  /** Whether the handler has exceeded the consumer's timeout. */
+  readonly timedOut: boolean;
   /** Reports a failed request that does not fail the handler. */
   reportFailure(error: unknown): void;
   /** Whether the handler was told to stop, or has ended. */
@@ -101,6 +104,8 @@ export interface Handling {
   releaseInDoubt(): void;
   /** Fixes the delivery's outcome as `snooze`, because this error has interrupted a step (Q-175, Q-219). */
   postpone(cause: unknown): void;
+  /** Fixes the outcome of a delivery that has none as a `snooze` with a divergence (Q-233). */
+  diverge(cause: Error, divergence: QueueDivergence, reason: string): void;
   /** Fixes the delivery's outcome as `reject`, because a call could not be replayed (Q-176, Q-219). */
   rejectFlow(error: Error): void;
   /** Notes why the flow has ended before its code has finished (Q-175). */
@@ -109,8 +114,6 @@ export interface Handling {
   warnOfOverdueStep(describe: () => string, topic?: Topic): void;
   /** Reports a function that has outlasted its cancellation. It does so for every job, which may need a repair. */
   warnOfRunningFunction(step: string): void;
-  /** Reports a stored step that the flow has skipped, likewise for every job. */
-  warnOfUnreachedStep(step: string): void;
 }
 
 /** An error that makes the job a dead letter if it escapes the handler. */
@@ -232,7 +235,12 @@ export class QueueMessage {
 
   /** Notes that the handler has returned, which its flow must have done before. @internal */
   noteHandlerReturned(): void {
-    if (this.#run?.rejectIfUnfinished()) this.#flowResult?.catch(() => {}); // the worker reports that error
+    if (this.#run?.noteHandlerReturned()) this.#flowResult?.catch(() => {}); // the worker reports that error
+  }
+
+  /** Notes that a session has ended or was opened. @internal */
+  noteSessionChanged(): void {
+    this.#run?.store.resendEntries();
   }
 
   /** Whether it has a large body that must be fetched before the program sees it. @internal */
@@ -420,6 +428,7 @@ export class QueueMessage {
       }
     };
     try {
+      this.#run?.checkCompletion();
       return await (this.#handling?.commit(apply) ?? this.#commitReceived(apply));
     } catch (error) {
       throw error === signal?.reason ? error : named('commit', this.route, error);
@@ -463,9 +472,14 @@ export class QueueMessage {
    * the job is redelivered in 5 s (queue_step_pause) without using an attempt. Steps that still run when the flow or
    * its function ends get 30 s (queue_failure_join_max) to finish.
    *
-   * Await every call. Once the function has ended, or a call has made the job a dead letter, a call that would reject
-   * never settles instead. A `StepFailed` that no chain of `then` catches is logged. But while the function runs, a
-   * call can reject inside an async function that nothing awaits, and Node ends the process for that.
+   * No new step begins until a run has repeated every call of the earlier runs. If it does not, as after a step was
+   * renamed, the job has diverged: this call rejects with `config.invalid`, and the job is delayed without using an
+   * attempt until a worker's code fits it again. Say what a change means with `patched`, `added` or `removed`.
+   *
+   * Await every call. Once the function has ended, the job has diverged, or a call has made it a dead letter, a call
+   * that would reject never settles instead. A `StepFailed` that no chain of `then` catches is logged. In Node, one
+   * that rejects an async function which nothing awaits makes the job a dead letter, and the process continues. Any
+   * other unhandled rejection, such as that of a call during an outage, is left to Node.
    *
    * A handler opens one flow. This call rejects with `config.invalid` for a message of `receive`.
    */
@@ -505,6 +519,7 @@ export class QueueMessage {
       signal?.throwIfAborted();
       const settlement = make();
       this.#run?.distrustCaller();
+      if (settlement.outcome === QueueOutcome.complete) this.#run?.checkCompletion();
       if (this.#handling === undefined) await this.#settleReceived(settlement, signal);
       else await orAbort(this.#handling.settle(settlement), signal);
     } catch (error) {

@@ -32,6 +32,9 @@ type JobRecord = Required<QueueJobRecord<Uint8Array>>;
  * job's state, awaited step and last error. It rejects with `config.invalid` if the job has ended without waiting for
  * one of the given names, while a wait or sleep got no signal: that name is probably misspelled.
  *
+ * It rejects with a job's error if that job diverges from its earlier runs. So a test can begin a job with the old
+ * handler, stop at `until`, and continue with the new one. A job that had diverged before gets another run at once.
+ *
  *     const record = await runFlow(client, route, id, { signals: { approval: ['Ada'] } });
  */
 export async function runFlow(
@@ -79,6 +82,7 @@ class FlowDriver {
   /** Whether a wait has got no signal. */
   unanswered = false;
   readonly #awaitedNames = new Set<string>();
+  readonly #known = new Set<string>(); // the jobs of all rounds
   readonly #jobs: QueueClient;
   readonly #signals: [name: string, unsent: unknown[]][];
 
@@ -103,8 +107,11 @@ class FlowDriver {
     const job = `job ${id} of ${route}`;
     if (this.seen.has(job)) return false;
     this.seen.set(job, `${job} is ${state}, awaited step ${quote(awaitedStep)}, last error ${quote(lastError)}`);
+    const diverged = state === 'delayed' && record.waits.some(({ cause }) => cause === 'diverged');
+    if (diverged && this.#known.has(job)) throw new Error(`${job} has diverged: ${lastError}`);
+    this.#known.add(job);
     try {
-      if (state === 'delayed' && isFar(record.readyAt)) await this.#jobs.reschedule(route, id);
+      if (diverged || (state === 'delayed' && isFar(record.readyAt))) await this.#jobs.reschedule(route, id);
       return state === 'blocked' && awaitedStep !== '' && (await this.#wake(route, record, until));
     } catch (error) {
       const code = codeOf(error);

@@ -25,6 +25,8 @@ export interface Platform extends AddressDefaults {
   readonly host: string;
   /** Present where a process has an exit code. */
   readonly unobserved?: WorkerFailures;
+  /** Present where an unhandled rejection ends the process. It calls a function instead if this error is one. */
+  readonly takeUnhandled?: (error: Error, callback: () => void) => void;
   /** What differs in a page, whose timers come late while it is in the background. */
   readonly page?: {
     /** How long two calls of timers can be apart. */

@@ -1,20 +1,16 @@
-// The calls of a flow's scope (Q-170 to Q-178).
+// The calls of a flow's scope (Q-170 to Q-178, Q-234).
 
 import { codeOf, invalid } from '../base/failures.js';
 import { quote } from '../base/logging.js';
 import { stringifiable } from '../base/stringify.js';
-import {
-  flowAbandonedGraceMs,
-  flowNotAbandonedMessage,
-  flowOtherKindMessage,
-  flowSentInPartMessage,
-  flowSentNothingMessage,
-} from '../gen/defaults.js';
+import { flowOtherKindMessage, flowSentInPartMessage, flowSentNothingMessage } from '../gen/defaults.js';
 import { type QueueStep, type QueueStepFailure, QueueStepState } from '../gen/queue.js';
 import type { QueueParent, QueueStepJob } from '../gen/queue_methods.js';
 import { chainOf } from './causes.js';
+import type { Call } from './flow_calls.js';
 import { Unreplayable } from './flow_errors.js';
 import type { NewFailure } from './flow_failures.js';
+import type { Entry } from './flow_journal.js';
 import type { FlowNames } from './flow_names.js';
 import { ResultOrder, unlisted } from './flow_order.js';
 import type { FlowRun } from './flow_run.js';
@@ -46,6 +42,11 @@ export interface FlowStepOptions<T> extends FlowValueOptions<T> {
    * (queue_timeout_grace) still counts. If it still runs then, no further try begins. By default there is no limit.
    */
   readonly timeoutMs?: number | undefined;
+  /**
+   * Says that a deploy has added this step, and that it also runs for the jobs that have passed this point. Without
+   * it, such a job is delayed as diverged. Later runs are not checked for the step. The default is false.
+   */
+  readonly added?: boolean | undefined;
 }
 
 /** Options of a flow's `wait` and `first`. */
@@ -79,12 +80,15 @@ type StepResult = { readonly value: StoredValue } | { readonly failure: QueueSte
 export class Flow {
   readonly #run: FlowRun;
   readonly #names: FlowNames;
-  readonly #order: ResultOrder = new ResultOrder();
+  readonly #order: ResultOrder;
+  readonly #patches: Map<string, Promise<unknown>> = new Map(); // their answers
+  #unjournaled: string[] | undefined; // the listed steps that show progress without an entry, until they are taken
 
   /** @internal */
   constructor(run: FlowRun) {
     this.#run = run;
     this.#names = run.names;
+    this.#order = new ResultOrder(run.journal);
   }
 
   /**
@@ -122,55 +126,118 @@ export class Flow {
     options?: FlowStepOptions<T> & { readonly type?: undefined },
   ): Promise<StoredJson<T>>;
   step<T>(name: string, fn: (signal: AbortSignal) => PromiseLike<T> | T, options: FlowStepOptions<T> = {}): Promise<T> {
-    const run = this.#run;
-    return run.call(String(name), async (call) => {
+    return this.#run.call(String(name), async (call) => {
       checkFunction(fn);
-      checkFlowOptions(options, ['type', 'attempts', 'timeoutMs']);
+      checkFlowOptions(options, ['type', 'attempts', 'timeoutMs', 'added']);
       checkTryOptions(options);
-      const values = new FlowValues(options.type);
-      const step = this.#names.step(name);
-      const prepare = run.preparation(call);
-      const listed = run.store.listed.get(step);
-      const rank = listed?.closed ? listed.rank : unlisted;
-      const isStray = listed?.closed ? undefined : await run.branches.watch(call);
-      let result = resultOf(listed?.closed ? listed : await run.store.read(step));
-      if (result === undefined) {
-        await prepare();
-        const tried = await tryStep(run, step, fn, options);
-        if ('failure' in tried) {
-          await run.calls.holdFailure(call);
-          this.#throwFailure(name, step, tried.failure, tried);
-        }
-        if (isStray?.()) run.reportStrayStep(step);
-        result = { value: await run.store.setValue(step, await values.encode(step, tried.value)) };
-      } else if ('failure' in result && result.failure.abandoned) {
-        run.calls.end(call);
-        await run.outlastFetches(Number(result.failure.ranFor) + flowAbandonedGraceMs);
-        throw new Unreplayable(step, flowNotAbandonedMessage);
-      }
-      return await this.#return(name, step, rank, result, values);
+      if (typeof (options.added ?? false) !== 'boolean') throw invalid('added must be true or false');
+      return await this.#step(call, this.#names.step(name), fn, options, true);
     });
   }
 
-  /** Returns a step's value or throws its stored failure, when that is next in order. */
-  #return<T>(name: string, step: string, rank: number, result: StepResult, values: FlowValues<T>): Promise<T> {
+  /** Runs the call of a step. `hasEffect` says whether a stray branch's function is worth a report. */
+  async #step<T>(
+    call: Call,
+    step: string,
+    fn: (signal: AbortSignal) => PromiseLike<T> | T,
+    options: FlowStepOptions<T>,
+    hasEffect: boolean,
+  ): Promise<T> {
     const run = this.#run;
-    return this.#order.add(rank, async () => {
-      if ('failure' in result) this.#throwFailure(name, step, result.failure);
-      const value = await values.decode(step, await this.#read(result.value));
-      this.#names.returned(name);
+    const values = new FlowValues(options.type);
+    const entered = run.enter(call.name, step, 'call');
+    const entry = options.added ? undefined : entered;
+    const prepare = run.preparation(call, step, entry);
+    const listed = run.store.listed.get(step);
+    const isStray = listed?.closed || !hasEffect ? undefined : await run.branches.watch(call);
+    let result = resultOf(listed?.closed ? listed : await prepare());
+    if (result === undefined) {
+      const tried = await run.runFunction(step, () => tryStep(run, step, fn, options));
+      if ('failure' in tried) {
+        await run.calls.holdFailure(call);
+        this.#throwFailure(call.name, step, tried.failure, tried);
+      }
+      if (isStray?.()) run.reportStrayStep(step);
+      const stored = values.encode(step, tried.value).then((bytes) => run.store.setValue(step, bytes));
+      result = { value: await run.journal.during(stored) };
+    } else if ('failure' in result && result.failure.abandoned) {
+      await run.awaitAbandoned(call, step, Number(result.failure.ranFor));
+    }
+    const ended = result;
+    return await this.#order.add(listed?.closed ? listed.rank : unlisted, entry, async () => {
+      if ('failure' in ended) this.#throwFailure(call.name, step, ended.failure);
+      const value = await values.decode(step, await this.#read(ended.value));
+      this.#noteReturn(call.name, step);
       run.failures.returnValue(step);
       return value;
     });
+  }
+
+  /** Notes that the code gets the result of a step or a send. */
+  #noteReturn(name: string, step: string): void {
+    this.#names.returned(name);
+    this.#run.journal.noteResult(step, 'call');
   }
 
   /** Throws a step's failure, or another error if the scope or its code has ended. */
   #throwFailure(name: string, step: string, failure: QueueStepFailure, fresh?: NewFailure): never {
     const run = this.#run;
     run.check();
-    this.#names.returned(name);
+    this.#noteReturn(name, step);
     run.calls.noteFailure();
-    throw run.failures.returnFailure(step, failure, fresh);
+    const error = run.failures.returnFailure(step, failure, fresh);
+    run.watchFailure(error);
+    throw error;
+  }
+
+  /**
+   * Tells whether this job takes the code that a deploy has added here. It is false for a job that had already passed
+   * this point, and true for all others. The first answer is stored as the step `patch:NAME`, so every later run, and
+   * every other call with this name, gets the same.
+   *
+   *     if (await flow.patched('scan')) await flow.step('scan', () => scan(file));
+   *
+   * Once no job with the answer false is left, replace the call with `flow.removed('patch:scan')`.
+   */
+  patched(name: string): Promise<boolean> {
+    const run = this.#run;
+    return run.call(`patch:${String(name)}`, async (call) => {
+      if (typeof name !== 'string' || name === '') throw invalid("a patch's name must be a string that is not empty");
+      let answer = this.#patches.get(name);
+      if (answer === undefined) {
+        const step = this.#names.step(call.name);
+        const applies = run.store.listed.get(step)?.call !== undefined || !this.#hasPassed();
+        answer = this.#step<unknown>(call, step, () => applies, { added: !applies }, false);
+        this.#patches.set(name, answer);
+      } else run.calls.stopAwaiting(call); // the first call stands for both
+      const value = await answer;
+      if (typeof value !== 'boolean') throw new Unreplayable(call.name, flowOtherKindMessage);
+      return value;
+    });
+  }
+
+  /** Reports whether an earlier run has come further than this one. */
+  #hasPassed(): boolean {
+    const { journal, store } = this.#run;
+    if (journal.divergence !== undefined) return true;
+    this.#unjournaled ??= [...store.listed.values()].filter(isUnjournaled).map(({ name }) => name);
+    const steps = this.#unjournaled;
+    while (steps.length > 0 && this.#names.isTaken(steps.at(-1) as string)) steps.pop();
+    return steps.length > 0;
+  }
+
+  /**
+   * Stands for a call that a deploy has removed, so that the jobs which have made it continue. It counts one use of the
+   * name, and neither waits nor stores anything. Delete it once no such job is left.
+   *
+   * It replaces a step, a wait, a sleep, a send together with its wait, or only the wait after a send. The name of a
+   * `patched` is `patch:NAME`, and that of a `first` is `first:` and the smallest of its names. A later wait for a
+   * signal with the same name makes the job a dead letter, unless the removed call already has its result.
+   */
+  removed(name: string): void {
+    const run = this.#run;
+    const isClosed = (step: string): boolean => run.store.listed.get(step)?.closed === true;
+    run.callSync(String(name), () => run.journal.skip(this.#names.removed(name, isClosed)));
   }
 
   /** Returns the bytes of a value. A scope that has ended fetches no large one. */
@@ -195,17 +262,18 @@ export class Flow {
       checkFlowOptions(options, []);
       const step = this.#names.send(name);
       if (run.store.listed.get(incompleteMark(step))?.failure) throw new Unreplayable(step, flowSentInPartMessage);
-      const prepare = run.preparation(call);
+      const entry = run.enter(name, step, 'call');
       const listed = run.store.listed.get(step);
       const known = listed !== undefined && (listed.closed || listed.jobs > 0);
-      if (!isSent(known ? listed : await run.store.read(step))) {
-        await prepare();
+      if (!isSent(known ? listed : await run.preparation(call, step, entry)())) {
         const parent = stringifiable(run.engine, { route: run.message.route, id: run.message.id, step });
-        await run.invoke(step, (signal) => fn(parent, signal)).catch((error: unknown) => this.#failSend(step, error));
+        const send = (): Promise<unknown> =>
+          run.invoke(step, (signal) => fn(parent, signal)).catch((error: unknown) => this.#failSend(step, error));
+        await run.runFunction(step, send);
         run.checkNotEnded();
-        if (!isSent(await run.store.read(step))) throw new Unreplayable(step, flowSentNothingMessage);
+        if (!isSent(await run.readStep(step))) throw new Unreplayable(step, flowSentNothingMessage);
       }
-      await this.#order.add(known ? listed.rank : unlisted, () => this.#names.returned(name));
+      await this.#order.add(known ? listed.rank : unlisted, entry, () => this.#noteReturn(name, step));
     });
   }
 
@@ -215,7 +283,7 @@ export class Flow {
    */
   async #failSend(step: string, error: unknown): Promise<void> {
     const run = this.#run;
-    if (chainOf(error).some((one) => codeOf(one) === 'queue.bad_request') && (await run.store.read(step))?.jobs) {
+    if (chainOf(error).some((one) => codeOf(one) === 'queue.bad_request') && (await run.readStep(step))?.jobs) {
       const flags = { timedOut: false, stillRunning: false, abandoned: false };
       const failure = { ...flags, errorType: '', reason: flowSentInPartMessage, ranFor: 0n };
       await run.store.setFailure(incompleteMark(step), { failure, cause: error, final: true }, undefined);
@@ -235,9 +303,10 @@ export class Flow {
     const run = this.#run;
     return run.callWait(String(name), options, async (call) => {
       const [timeout, values] = this.#readWaitOptions(options);
+      this.#names.checkSignal(name);
       const step = this.#names.wait(name);
-      return await run.wait(call, step, async () => {
-        const stored = await this.#await(step, timeout);
+      return await this.#wait(call, step, async (entry) => {
+        const stored = await this.#await(step, entry, timeout);
         return stored && { name, value: await values.decode(step, await this.#read(stored)) };
       });
     });
@@ -251,7 +320,7 @@ export class Flow {
       const timeout = waitOf(durationMs, 'durationMs');
       checkFlowOptions(options, []);
       const step = this.#names.wait(name);
-      await run.wait(call, step, () => this.#await(step, timeout));
+      await this.#wait(call, step, (entry) => this.#await(step, entry, timeout));
     });
   }
 
@@ -267,13 +336,13 @@ export class Flow {
     return run.callWait(`first:${String(names)}`, options, async (call) => {
       const [timeout, values] = this.#readWaitOptions(options);
       const { step, candidates } = this.#names.first(names);
-      return await run.wait(call, step, async () => {
-        const decided = await this.#await(step, timeout, [...candidates.keys()]);
+      return await this.#wait(call, step, async (entry) => {
+        const decided = await this.#await(step, entry, timeout, [...candidates.keys()]);
         if (decided === undefined) return undefined;
         const name = candidates.get(new TextDecoder().decode(await this.#read(decided))) as Name | undefined;
         if (name === undefined) throw new Unreplayable(step, flowOtherKindMessage);
         const winner = this.#names.wait(name);
-        const stored = await this.#await(winner, undefined);
+        const stored = await this.#await(winner);
         return stored && { name, value: await values.decode(winner, await this.#read(stored)) };
       });
     });
@@ -286,18 +355,26 @@ export class Flow {
     return [timeoutMs === undefined ? undefined : waitOf(timeoutMs, 'timeoutMs'), new FlowValues(type)];
   }
 
+  /** Runs a wait's requests when its turn has come. */
+  #wait<T>(call: Call, step: string, requests: (entry: Entry) => Promise<T>): Promise<T> {
+    const run = this.#run;
+    const entry = run.enter(call.name, step, 'wait');
+    const listed = run.store.listed.get(step);
+    const known = listed?.closed === true || (entry.listed && listed?.state === QueueStepState.done);
+    return run.wait(call, entry, known, () => requests(entry));
+  }
+
   /** Returns a step's value, or undefined after its timeout. It rejects if the job is suspended. */
-  async #await(name: string, timeout: bigint | undefined, any?: readonly string[]): Promise<StoredValue | undefined> {
+  async #await(name: string, entry?: Entry, timeout?: bigint, any?: string[]): Promise<StoredValue | undefined> {
     const run = this.#run;
     const listed = run.store.listed.get(name);
     if (listed?.failure !== undefined) throw new Unreplayable(name, flowOtherKindMessage);
     if (listed?.closed) return listed.timedOut ? undefined : listed;
-    if (listed?.state !== QueueStepState.done) run.warnOfUnreachedStep();
     await run.failures.store(() => run.check());
     run.check();
     const { route, id: messageId, delivery } = run.message;
     const request = { route, messageId, token: delivery.token, name, timeout, any, resetAttempts: true };
-    return await run.waits.send(request);
+    return await run.waits.send({ ...request, call: entry?.call });
   }
 
   /**
@@ -307,11 +384,12 @@ export class Flow {
   results<T = unknown>(name: string, options: FlowValueOptions<T> = {}): Promise<QueueStepJob<T | undefined>[]> {
     const run = this.#run;
     return run.call(String(name), async () => {
+      run.checkNoWait(name);
       checkFlowOptions(options, ['type']);
       const values = new FlowValues(options.type);
       const step = this.#names.results(name);
       // Every run makes this request, so stored results must not overtake it.
-      return await this.#order.add(-1, async () => {
+      return await this.#order.add(-1, undefined, async () => {
         const children: QueueStepJob<T | undefined>[] = [];
         for await (const job of run.message.results(step, { signal: run.handlerSignal })) {
           const result = job.state === 'completed' ? await values.decodeResult(step, job.result) : undefined;
@@ -343,6 +421,11 @@ function resultOf(step: QueueStep | undefined): StepResult | undefined {
   if (step !== undefined && hasValue(step)) return { value: step };
   if (step === undefined || (step.jobs === 0 && step.state === QueueStepState.open)) return undefined;
   throw new Unreplayable(step.name, flowOtherKindMessage);
+}
+
+/** Reports whether a listed step shows that a call was made, although the journal has no entry for it. */
+function isUnjournaled({ call, waitCall, closed, timedOut, jobs }: QueueStep): boolean {
+  return call === undefined && waitCall === undefined && (closed === true || timedOut || jobs > 0);
 }
 
 /** Returns the step whose failure records that a send lacks some of its children. */

@@ -1,6 +1,6 @@
-// Which of a flow's calls wait for which (Q-157, Q-172). A new failure is held while another call is busy. A wait, and
-// the function of a call that follows a failure, wait behind a barrier for earlier calls. A call that waits in either
-// way is not busy, so the two cannot deadlock.
+// Which of a flow's calls wait for which (Q-157, Q-172). A new failure is held while another call is busy. The function
+// of a call that follows a failure waits behind a barrier for earlier calls, and a wait holds back for running ones. A
+// call that waits in either way or for the journal is not busy, and nothing waits for a wait, so these cannot deadlock.
 
 import { atMost, type Clock, Deferred, nextTurn } from '../base/clock.js';
 import { queueFailureJoinMaxMs, queueWaitJoinMaxMs } from '../gen/defaults.js';
@@ -39,9 +39,11 @@ export class FlowCalls {
   readonly #inFlight: Map<Call, Deferred<void>> = new Map(); // with their ends
   readonly #awaited: Map<Call, Deferred<void>> = new Map(); // those that are not overdue, the oldest first
   readonly #busy: Set<Call> = new Set(); // a subset of those
+  readonly #parked: Set<Call> = new Set(); // another subset: those that wait for the journal
   readonly #held: Map<Call, { readonly since: number; readonly release: () => void }> = new Map(); // in failing order
   #begun: Barrier = { count: 0, open: Promise.resolve() };
   #begunAtFailure: Barrier = this.#begun;
+  #quiet: Deferred<void> | undefined; // resolves when `anyRuns` becomes false
   #reviewPending = false;
   #holding = true;
 
@@ -71,19 +73,37 @@ export class FlowCalls {
   end(call: Call): void {
     this.#inFlight.get(call)?.resolve();
     this.#inFlight.delete(call);
-    this.#stopAwaiting(call);
+    this.stopAwaiting(call);
   }
 
-  #stopAwaiting(call: Call): void {
+  /** Lets only the scope's end wait for a call. */
+  stopAwaiting(call: Call): void {
     this.#awaited.get(call)?.resolve();
     this.#awaited.delete(call);
-    this.markIdle(call);
+    this.#parked.delete(call);
+    this.#markIdle(call);
   }
 
   /** Notes that a call is not busy, so that it delays no failure. */
-  markIdle(call: Call): void {
+  #markIdle(call: Call): void {
     this.#busy.delete(call);
     if (this.#busy.size === 0) this.#scheduleReview();
+    if (this.anyRuns) return;
+    this.#quiet?.resolve();
+    this.#quiet = undefined;
+  }
+
+  /** Whether a call is in flight for which a wait holds back. */
+  get anyRuns(): boolean {
+    return this.#awaited.size > this.#parked.size;
+  }
+
+  /** Lets a step or send wait for the journal. It delays no failure and no wait meanwhile, which may precede an entry. */
+  async park(call: Call, released: Promise<void>): Promise<void> {
+    if (this.#awaited.has(call)) this.#parked.add(call);
+    this.#markIdle(call);
+    await released;
+    if (this.#parked.delete(call)) this.#busy.add(call);
   }
 
   /** Notes that a failure is returned, so that the functions of later calls wait for the calls in flight. */
@@ -99,35 +119,35 @@ export class FlowCalls {
 
   /** Lets a step or send wait for the calls that its function may undo. It is not busy meanwhile. */
   async awaitUndoable(call: Call): Promise<void> {
-    this.markIdle(call);
-    await this.#awaitBarrier(call.undoable);
+    const { undoable } = call;
+    this.#markIdle(call);
+    if (this.isClosed(undoable)) await this.#awaitCalls(undoable.open, ({ earlier }) => earlier.count < undoable.count);
     if (this.#awaited.has(call)) this.#busy.add(call);
   }
 
-  /** Lets a wait hold back for all earlier calls. A wait is never busy. */
-  async awaitEarlier(wait: Call): Promise<void> {
-    this.markIdle(wait);
-    await this.#awaitBarrier(wait.earlier);
-    // After the limit only held failures remain, and no call is busy, because none begins during a wait.
-    await Promise.race([wait.earlier.open, this.#watcher.stopped]);
+  /** Lets a wait hold back until no call runs. */
+  async awaitRunning(): Promise<void> {
+    if (!this.anyRuns) return;
+    this.#quiet ??= new Deferred();
+    const quiet = this.#quiet.promise;
+    await this.#awaitCalls(quiet, (call) => !this.#parked.has(call));
+    // After the limit only held failures remain, and no call is busy.
+    await Promise.race([quiet, this.#watcher.stopped]);
   }
 
-  /** Waits for a barrier's calls. Those that outlast queue_wait_join_max become overdue, unless they have failed. */
-  async #awaitBarrier(barrier: Barrier): Promise<void> {
-    if (!this.isClosed(barrier)) return;
+  /** Waits for the end of some calls. Those that outlast queue_wait_join_max become overdue, unless they have failed. */
+  async #awaitCalls(ended: Promise<unknown>, isAmongThem: (call: Call) => boolean): Promise<void> {
     let inTime = false;
-    const over = Promise.race([barrier.open, this.#watcher.stopped]).then(() => {
+    const over = Promise.race([ended, this.#watcher.stopped]).then(() => {
       inTime = true;
     });
     await atMost(this.#clock, queueWaitJoinMaxMs, over);
-    if (inTime) return;
-    const calls = [...this.#awaited.keys()];
-    this.#markOverdue(calls.filter((call) => call.earlier.count < barrier.count && !this.#held.has(call)));
+    if (!inTime) this.#markOverdue([...this.#awaited.keys()].filter((one) => isAmongThem(one) && !this.#held.has(one)));
   }
 
   #markOverdue(calls: readonly Call[]): void {
     if (calls.length > 0) this.#watcher.warnOfOverdueCalls();
-    for (const call of calls) this.#stopAwaiting(call);
+    for (const call of calls) this.stopAwaiting(call);
   }
 
   /** Resolves when a step's new failure may be returned, in a turn of the event loop that returns no other result. */

@@ -9,6 +9,7 @@ import {
   flowResultsTooEarlyMessage,
   flowRunningTwiceMessage,
   flowSentTwiceMessage,
+  flowWaitAfterRemovedMessage,
   flowWaitedTwiceMessage,
 } from '../gen/defaults.js';
 import { Unreplayable } from './flow_errors.js';
@@ -20,6 +21,7 @@ export class FlowNames {
   readonly #sent: Map<string, string> = new Map(); // the step of each name's latest send
   readonly #awaited: Map<string, string> = new Map(); // the step of each name's latest wait, unless a send has followed
   readonly #kinds: Map<string, 'step' | 'wait'> = new Map();
+  readonly #removedOpen: Set<string> = new Set(); // the names for which `removed` has counted a step that is not closed
 
   /** Returns the step of a `step`. The name is running until `returned`. */
   step(name: string): string {
@@ -66,6 +68,23 @@ export class FlowNames {
     return step;
   }
 
+  /** Rejects a wait for a signal that would go to the step of a removed call. */
+  checkSignal(name: string): void {
+    if (this.#removedOpen.has(name) && !this.#sent.has(name)) throw new Unreplayable(name, flowWaitAfterRemovedMessage);
+  }
+
+  /** Returns the step of a `removed`: that of a send for which nothing has waited, or else the next use (Q-234). */
+  removed(name: string, isClosed: (step: string) => boolean): string {
+    const sent = this.#awaited.has(name) ? undefined : this.#sent.get(name);
+    if (sent !== undefined) {
+      this.#sent.delete(name);
+      return sent;
+    }
+    const step = this.#use(name);
+    if (!isClosed(step)) this.#removedOpen.add(name);
+    return step;
+  }
+
   /** Returns the step of a `first`, and its names by the step that a wait for each would take. */
   first(names: readonly string[]): { step: string; candidates: Map<string, string> } {
     if (!Array.isArray(names) || names.length === 0 || names.length > queueAnyStepsMax) {
@@ -74,6 +93,7 @@ export class FlowNames {
     const candidates = new Map<string, string>();
     for (const name of new Set<string>(names)) {
       this.#claim(name, 'wait');
+      this.checkSignal(name);
       const step = this.#children(name) ?? this.#next(name);
       if (candidates.has(step)) throw new Unreplayable(step, flowNameTakenMessage);
       candidates.set(step, name);

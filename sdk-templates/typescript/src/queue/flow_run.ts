@@ -1,13 +1,15 @@
-// One run of a flow's code: which calls may begin, and how the scope ends (Q-175, Q-176, Q-178).
+// One run of a flow's code: which calls may begin, and how the scope ends (Q-175, Q-176, Q-178, Q-233).
 
 import { atMost, Deferred, nextTurn, onAbort } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, failure, isTransient } from '../base/failures.js';
 import { quote } from '../base/logging.js';
 import { isInScope, isOutsideScope, runInScope } from '../base/scope.js';
+import { reasonOf } from '../base/thrown.js';
 import type { Engine } from '../core/engine.js';
 import {
   flowAfterSuspensionMessage,
+  flowDivergedMessage,
   flowDuringWaitMessage,
   flowFailureHeldMessage,
   flowInsideStepMessage,
@@ -16,17 +18,20 @@ import {
   flowSwallowedErrorsMax,
   flowTimerAroundWaitMessage,
   flowUnfinishedWaitMessage,
+  flowUnhandledFailureMessage,
   queueFailureJoinMaxMs,
   queueTimeoutGraceMs,
 } from '../gen/defaults.js';
+import type { QueueDivergence, QueueStep } from '../gen/queue.js';
 import { chainOf } from './causes.js';
 import { awaitFlowCode, StrayBranches } from './flow_awaits.js';
 import { type Call, FlowCalls } from './flow_calls.js';
 import { StepFailed, Unreplayable } from './flow_errors.js';
 import { FlowFailures } from './flow_failures.js';
+import { type CallKind, type Entry, FlowJournal } from './flow_journal.js';
 import { FlowNames } from './flow_names.js';
 import { FlowPromises } from './flow_promises.js';
-import { FlowStore } from './flow_store.js';
+import { FlowStore, isStale } from './flow_store.js';
 import { FlowWaits } from './flow_waits.js';
 import type { Handling, QueueMessage } from './message.js';
 import { reportHandler } from './reporter.js';
@@ -40,7 +45,7 @@ interface Invocation {
 /** Why a scope has ended. */
 interface End {
   readonly cause: unknown;
-  /** The cause is a call that could not be replayed. */
+  /** The cause is a call that could not be replayed, or a divergence. */
   readonly rejected: boolean;
   /** The step of the wait that was in flight. */
   readonly wait: string | undefined;
@@ -53,12 +58,14 @@ export class FlowRun {
   readonly store: FlowStore;
   readonly failures: FlowFailures;
   readonly calls: FlowCalls;
+  readonly journal: FlowJournal;
   readonly names: FlowNames = new FlowNames();
   readonly branches: StrayBranches = new StrayBranches();
   readonly #handling: Handling;
   readonly #promises: FlowPromises = new FlowPromises((error) => this.#isEnd(error));
   readonly #unbegun: Set<string> = new Set(); // the names of the calls that were made after the code had returned
   readonly #invocations: Set<Invocation> = new Set();
+  readonly #unfinishedWaits: Set<string> = new Set(); // their steps; only a replay can have several
   readonly #over: Deferred<void> = new Deferred(); // resolves when the scope has ended, or its code has
   readonly #stopped: Deferred<void> = new Deferred(); // resolves when the scope has ended, or waits for no more calls
   readonly #unwound: Deferred<void> = new Deferred(); // resolves when the code has ended, or is stuck in a call
@@ -68,10 +75,11 @@ export class FlowRun {
   #returned = false; // the code has returned a value
   #finished = false; // the code has returned, and its failures are stored
   #left = false; // `perform` has settled
+  #handlerReturned = false;
   #backgroundWaitReported = false;
   #end: End | undefined;
   #closedError: FitzError | undefined;
-  #waiting: string | undefined;
+  #answering: Promise<unknown> | undefined; // the requests of a wait, while they are in flight; it never rejects
   #failedCalls = 0; // since the scope or its code has ended
 
   constructor(engine: Engine, message: QueueMessage, handling: Handling) {
@@ -86,6 +94,7 @@ export class FlowRun {
         handling.warnOfOverdueStep(() => `step ${quote(busy)} ${flowFailureHeldMessage}`, 'failureHeld'),
       warnOfOverdueCalls: () => this.#warnOfOverdueStep('queue_wait_join_max'),
     });
+    this.journal = new FlowJournal(engine.clock, handling.startedAt, (divergence) => this.#diverge(divergence));
     this.#handling = handling;
   }
 
@@ -100,7 +109,7 @@ export class FlowRun {
         } catch (error) {
           result = { error };
         }
-        this.#codeEnded('value' in result);
+        this.#codeEnded(result);
       }
       this.#over.resolve();
       this.#unwound.resolve();
@@ -108,6 +117,7 @@ export class FlowRun {
     void run();
     await this.#over.promise;
     this.calls.stopHolding();
+    this.journal.close();
     if (this.#code === 'returning') await this.#finish();
     await this.#join();
     stopListening();
@@ -117,7 +127,6 @@ export class FlowRun {
     if (this.#end !== undefined) throw this.#end.cause;
     if (result !== undefined && 'value' in result) {
       this.#reportUnseenFailures();
-      this.warnOfUnreachedStep();
       return result.value;
     }
     const escaping = chainOf(result?.error);
@@ -129,14 +138,51 @@ export class FlowRun {
   }
 
   /** Notes that the code has returned or thrown. It cannot have awaited a wait that is unfinished. */
-  #codeEnded(returned: boolean): void {
+  #codeEnded(result: { value: unknown } | { error: unknown }): void {
+    const returned = 'value' in result;
     this.#returned = returned;
     if (returned) this.branches.noteReturn();
     this.#code = returned ? 'returning' : 'closed';
-    if (this.#suspended) this.#reportBackgroundWait(this.#end?.wait ?? '', flowUnfinishedWaitMessage);
-    else if (returned && this.#waiting !== undefined) {
-      this.fail(new Unreplayable(this.#waiting, flowUnfinishedWaitMessage));
+    if (this.#suspended) return this.#reportBackgroundWait(this.#end?.wait ?? '', flowUnfinishedWaitMessage);
+    const { divergence } = this.journal;
+    if (divergence !== undefined && this.#end === undefined) {
+      if (returned) this.#diverge(divergence);
+      else if (this.journal.lacksOrderedCall) this.#diverge(divergence, result);
     }
+    if (returned && this.#waiting !== undefined) this.fail(new Unreplayable(this.#waiting, flowUnfinishedWaitMessage));
+  }
+
+  /** The step of the oldest wait that has not returned. */
+  get #waiting(): string | undefined {
+    return this.#unfinishedWaits.values().next().value;
+  }
+
+  /** Interrupts the scope and returns the error, unless the delivery has an outcome. `failed` is how its code ended. */
+  #diverge(divergence: QueueDivergence, failed?: { error: unknown }): FitzError | undefined {
+    if (this.#settled) {
+      this.journal.close(); // the calls that wait then notice the outcome
+      return undefined;
+    }
+    const error = failure('config.invalid', `step ${quote(divergence.missing)} ${flowDivergedMessage}`, failed?.error);
+    this.#handling.diverge(error, divergence, failed === undefined ? '' : reasonOf(failed.error));
+    this.#endWith(error, true);
+    return error;
+  }
+
+  /** Throws if the job may not be completed, because the run has not repeated a call of an earlier one. */
+  checkCompletion(): void {
+    const { divergence } = this.journal;
+    const error = divergence && this.#diverge(divergence);
+    if (error !== undefined) throw error;
+  }
+
+  /** Rejects the job if a failure becomes an unhandled rejection, or reports that if the delivery has ended by then. */
+  watchFailure(failed: StepFailed): void {
+    this.engine.platform.takeUnhandled?.(failed, () => {
+      const text = `step ${quote(failed.step)} ${flowUnhandledFailureMessage}`;
+      if (this.#settled || this.#handlerReturned) this.#report(new Error(text, { cause: failed }));
+      else this.#reject(text, failed);
+    });
   }
 
   #report(error: unknown): void {
@@ -145,7 +191,7 @@ export class FlowRun {
 
   /** Reports the first sign that the code has not awaited the wait which has suspended the job. */
   #reportBackgroundWait(name: string, sentence: string): void {
-    if (this.#backgroundWaitReported) return;
+    if (this.#backgroundWaitReported || this.#end?.wait === undefined) return; // a step has lost the reservation
     this.#backgroundWaitReported = true;
     this.#report(new Error(`step ${quote(name)} ${sentence}`));
   }
@@ -168,15 +214,11 @@ export class FlowRun {
     for (const error of this.failures.unseenErrors()) this.#report(error);
   }
 
-  /** Names the first ended step that no call has taken, which shows that an earlier run took another path. */
-  warnOfUnreachedStep(): void {
-    const ended = [...this.store.listed.values()].filter(({ closed, timedOut }) => closed || timedOut);
-    const step = ended.find(({ name }) => !this.names.isTaken(name));
-    if (step !== undefined) this.#handling.warnOfUnreachedStep(step.name);
-  }
-
-  /** Follows the handler's return. If the flow still runs, it rejects the job and returns true. */
-  rejectIfUnfinished(): boolean {
+  /** Follows the handler's return, which may complete the job. If the flow still runs, it rejects it and returns true. */
+  noteHandlerReturned(): boolean {
+    this.#handlerReturned = true;
+    const { divergence } = this.journal;
+    if (this.#left && divergence !== undefined && !this.#handling.cancelled) this.#diverge(divergence);
     if (this.#left || this.#end !== undefined || this.#settled) return false;
     this.#reject('flow: the handler has returned before its flow. Await or return the promise of flow');
     return true;
@@ -186,7 +228,8 @@ export class FlowRun {
   async #open(): Promise<boolean> {
     try {
       this.check();
-      await this.store.list();
+      const extraPatienceMs = await this.store.list();
+      this.journal.open(this.store.listed.values(), extraPatienceMs);
       this.check();
     } catch (error) {
       this.fail(error);
@@ -228,6 +271,8 @@ export class FlowRun {
   }
 
   #handlerCancelled(): void {
+    const { divergence, isAwaited } = this.journal;
+    if (divergence !== undefined && isAwaited && this.#handling.timedOut) this.#diverge(divergence);
     if (this.#finished) this.#code = 'closed';
     else this.#endWith(this.waits.suspension ?? failure('handle.stale', 'the handler was cancelled'));
     this.#cancellation.abort(this.#handling.cancellation.reason);
@@ -306,14 +351,13 @@ export class FlowRun {
     this.check();
   }
 
-  /** Is `pause` that starts again if a fetch has run during it, because that may delay a race's winner (Q-219). */
-  async outlastFetches(ms: number): Promise<void> {
-    const { fetches } = this.#handling;
-    let ended: number;
-    do {
-      ended = fetches.ended;
-      await this.pause(ms);
-    } while (fetches.begun > ended);
+  /** Throws when the scope or its code has ended, which is all that can end a step that an earlier run has abandoned. */
+  async awaitAbandoned(call: Call, step: string, ranForMs: number): Promise<never> {
+    this.calls.end(call);
+    this.journal.noteAbandoned(step, ranForMs);
+    await this.#over.promise;
+    this.checkNotEnded();
+    throw this.#closed();
   }
 
   /**
@@ -341,6 +385,16 @@ export class FlowRun {
     return this.#promises.watch(run(), onRace);
   }
 
+  /** Is `call` for work that is done at once. An error ends the scope, so the code meets it at its next call. */
+  callSync(name: string, work: () => void): void {
+    try {
+      this.#admit(name);
+      work();
+    } catch (error) {
+      this.fail(error, name);
+    }
+  }
+
   /** Is `call` for a wait. One without a timeout is rejected if the code races it, because it might never end. */
   callWait<T>(name: string, options: { timeoutMs?: unknown } | null, work: (call: Call) => Promise<T>): Promise<T> {
     const reject = (): void => this.fail(new Unreplayable(name, flowTimerAroundWaitMessage));
@@ -365,6 +419,16 @@ export class FlowRun {
       this.distrustCaller();
       throw new Unreplayable(name, flowInsideStepMessage);
     }
+  }
+
+  /** Returns the entry of a call that is made now. Only one that an earlier run has made may begin during a wait. */
+  enter(name: string, step: string, kind: CallKind): Entry {
+    const entry = this.journal.enter(step, kind);
+    if (!entry.listed) this.checkNoWait(name);
+    return entry;
+  }
+
+  checkNoWait(name: string): void {
     if (this.#waiting !== undefined) throw new Unreplayable(name, flowDuringWaitMessage);
   }
 
@@ -386,34 +450,82 @@ export class FlowRun {
     return await new Promise<never>(() => {});
   }
 
-  /** Runs the requests of a wait, after the running calls have returned and the code has reacted to them. */
-  async wait<T>(call: Call, step: string, requests: () => Promise<T>): Promise<T> {
-    this.#waiting = step;
+  /**
+   * Runs the requests of a wait, after the running calls have returned and the code has reacted to them. Unless its
+   * result is `known` from the listing, it first waits for the journal.
+   */
+  async wait<T>(call: Call, entry: Entry, known: boolean, requests: () => Promise<T>): Promise<T> {
+    const { calls, journal } = this;
+    calls.stopAwaiting(call);
+    this.#unfinishedWaits.add(entry.step);
     try {
-      await this.calls.awaitEarlier(call);
-      await new Promise<void>(nextTurn);
-      this.check();
-      return await requests();
+      do {
+        if (!known && journal.holdsCalls) await journal.holdCall(entry.step);
+        if (journal.holdsResult(entry)) await journal.holdResult();
+        await calls.awaitRunning();
+        await this.#answering;
+        await new Promise<void>(nextTurn);
+        this.check();
+      } while (calls.anyRuns || journal.holdsResult(entry) || this.#answering !== undefined);
+      const answer = journal.during(requests());
+      const answered = (): void => {
+        this.#answering = undefined;
+      };
+      this.#answering = answer.then(answered, answered);
+      const result = await answer;
+      journal.noteResult(entry.step, 'wait');
+      return result;
     } finally {
-      this.#waiting = undefined;
+      this.#unfinishedWaits.delete(entry.step);
     }
   }
 
   /**
-   * Returns what a call that begins now must run before its function (Q-172). It waits for the work that the
-   * function may undo, stores the failures on which it may be acting, and checks that it may still begin.
+   * Returns what a call that begins now must run before its function (Q-172, Q-231). That waits for the journal unless
+   * the call has no entry, waits for the work that the function may undo, and stores the failures on which it may be
+   * acting. It then sends the entry, and returns the step as it is now.
    */
-  preparation(call: Call): () => Promise<void> {
-    const [seen, mustWait] = [this.failures.count, this.calls.isClosed(call.undoable)];
-    const check = (): void => this.checkBegun();
+  preparation(call: Call, step: string, entry: Entry | undefined): () => Promise<QueueStep | undefined> {
+    const { calls, failures, journal } = this;
+    const [seen, mustWait] = [failures.count, calls.isClosed(call.undoable)];
     return async () => {
+      if (entry !== undefined && journal.holdsCalls) await calls.park(call, journal.holdCall(step));
       if (mustWait) {
-        await this.calls.awaitUndoable(call);
+        await calls.awaitUndoable(call);
         await new Promise<void>(nextTurn); // the code reacts to their results
       }
-      await this.failures.store(check, mustWait ? this.failures.count : seen);
-      check();
+      return await journal.during(this.#begin(step, entry, mustWait ? failures.count : seen));
     };
+  }
+
+  async #begin(step: string, entry: Entry | undefined, failures: number): Promise<QueueStep | undefined> {
+    await this.failures.store(() => this.checkBegun(), failures);
+    this.checkBegun();
+    if (entry !== undefined) this.store.entries.set(step, entry.call);
+    return await this.readStep(step);
+  }
+
+  /** Returns a step as it is now. If the reservation has ended, it ends the delivery as a wait would (Q-151). */
+  async readStep(step: string): Promise<QueueStep | undefined> {
+    try {
+      return await this.store.read(step);
+    } catch (error) {
+      if (!isStale(error)) throw error;
+      this.checkBegun();
+      this.#handling.releaseInDoubt();
+      throw this.waits.endDelivery(this.message.route, step);
+    }
+  }
+
+  /** Settles as the tries of a step's or a send's function do, which begin unless the scope has ended. */
+  async runFunction<T>(step: string, tries: () => Promise<T>): Promise<T> {
+    this.checkBegun();
+    this.store.running.add(step);
+    try {
+      return await this.journal.during(tries());
+    } finally {
+      this.store.running.delete(step);
+    }
   }
 
   /** Calls the function of a step or a send. `life` is aborted when the scope cancels its functions. */

@@ -1,13 +1,13 @@
 // The request with which a flow waits for a step, and which may suspend its job (Q-151, Q-152).
 
 import { FitzError } from '../base/error.js';
-import { codeOf, failure, named } from '../base/failures.js';
+import { failure, named } from '../base/failures.js';
 import { quote } from '../base/logging.js';
 import type { Engine } from '../core/engine.js';
 import { checked } from '../core/method.js';
 import { exchangeKeyed } from '../durable/resend.js';
 import { QueueAwaitState, type QueueAwaitStepReply, type QueueAwaitStepRequest, queueAwaitStep } from '../gen/queue.js';
-import type { StoredValue } from './flow_store.js';
+import { isStale, type StoredValue, withEntry } from './flow_store.js';
 import type { Handling } from './message.js';
 
 /** Sends a delivery's AWAIT_STEP requests in whatever session there is. */
@@ -39,22 +39,28 @@ export class FlowWaits {
       const reply = await this.#engine.operation(queueAwaitStep, route, () => this.#exchange(request));
       if (reply?.state === QueueAwaitState.done) return reply;
       if (reply?.state === QueueAwaitState.timedOut) return undefined;
-      const error = failure('job.suspended', `the delivery has ended at step ${quote(name)}`);
-      this.#suspension = named('queue.await_step', route, error);
-      this.#handling.suspend(this.#suspension);
-      throw this.#suspension;
+      throw this.endDelivery(route, name);
     } finally {
       this.#handling.setAwaiting(false);
     }
   }
 
+  /** Cancels the handler of a job that is suspended or no longer reserved, and returns the error for its flow. */
+  endDelivery(route: string, step: string): unknown {
+    const error = failure('job.suspended', `the delivery has ended at step ${quote(step)}`);
+    this.#suspension ??= named('queue.await_step', route, error);
+    this.#handling.suspend(this.#suspension);
+    return this.#suspension;
+  }
+
   /** Returns the reply, or undefined if the reservation had ended before. */
   async #exchange(request: QueueAwaitStepRequest): Promise<QueueAwaitStepReply | undefined> {
+    const engine = this.#engine;
     try {
-      return await exchangeKeyed(this.#engine, queueAwaitStep, request, undefined);
+      return await withEntry(engine, request, (sent) => exchangeKeyed(engine, queueAwaitStep, sent, undefined));
     } catch (error) {
       // A stale job is released too: one that was cancelled with force holds its group until then (Q-57).
-      const stale = codeOf(error) === 'queue.inflight_expired' || codeOf(error) === 'queue.message_not_found';
+      const stale = isStale(error);
       if (stale || !(error instanceof FitzError) || error.outcome === 'unknown') this.#handling.releaseInDoubt();
       if (stale) return undefined;
       throw error;

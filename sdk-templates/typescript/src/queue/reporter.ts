@@ -17,7 +17,6 @@ const texts = {
   'fitz.queue.consumer_failed': 'queue consumer stopped',
   'fitz.queue.request_failed': 'queue request failed',
   'fitz.queue.step_overdue': 'step still runs, but its job no longer waits for it; it may run again',
-  'fitz.queue.step_unreached': 'flow has skipped a stored step',
   'fitz.queue.result_ignored': 'queue handler returned a value that is not stored as its result',
   'fitz.stream.consumer_missing': 'stream consumer does not exist, so its queue gets no jobs',
   failureHeld: 'step delays the failure of another step',

@@ -14,6 +14,7 @@ import {
   type QueueSettleReply,
   queueSettle,
 } from '../gen/queue.js';
+import { Capability } from '../gen/session.js';
 import { checkValue, isLarge } from '../transfer/values.js';
 import { type Diagnosis, diagnose } from './diagnosis.js';
 
@@ -37,6 +38,9 @@ const diagnosisBytes = 25;
 
 /** The most that a result's file or `resultDropped` takes, including the head of their list. */
 const resultFileBytes = 48;
+
+/** The most that a divergence takes besides its names, including the head of their list. */
+const divergenceBytes = 24;
 
 /** The most that a transport message with a SETTLE takes besides its route and settlements. */
 const envelopeBytes = 32;
@@ -115,14 +119,14 @@ function roomOf(session: Session, route: string): number {
 
 /** Returns the most that a settlement takes in a SETTLE. */
 function sizeOf(settlement: Settlement): number {
-  const { reason, unconfirmed, result, unstarted, undecodable, pause, causes, trace } = settlement;
+  const { reason, unconfirmed, result, unstarted, undecodable, pause, causes, trace, divergence } = settlement;
   const file = settlement.resultFile || settlement.resultDropped ? resultFileBytes : 0;
   const optional = (reason === undefined ? 0 : textBytes(reason)) + (unconfirmed ? unconfirmedBytes : 0);
   const mark = (unstarted || undecodable ? markBytes : 0) + (pause === undefined ? 0 : pauseBytes);
   const diagnosis = causes || trace ? diagnosisBytes + textBytes(causes ?? '') + textBytes(trace ?? '') : 0;
-  return (
-    settlementBytes + optional + mark + diagnosis + file + (result === undefined ? 0 : resultBytes + result.length)
-  );
+  const diverged = divergence ? divergenceBytes + textBytes(divergence.missing + divergence.called) : 0;
+  const inline = result === undefined ? 0 : resultBytes + result.length;
+  return settlementBytes + optional + mark + diagnosis + file + diverged + inline;
 }
 
 /** Splits the settlements of one queue into requests that fit. */
@@ -154,7 +158,13 @@ export function sendSettle(
 ): Promise<QueueSettleReply> {
   const tokens = settlements.filter((one) => one.unconfirmed).map(({ token }) => token);
   const unconfirmed = tokens.length > 0 ? tokens : undefined;
-  return session.exchange(queueSettle, { route, settlements, unconfirmed }, signal, { sent });
+  const known = session.offers(Capability.flowJournal) ? settlements : settlements.map(withoutDivergence);
+  return session.exchange(queueSettle, { route, settlements: known, unconfirmed }, signal, { sent });
+}
+
+/** Makes a diverged job's outcome a plain snooze, for a broker that has no journal. */
+function withoutDivergence(settlement: Settlement): Settlement {
+  return settlement.divergence ? { ...settlement, divergence: undefined, reason: undefined } : settlement;
 }
 
 /** Appends a settlement to those of its queue. */
