@@ -47,7 +47,7 @@ func (c *flowCall) replayFailure(listed *QueueStepFailure) error {
 	f := c.flow
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
-	f.order.take(&c.journaledCall, true)
+	f.order.take(&c.journaledCall)
 	f.beforeFailure = f.calls
 	if err := f.checkEnd(); err != nil {
 		return err

@@ -15,6 +15,11 @@ import (
 // three seconds for a thousand failures.
 const fullPauses = 10
 
+// reactionPause returns the quiet pause before a failure that follows some others.
+func reactionPause(earlier int) time.Duration {
+	return sdk.DefaultFlowReactionPause * fullPauses / time.Duration(max(fullPauses, earlier+1))
+}
+
 // failureHold delays failures until none of its calls is busy, so that the handler knows all the work that it must undo
 // . Go cannot tell when a goroutine has reacted to a result, so each failure also waits for a quiet pause. The
 // lock of the flow's gate guards it.
@@ -99,7 +104,7 @@ func (h *failureHold) review() {
 	}
 	first, clock := h.held[0], f.job.consumer.engine.clock
 	now := clock.Now()
-	due := h.changedAt + sdk.DefaultFlowReactionPause*fullPauses/time.Duration(max(fullPauses, h.returned+1))
+	due := h.changedAt + reactionPause(h.returned)
 	warnAt, limit := first.since+sdk.DefaultQueueFailureJoinMax, first.since+sdk.DefaultQueueWaitJoinMax
 	switch {
 	case len(h.busy) == 0 && now >= due:

@@ -297,7 +297,7 @@ func (f *Flow) endWait(w *flowWait, result waitResult, err error) (waitResult, e
 	if w.answered {
 		f.order.placeListed(&w.journaledCall)
 	}
-	f.order.take(&w.journaledCall, false)
+	f.order.take(&w.journaledCall)
 	f.waiting = slices.DeleteFunc(f.waiting, func(step string) bool { return step == w.step })
 	f.order.leave(&w.journaledCall)
 	return result, f.checkEnd()

@@ -37,6 +37,7 @@ type flowOrder struct {
 	unordered     bool          // the due calls have not come in time, and delay no result until they have
 	lapses        int           // how often that has happened
 	pooled        bool          // a call has overtaken the due entries; see overtakes
+	earlyFailures int           // how many failures have done that
 	timer         Timer         // of the next review
 	timerAt       time.Duration
 	awaited       divergence // what the job was last told; see noteAwaited
@@ -71,11 +72,13 @@ func (o *flowOrder) begin(c *journaledCall) {
 	o.flow.journal.begin(c, now)
 	c.prompt = now-o.progressAt < sdk.DefaultFlowReactionPause
 	o.progressAt, o.gapEnd, o.gaps = now, 0, 0
+	o.pooled = o.pooled && (c.threaded || len(o.queue) > 0)
 }
 
 // placeListed gives a result its place in the listing.
 func (o *flowOrder) placeListed(c *journaledCall) {
 	c.turn = &resultTurn{call: c, rank: o.flow.positions[c.key.step], since: o.now(), listed: true}
+	c.turn.failure = o.flow.listed[c.key.step].HasFailure
 	o.queue = slices.Insert(o.queue, o.indexAfter(c.turn.rank), c.turn)
 }
 
@@ -93,12 +96,12 @@ func (o *flowOrder) indexAfter(rank int) int {
 
 // take returns when the handler may get a call's result, or the scope is no longer active. It releases the lock
 // meanwhile. No further result is returned until leave.
-func (o *flowOrder) take(c *journaledCall, failure bool) {
+func (o *flowOrder) take(c *journaledCall) {
 	if c.turn == nil {
 		o.placeNew(c)
 	}
 	f, t := o.flow, c.turn
-	t.ready, t.failure = true, failure
+	t.ready = true
 	o.review()
 	if !t.granted {
 		t.wake = make(chan struct{})
@@ -153,7 +156,8 @@ func (o *flowOrder) review() {
 		now := o.now()
 		o.passOvertakers()
 		if o.awaitsDueCalls() && o.dependsOnOrder() && o.lacksProgress(o.patience()/2, now) {
-			o.unordered, o.pooled = true, true
+			due := o.flow.journal.due
+			o.unordered, o.pooled = true, o.pooled || due.all > due.unthreaded
 			o.lapses++
 		}
 		o.grantTurn(now)
@@ -207,6 +211,8 @@ func (o *flowOrder) grantTurn(now time.Duration) {
 	o.current, t.granted, t.overtook = t, true, t.listed && o.flow.journal.due.all > 0
 	if !t.overtook {
 		o.dequeue(t)
+	} else if t.failure {
+		o.earlyFailures++
 	}
 	if t.wake != nil {
 		close(t.wake)
@@ -217,11 +223,34 @@ func (o *flowOrder) grantTurn(now time.Duration) {
 func (o *flowOrder) nextTurn(now time.Duration) *resultTurn {
 	for _, t := range o.queue {
 		unjournaled := t.call.added || t.listed && t.call.listed == nil
-		if !t.overtook && (!o.awaitsDueCalls() || unjournaled || o.overtakes(t.call, t.since, now)) {
+		switch {
+		case t.overtook:
+		case !o.awaitsDueCalls() || unjournaled:
+			return t
+		case !o.overtakes(t.call, t.since, now):
+		case t.failure:
+			return o.turnBeforeFailure(t, now)
+		default:
 			return t
 		}
 	}
 	return nil
+}
+
+// turnBeforeFailure returns the result that overtakes the due calls in place of a failure, or nil. As in the run that
+// stored it, the failure comes only when no value does, so that the handler knows all the work that it must undo.
+func (o *flowOrder) turnBeforeFailure(failure *resultTurn, now time.Duration) *resultTurn {
+	if i := slices.IndexFunc(o.queue, func(t *resultTurn) bool { return !t.overtook && !t.failure }); i >= 0 {
+		return o.queue[i]
+	}
+	if o.working > 0 {
+		return nil
+	}
+	if at := o.progressAt + reactionPause(o.earlyFailures); now < at {
+		o.reviewAt(at, now)
+		return nil
+	}
+	return failure
 }
 
 // overtakes reports whether a call that has waited since some time may continue before the due calls have come.

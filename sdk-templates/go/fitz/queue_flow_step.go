@@ -217,7 +217,7 @@ func (c *flowCall) deliver() error {
 	f := c.flow
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
-	f.order.take(&c.journaledCall, false)
+	f.order.take(&c.journaledCall)
 	// Another goroutine may have acted on the cancellation, while later runs would return this value first.
 	contested := !c.answered && c.ctx.Err() != nil && (c.threaded || c.cancelled)
 	if contested && f.journal.results == c.results+1 && f.checkActive() == nil {

@@ -103,6 +103,32 @@ func TestFanOutAndPoolAreReplayedQuickly(t *testing.T) {
 	}
 }
 
+// in the replay, the step that has failed gets its slot first instead of last.
+func TestStoredFailureInAPoolFollowsAllValues(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		order := []int{1, 2, 3, 4, 5, 6, 7, 0}
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			slots, results := make(chan struct{}, 3), make(chan error, len(order))
+			for _, i := range order {
+				inBackground(func() error {
+					slots <- struct{}{}
+					results <- flow.Step(ctx, fmt.Sprint(i), takes(time.Second, map[int]error{0: errDeclined}[i]), once)
+					<-slots
+					return nil
+				})
+			}
+			values := 0
+			for <-results == nil {
+				values++
+			}
+			x.note(values)
+			slices.Sort(order)
+			return flow.Sleep(ctx, "nap", time.Hour)
+		})
+		x.want(r, "completed 0", "", "7", "7")
+	})
+}
+
 // the replay loses its order only until the reordered steps are past.
 func TestRaceAfterReorderedStepsKeepsItsWinner(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
@@ -128,7 +154,7 @@ func TestStepThatADeadlineHasCancelledDoesNotRunAgain(t *testing.T) {
 			r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
 				runs++
 				ship := func() error {
-					limited, cancel := context.WithTimeout(ctx, time.Minute)
+					limited, cancel := context.WithTimeout(ctx, 3*sdk.DefaultFlowPatience)
 					defer cancel()
 					x.note(flow.Step(limited, "ship", func(ctx context.Context) error {
 						x.note("ship")
