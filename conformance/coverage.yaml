@@ -160,7 +160,8 @@ inside:
     reason: "events, headers and spans are reports, which reject nothing"
   - clauses: ["PL-*"]
     reason: "typed handles only convert bodies, which scenarios see as bytes; the tests of each SDK read the shared payload vectors"
-  - clauses: [Q-155, Q-157, Q-170, Q-171, Q-172, Q-173, Q-174, Q-175, Q-176, Q-177, Q-178, Q-179]
+  - clauses: [Q-155, Q-157, Q-170, Q-171, Q-172, Q-173, Q-174, Q-175, Q-176, Q-177, Q-178, Q-179,
+              Q-230, Q-231, Q-232, Q-233, Q-234, Q-235]
     reason: "the scope of a flow runs a handler's own try, loops and races, which no command of a driver has; conformance/flows runs them in every SDK"
   - clauses: [Q-25]
     reason: "depends on the broker's machine, which no peer can see or choose"

@@ -246,13 +246,13 @@ clauses:
   Q-177: {proof: [{test: conformance/flows TestScope}]}
   Q-171: {proof: [{test: conformance/flows TestScope}]}
   Q-172: {proof: [{test: conformance/flows TestScope}]}
-  Q-173: {proof: [{test: conformance/flows TestScope}]}
-  Q-174: {proof: [{test: conformance/flows TestScope}]}
-  Q-230: {proof: [{test: conformance/flows TestScope}]}
-  Q-231: {proof: [{test: conformance/flows TestScope}]}
-  Q-232: {proof: [{test: conformance/flows TestScope}]}
-  Q-233: {proof: [{test: conformance/flows TestScope}]}
-  Q-234: {proof: [{test: conformance/flows TestScope}]}
+  Q-173: {proof: [{test: conformance/flows TestScope}, {test: conformance/flows TestFlowsInFlightSurviveAnUpgrade}]}
+  Q-174: {proof: [{test: conformance/flows TestScope}, {test: conformance/flows TestPollingTakesAFewRequestsARound}]}
+  Q-230: {proof: [{test: conformance/flows TestJournal}, {test: conformance/flows TestLostRequestsOfAFlowAreResent}]}
+  Q-231: {proof: [{test: conformance/flows TestJournal}, {test: conformance/flows TestRandomFlowsSurviveKills}]}
+  Q-232: {proof: [{test: conformance/flows TestJournal}, {test: conformance/flows TestRandomFlowsSurviveKills}]}
+  Q-233: {proof: [{test: conformance/flows TestJournal}]}
+  Q-234: {proof: [{test: conformance/flows TestJournal}, {test: conformance/flows TestFlowsInFlightSurviveAnUpgrade}]}
   Q-235: {proof: [{test: conformance/flows TestScope}]}
   Q-175: {proof: [{test: conformance/flows TestScope}]}
   Q-176: {proof: [{test: conformance/flows TestScope}]}

@@ -56,6 +56,7 @@ func TestLostRequestsOfAFlowAreResent(t *testing.T) {
 		for _, loss := range losses {
 			t.Run(loss.String(), func(t *testing.T) { x.losesOnce(t, loss) })
 		}
+		t.Run("the entry of a running function", x.resendsAnEntry)
 	})
 }
 
@@ -73,6 +74,23 @@ func (x linkedSite) losesOnce(t *testing.T, loss proxy.Filter) {
 	equal(t, j.runCount(), 1)
 	open()
 	j.completes("charge end", "charge=charge1, pack=, pack=completed")
+}
+
+// A failover can lose an entry, so a new session sends it again while the function still runs.
+func (x linkedSite) resendsAnEntry(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	entries := proxy.Filter{Dir: oracle.Up, Message: "queue.steps", Match: func(e trace.Entry) bool {
+		return e.Value()["name"] == "book" && e.Value()["call"] != nil
+	}}
+	book, open := gate(t)
+	j := x.send(t, 1, book, scope(step("book")))
+	j.awaitCall("book")
+	check(t, x.link.Await(ctx, entries, 1))
+	x.link.Reset()
+	check(t, x.link.Await(ctx, entries, 2))
+	open()
+	j.completes("book", "")
 }
 
 // A transient error of the scope's own request reaches no catch, and uses no attempt.

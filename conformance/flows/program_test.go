@@ -32,6 +32,12 @@ func wait(name string) Op      { return Op{Op: "wait", Name: name} }
 func first(names ...string) Op { return Op{Op: "first", Names: names} }
 func results(name string) Op   { return Op{Op: "results", Name: name} }
 func try(body ...Op) Op        { return Op{Op: "try", Body: body} }
+func removed(name string) Op   { return Op{Op: "removed", Name: name} }
+
+func patched(name string, body ...Op) Op { return Op{Op: "patched", Name: name, Body: body} }
+
+// pause is the language's own timer, of which the scope knows nothing.
+func pause(length time.Duration) Op { return Op{Op: "pause"}.within(length) }
 
 // nap is a sleep that ends by itself.
 func nap(name string) Op { return Op{Op: "sleep", Name: name}.within(20 * time.Millisecond) }
@@ -41,6 +47,9 @@ func send(name string, children ...string) Op { return Op{Op: "send", Name: name
 // all and race make each op a branch.
 func all(ops ...Op) Op  { return Op{Op: "all", Branches: branches(ops)} }
 func race(ops ...Op) Op { return Op{Op: "race", Branches: branches(ops)} }
+
+// allOf runs branches of several ops.
+func allOf(each ...[]Op) Op { return Op{Op: "all", Branches: each} }
 
 func branches(ops []Op) (each [][]Op) {
 	for _, op := range ops {
@@ -66,5 +75,26 @@ func (o Op) catch(ops ...Op) Op {
 
 func (o Op) rethrow() Op {
 	o.Rethrow = true
+	return o
+}
+
+// then gives each branch of a race the op that follows if it wins.
+func (o Op) then(ops ...Op) Op {
+	o.Then = branches(ops)
+	return o
+}
+
+func (o Op) cancelAfter(limit time.Duration) Op {
+	o.CancelAfterMs = limit.Milliseconds()
+	return o
+}
+
+func (o Op) added() Op {
+	o.Added = true
+	return o
+}
+
+func (o Op) blocking() Op {
+	o.Block = true
 	return o
 }

@@ -24,14 +24,17 @@ type rule struct {
 }
 
 func ordered(s sdk) bool { return s.ordered }
+func cancels(s sdk) bool { return s.cancels }
 
 // Q-170 to Q-178
-func TestScope(t *testing.T) {
+func TestScope(t *testing.T) { testRules(t, append(rules, rejections()...)) }
+
+func testRules(t *testing.T, list []rule) {
 	eachSDK(t, func(t *testing.T, s sdk) {
 		x := startSite(t, s)
 		x.startWorker(t)
 		var running sync.WaitGroup // the rules mostly wait, so they all run at once
-		for _, r := range append(rules, rejections()...) {
+		for _, r := range list {
 			if r.needs == nil || r.needs(s) {
 				running.Go(func() { t.Run(r.name, func(t *testing.T) { r.test(t, x) }) })
 			}
@@ -70,9 +73,20 @@ func hangOnce(c call) answer {
 func gate(t *testing.T) (behave func(call) answer, open func()) {
 	opened, open := context.WithCancel(t.Context())
 	return func(c call) answer {
-		<-opened.Done()
+		select {
+		case <-opened.Done():
+		case <-c.cancelled:
+		}
 		return succeed(c)
 	}, open
+}
+
+// opening opens a gate when the function is called.
+func opening(open func(), behave func(call) answer) func(call) answer {
+	return func(c call) answer {
+		open()
+		return behave(c)
+	}
 }
 
 var rules = []rule{
@@ -165,11 +179,14 @@ var rules = []rule{
 		ship.Stubborn = true
 		x.start(t, behaviours{"ship": never}, try(ship), nap("nap"), step("end")).completes("ship end", "caught ship: still running")
 	}},
-	{"a cancelled step is cancelled in every run", func(s sdk) bool { return s.cancels }, func(t *testing.T, x *site) {
-		ship := step("ship")
-		ship.CancelAfterMs = 4000
-		j := x.start(t, behaviours{"ship": hang}, ship, step("refund"), nap("nap"), step("end"))
-		j.completes("ship refund end", "ship=cancelled, refund=refund1")
+	{"a cancelled step is cancelled in every run", cancels, func(t *testing.T, x *site) {
+		ship := step("ship").cancelAfter(4 * time.Second).catch(step("refund"))
+		j := x.start(t, behaviours{"ship": hang}, ship, wait("go"), step("end"))
+		j.waitsFor("go")
+		equal(t, j.steps(), `refund="refund1" go`)
+		j.signal("go", "")
+		j.completes("ship refund end", "ship=cancelled, refund=refund1, go=")
+		equal(t, j.runCount(), 2)
 	}},
 	{"repeated names are counted", nil, func(t *testing.T, x *site) {
 		j := x.start(t, nil, step("mail"), nap("nap"), step("mail"), nap("nap"), step("mail"), wait("go"), step("end"))
@@ -221,7 +238,7 @@ var rules = []rule{
 		j.dies("already has other jobs")
 		j.retryWith(pack, wait("pack"), step("end"))
 		j.dies(`"pack"`, names.MessageFlowSentInPart)
-		j.retryWith(send("rest", pack.Children[1]), wait("rest"), step("end"))
+		j.retryWith(removed("pack"), send("rest", pack.Children[1]), wait("rest"), step("end"))
 		j.completes("end", "rest=")
 	}},
 	{"a wait lets a running step finish", ordered, func(t *testing.T, x *site) {
@@ -232,15 +249,13 @@ var rules = []rule{
 		j := x.start(t, behaviours{"mail": failTimes(1)}, all(try(step("mail").tries(1)), nap("nap")), step("end"))
 		j.completes("mail end", "caught mail: 503")
 	}},
-	{"a race keeps its winner", ordered, func(t *testing.T, x *site) {
+	{"a race keeps its winner", nil, func(t *testing.T, x *site) {
 		slow, open := gate(t)
-		book := func(c call) answer {
-			open()
-			return succeed(c)
-		}
-		j := x.start(t, behaviours{"a": slow, "book": book}, race(step("a"), step("b")), step("book"), nap("nap"), step("end"))
+		hotels := race(step("a"), step("b")).then(step("pay a"), step("pay b"))
+		j := x.start(t, behaviours{"a": slow, "pay b": opening(open, succeed)}, hotels, nap("nap"), step("end"))
 		equal(t, j.end().State, fitz.QueueJobStateCompleted)
-		equal(t, j.lastTrace(), "won 1, b=b1, book=book1")
+		equal(t, j.lastTrace(), "won 1, b=b1, pay b=pay b1")
+		equal(t, j.callsOf("pay a"), 0)
 	}},
 	{"a race keeps a winner that has failed", ordered, func(t *testing.T, x *site) {
 		slow := step("a").tries(1).within(3 * time.Second)
@@ -249,13 +264,9 @@ var rules = []rule{
 		equal(t, j.end().State, fitz.QueueJobStateCompleted)
 		equal(t, j.lastTrace(), "start=start1, caught b: no such address, book=book1")
 	}},
-	{"a race is won by a slow value before a failure, and its loser delays nothing", ordered, func(t *testing.T, x *site) {
+	{"a race is won by a slow value before a failure, and its loser delays nothing", nil, func(t *testing.T, x *site) {
 		loser, open := gate(t)
-		book := func(c call) answer {
-			open()
-			return succeed(c)
-		}
-		b := behaviours{"a": failForGood, "b": hangOnce, "c": loser, "book": book}
+		b := behaviours{"a": failForGood, "b": hangOnce, "c": loser, "book": opening(open, succeed)}
 		slow := step("b").tries(2).within(3 * time.Second)
 		j := x.start(t, b, race(step("a"), slow, step("c")), step("book"), nap("nap"), step("end"))
 		equal(t, j.end().State, fitz.QueueJobStateCompleted)
@@ -272,7 +283,7 @@ var rules = []rule{
 	}},
 	{"a full queue starts no compensation and uses no attempt", nil, func(t *testing.T, x *site) {
 		const room = 4096
-		x = startSite(t, x.sdk, "--limit", fmt.Sprint("queue_bytes_max=", room))
+		x = startSite(t, x.sdk, "--limit", fmt.Sprint("queue_bytes_max=", room), "--limit", "queue_finishing_bytes_max=1")
 		filler, err := x.queue.Send(t.Context(), children, make([]byte, room-bounds.QueueMessageOverhead), &fitz.SendOptions{Delay: time.Hour})
 		check(t, err)
 		_, err = x.queue.SetStep(t.Context(), children, filler, "held", make([]byte, room/4), nil) // the whole excess
@@ -314,6 +325,7 @@ func rejections() (list []rule) {
 	add("a second wait for children", nil, names.MessageFlowWaitedTwice, send("pack"), wait("pack"), wait("pack"))
 	add("first for children that a wait has taken", nil, names.MessageFlowWaitedTwice, send("pack"), wait("pack"), first("pack", "x"))
 	add("results before the wait", nil, names.MessageFlowResultsTooEarly, send("pack"), results("pack"))
+	add("a wait with the name of a removed one", nil, names.MessageFlowWaitAfterRemoved, removed("approval"), wait("approval"))
 	add("a second scope", nil, names.MessageFlowOpenedTwice, scope(step("mail")))
 	add("a name that is too long", nil, "", step(strings.Repeat("n", 129)))
 	return append(list, rule{"it rejects a step that was a wait", nil, func(t *testing.T, x *site) {

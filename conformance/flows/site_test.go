@@ -2,11 +2,15 @@ package flows
 
 import (
 	"bufio"
+	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -28,25 +32,46 @@ const (
 type sdk struct {
 	name         string
 	command, env []string
-	ordered      bool // native races keep their winner, and the branches of all begin in order
+	ordered      bool // the branches of all begin in order, and the handler reacts to each result before the next
 	cancels      bool // a handler can cancel a step
 }
 
-// eachSDK builds the workers of the chosen languages, and runs a test for each.
+// eachSDK builds the workers of the chosen languages, and runs a test for each. The tests mostly wait, so they overlap.
 func eachSDK(t *testing.T, test func(*testing.T, sdk)) {
+	t.Parallel()
 	chosen, missing, err := languages.FromEnvironment(t.Context())
 	check(t, err)
 	for _, reason := range missing {
 		t.Run("missing", func(t *testing.T) { t.Skip(reason) })
 	}
 	for _, l := range chosen {
-		for _, s := range workersOf(t, l) {
+		for _, s := range workerCache.get(l.Name, func() []sdk { return buildWorkers(t, l) }) {
 			t.Run(s.name, func(t *testing.T) { test(t, s) })
 		}
 	}
 }
 
-func workersOf(t *testing.T, l *languages.Language) []sdk {
+// cache keeps what the first of several concurrent tests has built, so no build replaces a program that is running.
+type cache[T any] struct {
+	mu    sync.Mutex
+	built map[string]T
+}
+
+var (
+	workerCache  = cache[[]sdk]{built: map[string][]sdk{}}
+	programCache = cache[string]{built: map[string]string{}}
+)
+
+func (c *cache[T]) get(name string, build func() T) T {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, known := c.built[name]; !known {
+		c.built[name] = build()
+	}
+	return c.built[name]
+}
+
+func buildWorkers(t *testing.T, l *languages.Language) []sdk {
 	if l.Name == languages.Go {
 		return []sdk{{name: l.Name, command: []string{build(t, "conformance/flows/goworker")}, cancels: true}}
 	}
@@ -64,9 +89,11 @@ func workersOf(t *testing.T, l *languages.Language) []sdk {
 }
 
 func build(t *testing.T, program string) string {
-	path, err := testtool.Build(program)
-	check(t, err)
-	return path
+	return programCache.get(program, func() string {
+		path, err := testtool.Build(program)
+		check(t, err)
+		return path
+	})
 }
 
 // site is a broker with a disk, a world, and a client for the test.
@@ -105,7 +132,7 @@ func (x *site) url() string { return "tcp://" + x.broker.Address(brokerproc.TCP)
 func (x *site) startWorker(t *testing.T) (kill func()) { return x.startWorkerAt(t, x.url()) }
 
 func (x *site) startWorkerAt(t *testing.T, url string) (kill func()) {
-	cmd := exec.Command(x.sdk.command[0], append(x.sdk.command[1:], url, x.listener.Addr().String())...)
+	cmd := exec.Command(x.sdk.command[0], slices.Concat(x.sdk.command[1:], []string{url, x.listener.Addr().String()})...)
 	log := &workerLog{grown: make(chan struct{}, 1)}
 	x.log = log
 	cmd.Dir, cmd.Env, cmd.Stderr = root, append(os.Environ(), x.sdk.env...), log
@@ -186,6 +213,16 @@ func (j *job) await(done func(fitz.QueueJobRecord) bool) fitz.QueueJobRecord {
 	}
 }
 
+// awaitCall returns once a step's function has been called.
+func (j *job) awaitCall(step string) {
+	j.t.Helper()
+	ctx, cancel := context.WithTimeout(j.t.Context(), patience)
+	defer cancel()
+	if j.site.until(ctx, func(int) bool { return j.callsOf(step) > 0 }) != nil {
+		j.t.Fatalf("the job has not called %q, but %q", step, j.effects())
+	}
+}
+
 // waitsFor returns once the job is suspended at a step.
 func (j *job) waitsFor(step string) {
 	j.t.Helper()
@@ -213,6 +250,36 @@ func (j *job) dies(reason ...string) {
 	if r.State != fitz.QueueJobStateDead || r.Attempts != 1 || missing {
 		j.t.Fatalf("the job is %s after %d attempts and %q, with the error %q; want a dead letter with %q",
 			r.State, r.Attempts, j.effects(), r.LastError, reason)
+	}
+}
+
+func isDiverged(r fitz.QueueJobRecord) bool {
+	return slices.ContainsFunc(r.Waits, func(w fitz.QueueJobWait) bool { return w.Cause == "diverged" })
+}
+
+// diverges returns the job's error once it is delayed for a divergence, and checks that the error names some steps.
+func (j *job) diverges(steps ...string) string {
+	j.t.Helper()
+	r := j.await(isDiverged)
+	unnamed := slices.ContainsFunc(steps, func(step string) bool { return !strings.Contains(r.LastError, strconv.Quote(step)) })
+	if !isDiverged(r) || r.State != fitz.QueueJobStateDelayed || unnamed {
+		j.t.Fatalf("the job is %s after %q, with the error %q; want a divergence that names %q", r.State, j.effects(), r.LastError, steps)
+	}
+	return r.LastError
+}
+
+// runNow skips the job's delay. If that has already passed, it skips the next one.
+func (j *job) runNow(options *fitz.QueueRescheduleOptions) {
+	j.t.Helper()
+	for {
+		if r := j.await(func(r fitz.QueueJobRecord) bool { return r.State == fitz.QueueJobStateDelayed }); r.State != fitz.QueueJobStateDelayed {
+			return
+		}
+		err := j.site.queue.Reschedule(j.t.Context(), orders, j.id, options)
+		if !errors.Is(err, fitz.ErrQueueMessageNotWaiting) && !errors.Is(err, fitz.ErrQueueMessageNotFound) {
+			check(j.t, err)
+			return
+		}
 	}
 }
 

@@ -20,6 +20,7 @@ type call struct {
 	Trace []string `json:"trace"`
 
 	number    int             // among the calls for this step's name, from 1
+	arrival   int             // among all connections to the world, in whose order goroutines need not run
 	cancelled <-chan struct{} // closed when the function has hung up
 }
 
@@ -57,6 +58,14 @@ func (r *record) setProgram(ops ...Op) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.ops = ops
+}
+
+// deploy changes the scope's code for later runs, which may then see other things than the earlier ones.
+func (r *record) deploy(body ...Op) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.ops = []Op{scope(body...)}
+	clear(r.seen)
 }
 
 func (r *record) answer(c call) answer {
@@ -102,12 +111,24 @@ func (r *record) compare(trace []string) {
 	}
 }
 
-// effects returns the names of the functions that were called, in order.
-func (r *record) effects() string {
+// history returns the calls of functions, in the order in which they were made.
+func (r *record) history() []call {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	return slices.SortedFunc(slices.Values(r.calls), func(a, b call) int { return a.arrival - b.arrival })
+}
+
+// callsOf returns how often a step's function was called.
+func (r *record) callsOf(step string) int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.count(step)
+}
+
+// effects returns the names of the functions that were called, in order.
+func (r *record) effects() string {
 	var names []string
-	for _, c := range r.calls {
+	for _, c := range r.history() {
 		names = append(names, c.Step)
 	}
 	return strings.Join(names, " ")
@@ -155,12 +176,12 @@ func startWorld(t *testing.T) *world {
 	t.Cleanup(func() { _ = listener.Close() })
 	w := &world{listener: listener, flows: map[string]*record{}, change: make(chan struct{})}
 	go func() {
-		for {
+		for arrival := 0; ; arrival++ {
 			conn, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			go w.serve(conn)
+			go w.serve(conn, arrival)
 		}
 	}()
 	return w
@@ -200,9 +221,9 @@ func (w *world) until(ctx context.Context, done func(questions int) bool) error 
 	}
 }
 
-func (w *world) serve(conn net.Conn) {
+func (w *world) serve(conn net.Conn, arrival int) {
 	defer conn.Close()
-	var c call
+	c := call{arrival: arrival}
 	line, err := bufio.NewReader(conn).ReadBytes('\n')
 	if err != nil || json.Unmarshal(line, &c) != nil {
 		return // the worker was killed, or its function cancelled

@@ -11,7 +11,7 @@ tasks:
       - '{{if not .CLI_ARGS}}{{.TASK_EXE}} contracts:all{{end}}'
 
   flows:*:
-    desc: Test the scope of flows in one language or all, with killed workers and brokers (for example flows:rust -- -flows 300)
+    desc: Test the scope of flows in one language or all, with killed workers and brokers (for example flows:rust -- -run Random -seeds 20)
     cmds:
       - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 ./conformance/flows {{.CLI_ARGS}}
 

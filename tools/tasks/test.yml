@@ -40,7 +40,7 @@ tasks:
         conformance:local conformance:quic 'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers
         test:connectors test:zmq:full 'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install
         test:packages test:release test:tutorial test:celery test:celery:older test:adapters:full test:windows
-        test:kubernetes:full soak
+        test:kubernetes:full 'flows:all -- -run Random -seeds 10 -timeout 2h' soak
 
   test:windows:
     desc: Test the store, the transports, the CLI and the Go SDK as Windows programs, under Wine
