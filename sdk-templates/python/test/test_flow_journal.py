@@ -97,7 +97,7 @@ def divergences(site: Site) -> list[tuple[str, str, str | None]]:
 async def test_a_renamed_step_fails_run_flow_and_a_rollback_continues_the_job(site: Site, job: Deploys) -> None:
     await job.begin(job.original)
     finishing = asyncio.create_task(job.finish(job.renamed))
-    while not finishing.done():
+    while not (divergences(site) or finishing.done()):
         await site.pass_time(1)
     with pytest.raises(FitzError, match=r"config\.invalid.* has diverged: .*charge") as raised:
         await finishing

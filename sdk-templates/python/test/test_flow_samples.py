@@ -160,6 +160,7 @@ async def test_the_agent_takes_each_turn_once(site: Site) -> None:
 def test_the_examples_of_tests_pass(binary: Path) -> None:
     with BrokerProcess(binary=binary) as broker:
         flow_test.test_a_trial_ends_with_a_plan_or_is_closed(broker)
+        flow_test.test_a_waiting_trial_survives_the_deploy(broker)
         flow_test.test_a_failed_shipment_is_cancelled_and_refunded(broker)
 
 
