@@ -132,9 +132,9 @@ async def checkout_v1(app: App, job: fitzwire.QueueMessage) -> None:
 
 
 async def checkout_v2(app: App, job: fitzwire.QueueMessage) -> None:
-    """Replaces checkout_v1 while jobs are in flight. Steps are found by name, so only the new one runs for them."""
+    """Replaces checkout_v1 while jobs are in flight. The added step also runs for those that have been charged."""
     async with job.flow() as flow:
-        await flow.step("fraud", app.check_fraud)
+        await flow.step("fraud", app.check_fraud, added=True)
         await flow.step("charge", lambda: app.charge("card"))
         await flow.wait("packed")
         await flow.step("mail", lambda: app.mail("customer"))

@@ -16,7 +16,16 @@ from ..._base.failures import failure, invalid, is_transient, named
 from ..._base.logging import describe
 from ..._gen.defaults import FLOW_DIVERGED_MESSAGE, FLOW_SWALLOWED_ERRORS_MAX
 from ..._gen.queue import QueueDivergence, QueueOutcome
-from .awaits import Pause, anyio_deadline, count_timers, count_timers_between, groups_of, is_unawaited, pauses_of
+from .awaits import (
+    Pause,
+    anyio_deadline,
+    count_timers,
+    count_timers_between,
+    groups_of,
+    is_stray,
+    is_unawaited,
+    pauses_of,
+)
 from .errors import Rejected, Stopped
 
 if TYPE_CHECKING:
@@ -223,6 +232,10 @@ class Lifetime:
     def is_detached(self, task: asyncio.Task[Any] | None) -> bool:
         """Whether a task of the scope's code runs in the background, with nothing that awaits it."""
         return self._owner is not None and task is not self._owner and is_unawaited(task)
+
+    def is_in_failed_gather(self, task: asyncio.Task[Any] | None) -> bool:
+        """Whether a task of the scope's code is a branch that its `gather` no longer awaits."""
+        return self._owner is not None and task is not self._owner and is_stray(task)
 
     def pauses_beside(self, task: asyncio.Task[Any] | None) -> set[Pause]:
         """Returns what the other branches of the scope's code than a task's await, apart from calls."""

@@ -124,7 +124,7 @@ class Run:
         """Admits a call. Apart from StepFailed, its errors end the scope, and its caller sees only a cancellation."""
         life = self.life
         self.order.note_call()
-        if life.is_left_behind(ordered):
+        if self.waits and life.is_left_behind(ordered):  # without a wait, the reservation was lost
             self.warnings.suspended_in_background(str(name), defaults.FLOW_AFTER_SUSPENSION_MESSAGE)
         if self._succeeded and life.current_step() is None and str(name) not in self.unbegun:
             self.unbegun.append(str(name))

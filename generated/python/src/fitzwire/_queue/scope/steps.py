@@ -21,7 +21,6 @@ from ..._gen.defaults import (
 )
 from ..._gen.queue import QueueStep, QueueStepState
 from ..._gen.queue_methods import QueueParent
-from .awaits import is_stray
 from .errors import Rejected, Stopped, wrapped
 from .failures import Failure, details
 from .journal import Call
@@ -114,7 +113,7 @@ class Admission:
 
     def _check_branch(self) -> None:
         """Rejects a call in a branch of a `gather` that has failed, unless an earlier run has begun it."""
-        if not self._run.journal.lists(self.call) and is_stray(self.caller):
+        if not self._run.journal.lists(self.call) and self._run.life.is_in_failed_gather(self.caller):
             raise Rejected(self.call.step, FLOW_FAILED_GATHER_MESSAGE)
 
     def end(self, worker: asyncio.Task[None] | None = None) -> None:
@@ -185,7 +184,7 @@ class StepCall:
             return
         self._finish(self._worker)
         if not run.life.is_live():
-            self._was_stray = is_stray(self._admission.caller)
+            self._was_stray = run.life.is_in_failed_gather(self._admission.caller)
             return
         self._function.abandon()
         run.failures.unseen.pop(self._step, None)
@@ -225,7 +224,7 @@ class StepCall:
         last = await function.try_until_done(run.engine, self._limits, run.failures.unseen)
         if isinstance(last, Failure):
             return run.held.add(admission.number, self._result, last, admission.added)
-        if self._was_stray or is_stray(admission.caller):
+        if self._was_stray or run.life.is_in_failed_gather(admission.caller):
             run.report_stray_step(step)
         if run.life.may_have_settled(step):
             return run.life.check_live()
