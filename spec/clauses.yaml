@@ -253,7 +253,7 @@ clauses:
   Q-232: {proof: [{test: conformance/flows TestJournal}, {test: conformance/flows TestRandomFlowsSurviveKills}]}
   Q-233: {proof: [{test: conformance/flows TestJournal}]}
   Q-234: {proof: [{test: conformance/flows TestJournal}, {test: conformance/flows TestFlowsInFlightSurviveAnUpgrade}]}
-  Q-235: {proof: [{test: conformance/flows TestScope}]}
+  Q-235: {proof: [{test: sdk-templates/go/package/tests TestPanicOrExitInAFunctionFailsTheAttempt}]}
   Q-175: {proof: [{test: conformance/flows TestScope}]}
   Q-176: {proof: [{test: conformance/flows TestScope}]}
   Q-178: {proof: [{test: conformance/flows TestScope}]}
