@@ -109,7 +109,7 @@ func (a *author) loop() statement {
 
 func (a *author) children() statement {
 	name := a.name()
-	return statement{send(name, a.site.child(succeed)), first(name, "never"), results(name), a.sure()}
+	return statement{send(name, a.site.child(succeed)), first(name, name+" never"), results(name), a.sure()}
 }
 
 // pool has branches that undo their own failures, some of them behind a limiter's pause or a semaphore.
