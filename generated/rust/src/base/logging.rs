@@ -81,8 +81,6 @@ pub(crate) const STEP_OVERDUE: Kind =
 #[cfg(feature = "typed")]
 pub(crate) const FAILURE_HELD: Kind = Kind(name::QUEUE_STEP_OVERDUE, Some("step delays the failure of another"));
 #[cfg(feature = "typed")]
-pub(crate) const STEP_UNREACHED: Kind = Kind(name::QUEUE_STEP_UNREACHED, Some("flow has skipped a stored step"));
-#[cfg(feature = "typed")]
 pub(crate) const CONSUMER_MISSING: Kind = Kind(
     name::STREAM_CONSUMER_MISSING,
     Some("the stream consumer does not exist, so its queue gets no jobs; run `fitz contract apply`"),

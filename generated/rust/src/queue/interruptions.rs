@@ -3,18 +3,49 @@
 //! Fixes the outcome of a delivery whose flow cannot continue, whatever its handler returns.
 //!
 //! After an interrupted step the job runs again without using an attempt. After a call that the flow rejects it
-//! becomes a dead letter.
+//! becomes a dead letter. After a divergence from its journal the broker delays it.
 
-use std::sync::Mutex;
+use std::sync::{Mutex, OnceLock};
 
-use crate::base::error::{Error, failure};
+use crate::base::error::{Error, failure, invalid};
 use crate::base::mutex::lock;
+use crate::generated::defaults::FLOW_DIVERGED_MESSAGE;
 use crate::generated::errors::Code;
 use crate::generated::names::operation::ATTACHMENT_DOWNLOAD;
+use crate::generated::queue::QueueDivergence;
 
 /// What has cut the steps and waits of one delivery short.
 #[derive(Default)]
-pub(super) struct Interruptions(Mutex<State>);
+pub(super) struct Interruptions {
+    state: Mutex<State>,
+    /// Asks the flow, if its job has a journal.
+    lag: OnceLock<Box<dyn Fn() -> Option<Lag> + Send + Sync>>,
+}
+
+/// How a run lags behind the calls of the earlier runs.
+#[cfg_attr(not(feature = "typed"), allow(dead_code, reason = "only a flow has a journal"))]
+pub(super) struct Lag {
+    pub divergence: QueueDivergence,
+    /// A failure of the run is an ordinary one, and no divergence.
+    pub may_fail: bool,
+}
+
+/// Why a run is compared with its journal.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Trigger {
+    /// It returns, completes its job or is out of patience.
+    End,
+    Failure,
+    Timeout,
+}
+
+#[derive(Clone)]
+pub(super) struct Diverged {
+    pub divergence: QueueDivergence,
+    pub error: Error,
+    /// The flow's code has failed, so the handler's error is the reason.
+    pub has_failed: bool,
+}
 
 #[derive(Default)]
 struct State {
@@ -27,11 +58,13 @@ struct State {
     has_scope: bool,
     /// The error of a call that the flow has rejected. That has fixed the delivery's outcome.
     rejected_call: Option<Error>,
+    /// How the run differs from its journal. That has fixed the delivery's outcome.
+    diverged: Option<Diverged>,
 }
 
 impl State {
     fn is_fixed(&self) -> bool {
-        self.fixed_by.is_some() || self.rejected_call.is_some()
+        self.fixed_by.is_some() || self.rejected_call.is_some() || self.diverged.is_some()
     }
 }
 
@@ -43,15 +76,16 @@ fn rejection(step: &str, cause: &Error) -> Error {
 impl Interruptions {
     /// Fails if the outcome is fixed.
     pub fn check_unfixed(&self) -> Result<(), Error> {
-        let state = lock(&self.0);
+        let state = lock(&self.state);
         state.rejected_call.clone().map_or(Ok(()), Err)?;
+        state.diverged.as_ref().map_or(Ok(()), |diverged| Err(diverged.error.clone()))?;
         state.fixed_by.as_ref().map_or(Ok(()), |(step, cause)| Err(rejection(step, cause)))
     }
 
     /// Notes that the handler opens a flow. False: it has opened one before.
     #[cfg(feature = "typed")]
     pub fn open_scope(&self) -> bool {
-        !std::mem::replace(&mut lock(&self.0).has_scope, true)
+        !std::mem::replace(&mut lock(&self.state).has_scope, true)
     }
 
     /// Fixes the outcome if an error is that of a fetch: the job runs again without using an attempt, or becomes a dead
@@ -70,7 +104,7 @@ impl Interruptions {
 
     /// Fixes the outcome as that of an interrupted step, unless it is fixed.
     pub fn fix(&self, step: &str, cause: Error) {
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         if !state.is_fixed() {
             state.fixed_by = Some((step.to_owned(), cause));
         }
@@ -78,27 +112,60 @@ impl Interruptions {
 
     /// Fixes the outcome as a dead letter, unless it is fixed.
     pub fn reject(&self, error: Error) {
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         if !state.is_fixed() {
             state.rejected_call = Some(error);
         }
     }
 
+    /// Sets the function that says how the run lags behind its journal.
+    #[cfg(feature = "typed")]
+    pub fn follow_journal(&self, lag: impl Fn() -> Option<Lag> + Send + Sync + 'static) {
+        let _ = self.lag.set(Box::new(lag)); // a delivery has one scope
+    }
+
+    /// Fixes the outcome as a divergence if the run has not repeated the calls of the earlier runs.
+    pub fn check_journal(&self, trigger: Trigger) {
+        let Some(Lag { divergence, may_fail }) = self.lag.get().and_then(|lag| lag()) else { return };
+        let diverges = match trigger {
+            Trigger::End => true,
+            Trigger::Failure => !may_fail,
+            Trigger::Timeout => !divergence.called.is_empty(),
+        };
+        if diverges {
+            self.diverge(divergence, trigger == Trigger::Failure);
+        }
+    }
+
+    /// Fixes the outcome as a divergence, unless it is fixed, and returns the error that describes it.
+    pub fn diverge(&self, divergence: QueueDivergence, has_failed: bool) -> Error {
+        let error = invalid(format_args!("step {:?} {FLOW_DIVERGED_MESSAGE}", divergence.missing));
+        let mut state = lock(&self.state);
+        if !state.is_fixed() {
+            state.diverged = Some(Diverged { divergence, error: error.clone(), has_failed });
+        }
+        error
+    }
+
+    pub fn diverged(&self) -> Option<Diverged> {
+        lock(&self.state).diverged.clone()
+    }
+
     pub fn rejected_call(&self) -> Option<Error> {
-        lock(&self.0).rejected_call.clone()
+        lock(&self.state).rejected_call.clone()
     }
 
     /// Returns the error of the interruption that has fixed the outcome.
     pub fn fixed_by(&self) -> Option<Error> {
-        lock(&self.0).fixed_by.as_ref().map(|(_, cause)| cause.clone())
+        lock(&self.state).fixed_by.as_ref().map(|(_, cause)| cause.clone())
     }
 
     #[cfg(feature = "typed")]
     pub fn drop_wait(&self, step: &str) {
-        lock(&self.0).dropped_wait = Some(step.to_owned());
+        lock(&self.state).dropped_wait = Some(step.to_owned());
     }
 
     pub fn dropped_wait(&self) -> Option<String> {
-        lock(&self.0).dropped_wait.clone()
+        lock(&self.state).dropped_wait.clone()
     }
 }

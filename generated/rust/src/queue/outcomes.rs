@@ -12,8 +12,8 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::message::{
-    LARGE_RESULT_BYTES, MARK_BYTES, PAUSE_BYTES, RESULT_BYTES, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES,
-    TRACES_BYTES, Verdict, reservation_ended,
+    DIVERGENCE_BYTES, LARGE_RESULT_BYTES, MARK_BYTES, PAUSE_BYTES, RESULT_BYTES, Reservation, SETTLE_BYTES,
+    SETTLEMENT_BYTES, TRACES_BYTES, Verdict, reservation_ended,
 };
 use crate::base::error::{Error, failure};
 use crate::base::logging::{Log, REQUEST_FAILED};
@@ -26,6 +26,7 @@ use crate::generated::defaults::RETRY_BACKOFF;
 use crate::generated::errors::{self, Code};
 use crate::generated::names::operation;
 use crate::generated::queue::{QueueSettleReply, QueueSettleRequest, QueueSettlement};
+use crate::generated::session::capability::FLOW_JOURNAL;
 
 /// Tells a handler that has chosen an outcome what became of it.
 pub(super) type Answer = oneshot::Sender<Result<(), Error>>;
@@ -56,7 +57,9 @@ impl Outcome {
         let traces = causes.as_ref().or(trace.as_ref()).map_or(0, |_| TRACES_BYTES);
         let texts: usize = [reason, causes, trace].into_iter().flatten().map(String::len).sum();
         let large = if has_large_result(&self.settlement) { LARGE_RESULT_BYTES } else { 0 };
-        SETTLEMENT_BYTES + texts + result + large + mark + traces + pause.map_or(0, |_| PAUSE_BYTES)
+        let divergence = self.settlement.divergence.as_ref();
+        let divergence = divergence.map_or(0, |steps| DIVERGENCE_BYTES + steps.missing.len() + steps.called.len());
+        SETTLEMENT_BYTES + texts + divergence + result + large + mark + traces + pause.map_or(0, |_| PAUSE_BYTES)
     }
 }
 
@@ -106,6 +109,15 @@ impl Batch {
         if self.bytes > session.value_max() {
             for settlement in &mut self.request.settlements {
                 (settlement.causes, settlement.trace) = (None, None);
+            }
+        }
+    }
+
+    /// Turns divergences into plain snoozes if the session's broker has no journals.
+    fn drop_unsupported_divergences(&mut self, session: &Session) {
+        if !session.can(FLOW_JOURNAL) {
+            for settlement in self.request.settlements.iter_mut().filter(|one| one.divergence.is_some()) {
+                (settlement.divergence, settlement.reason) = (None, None);
             }
         }
     }
@@ -178,6 +190,7 @@ impl Outcomes {
         for batch in &mut self.batches {
             if matches!(batch.progress, Progress::Due(due) if due <= now) {
                 batch.drop_oversized_traces(session);
+                batch.drop_unsupported_divergences(session);
                 batch.send(session);
             }
         }

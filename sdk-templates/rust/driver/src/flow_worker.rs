@@ -11,6 +11,7 @@ use futures_util::future::{BoxFuture, select_all, try_join_all};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
+use tokio::sync::Semaphore;
 
 pub type Failure = Box<dyn std::error::Error + Send + Sync>;
 type Trace = Mutex<Vec<String>>;
@@ -79,10 +80,29 @@ impl<'a> Run<'a> {
                     return Err(error);
                 }
             }
-            "all" => return Ok(try_join_all(branches()).await?.concat()),
+            "all" => {
+                let limit = op["limit"].as_u64().map_or(Ok(Semaphore::MAX_PERMITS), usize::try_from)?;
+                let slots = &Semaphore::new(limit);
+                let limited = |branch: BoxFuture<'a, Result<Vec<String>, Failure>>| async move {
+                    let _slot = slots.acquire().await?;
+                    branch.await
+                };
+                let branches: Vec<_> = branches().map(limited).collect();
+                return Ok(try_join_all(branches).await?.concat());
+            }
             "race" => {
-                let (entries, winner, _) = select_all(branches()).await;
-                return Ok([vec![format!("won {winner}")], entries?].concat());
+                let (entries, winner, losers) = select_all(branches()).await;
+                drop(losers);
+                trace.lock().unwrap().extend([vec![format!("won {winner}")], entries?].concat());
+                self.block(&op["then"][winner], trace).await?;
+            }
+            "pause" => {
+                let duration = time(&op["timeout_ms"]).unwrap_or_default();
+                if op["block"] == true {
+                    std::thread::sleep(duration);
+                } else {
+                    tokio::time::sleep(duration).await;
+                }
             }
             _ => return Ok(Vec::from_iter(self.call(op, trace).await?)),
         }
@@ -108,15 +128,25 @@ impl<'a> Run<'a> {
             "step" => {
                 let attempts = op["attempts"].as_u64().unwrap_or_default().try_into()?;
                 let options = StepOptions::default().attempts(attempts).timeout(timeout.unwrap_or_default());
-                let step = flow.step_with(name, || self.function(op, trace), options);
+                let step = flow.step_with(name, || self.function(op, trace), options.added(op["added"] == true));
                 let value = match time(&op["cancel_after_ms"]) {
-                    Some(limit) => {
-                        tokio::time::timeout(limit, step).await.unwrap_or_else(|_| Ok("cancelled".into()))?
-                    }
-                    None => step.await?,
+                    Some(limit) => tokio::time::timeout(limit, step).await.ok(),
+                    None => Some(step.await),
                 };
-                return Ok(Some(format!("{name}={value}")));
+                if let Some(value) = value {
+                    return Ok(Some(format!("{name}={}", value?)));
+                }
+                trace.lock().unwrap().push(format!("{name}=cancelled"));
+                self.block(&op["catch"], trace).await?;
             }
+            "patched" => {
+                if !flow.patched(name).await {
+                    return Ok(Some(format!("{name} unpatched")));
+                }
+                trace.lock().unwrap().push(format!("{name} patched"));
+                self.block(&op["body"], trace).await?;
+            }
+            "removed" => flow.removed(name),
             "wait" => return Ok(Some(signalled(name, flow.wait(name, timeout).await))),
             "first" => {
                 let names: Vec<_> = list(&op["names"]).map(text).collect();

@@ -1,4 +1,4 @@
-//! A saga, a loop and a wait for one of two signals, each with a test that takes a moment.
+//! A saga, a loop, a wait for one of two signals and a changed handler, each with a test that takes a moment.
 
 use std::future::{Ready, ready};
 use std::sync::{Arc, Mutex};
@@ -52,12 +52,34 @@ async fn review(job: &QueueMessage) -> Result<String> {
     .await
 }
 
+async fn old_order(job: &QueueMessage, shop: &Shop) -> Result {
+    job.flow(async |flow| {
+        flow.step("charge", || shop.charge("charge")).await?;
+        flow.wait::<()>("packed", None).await;
+        Ok(flow.step("ship", || shop.ship("ship")).await?)
+    })
+    .await
+}
+
+async fn new_order(job: &QueueMessage, shop: &Shop) -> Result {
+    job.flow(async |flow| {
+        if flow.patched("confirm").await {
+            flow.step("confirm", || shop.mail("ada")).await?;
+        }
+        flow.step("charge", || shop.charge("charge")).await?;
+        flow.wait::<()>("packed", None).await;
+        Ok(flow.step("ship", || shop.ship("ship")).await?)
+    })
+    .await
+}
+
 /// Runs the tests.
 pub async fn run(client: &Client) -> Result {
     a_failed_shipment_is_cancelled_and_refunded(client).await?;
     a_shipped_order_is_not_refunded(client).await?;
     a_loop_mails_everyone(client).await?;
-    a_review_takes_an_answer_or_times_out(client).await
+    a_review_takes_an_answer_or_times_out(client).await?;
+    a_new_handler_continues_an_old_job(client).await
 }
 
 async fn a_failed_shipment_is_cancelled_and_refunded(client: &Client) -> Result {
@@ -112,6 +134,23 @@ async fn a_review_takes_an_answer_or_times_out(client: &Client) -> Result {
     let id = reviews.send(&18, SendOptions::default()).await?;
     let job = run_flow(client, reviews.route(), id, RunFlowOptions::default()).await?;
     assert_eq!(job.result, br#""no answer""#); // the week was skipped
+    Ok(())
+}
+
+async fn a_new_handler_continues_an_old_job(client: &Client) -> Result {
+    let (orders, shop) = (typed::Queue::<u32>::new(client, "queue://acme/shop/deploys"), Shop::default());
+    let (old_shop, new_shop) = (shop.clone(), shop.clone());
+    let old = typed::handler(async move |_, job| old_order(&job, &old_shop).await);
+    let new = typed::handler(async move |_, job| new_order(&job, &new_shop).await);
+
+    let worker = orders.consume(old, ConsumeOptions::default()).await?;
+    let id = orders.send(&17, SendOptions::default()).await?;
+    run_flow(client, orders.route(), id, RunFlowOptions::default().until("packed")).await?;
+    worker.drain().await?;
+
+    let _worker = orders.consume(new, ConsumeOptions::default()).await?;
+    run_flow(client, orders.route(), id, RunFlowOptions::default().signals("packed", [()])).await?;
+    assert_eq!(shop.take_calls(), ["charge", "ship"]); // the job had passed the new step
     Ok(())
 }
 

@@ -233,6 +233,7 @@ pub(crate) type SourceWatch = Pin<Box<dyn Future<Output = Error> + Send>>;
 
 /// What the task of a consumer is told. A job sends at most four, and the task never waits for the program before it
 /// reads a recall, so the channel needs no limit.
+#[allow(clippy::large_enum_variant, reason = "a box would cost every job an allocation")]
 pub(super) enum Event {
     Outcome(Outcome),
     /// The handler of the job with this number has returned, so its slot is free.

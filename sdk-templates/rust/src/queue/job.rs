@@ -13,7 +13,7 @@ use tracing::Instrument;
 use super::consumer::{Consumer, Event, Handler};
 use super::delivery::Delivery;
 use super::escapes::Escapes;
-use super::interruptions::Interruptions;
+use super::interruptions::{Diverged, Interruptions, Trigger};
 use super::message::{QueueMessage, Reservation, Verdict, already_settled, reservation_ended};
 use super::outcomes::{Answer, Outcome};
 use super::own_key;
@@ -189,9 +189,13 @@ impl Job {
             }
             result
         };
+        let cancelled = async {
+            self.cancelled().await;
+            self.diverge_if_timed_out(); // before the handler is dropped, and its calls with it
+        };
         let handled = tokio::select! {
             biased;
-            () = self.cancelled() => None, // first, so that the handler never resumes without its reservation
+            () = cancelled => None, // first, so that the handler never resumes without its reservation
             handled = caught_panic(handle).instrument(traced.span.clone()) => Some(handled.map_err(Panic::caught)),
         };
         if self.wait_state() == WaitState::Suspended {
@@ -199,7 +203,17 @@ impl Job {
             return;
         }
         self.detect_stall();
-        if let Some(code) = traced.span.in_scope(|| self.conclude_interrupted()) {
+        match &handled {
+            Some(Ok(Ok(()))) => self.interruptions.check_journal(Trigger::End),
+            Some(Err(_)) => self.interruptions.check_journal(Trigger::Failure),
+            _ => {}
+        }
+        let describe = || match &handled {
+            Some(Ok(Err(error))) => Some(Failed::error(&**error, &self.escapes, false).reason),
+            Some(Err(panic)) => Some(Failed::panic(panic, false).reason),
+            _ => None,
+        };
+        if let Some(code) = traced.span.in_scope(|| self.conclude_interrupted(describe)) {
             self.engine().end_span(&traced, Some(code.as_str()));
             return;
         }
@@ -272,9 +286,29 @@ impl Job {
         self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(error));
     }
 
-    /// Gives the message the outcome that a flow's rejected call, an interrupted step or a dropped wait has fixed,
-    /// whatever the handler has returned, and returns the code of that failure.
-    fn conclude_interrupted(&self) -> Option<Code> {
+    /// Makes a flow diverge if its handler has timed out while it waits for the journal, so that a slow machine does
+    /// not use up the job's attempts.
+    pub(super) fn diverge_if_timed_out(&self) {
+        if matches!(self.cancellation(), Some(Cancellation::TimedOut)) {
+            self.interruptions.check_journal(Trigger::Timeout);
+        }
+    }
+
+    /// Gives the message the outcome that a flow's divergence, a rejected call, an interrupted step or a dropped wait
+    /// has fixed, whatever the handler has returned, and returns the code of that failure.
+    /// `describe` returns the handler's error, if it has failed.
+    fn conclude_interrupted(&self, describe: impl FnOnce() -> Option<String>) -> Option<Code> {
+        if let Some(Diverged { divergence, error, has_failed }) =
+            self.interruptions.diverged().filter(|_| !self.is_settled())
+        {
+            let reason = if has_failed { describe() } else { None };
+            let verdict = Verdict::diverged(divergence, &reason.unwrap_or_default());
+            if self.conclude(verdict, &[Stage::Open], Stage::Abandoned, None) {
+                let Reservation { route, id, .. } = &*self.reservation;
+                self.consumer.log.always(HANDLER_FAILED.of(route).job(*id, self.attempt).error(error.text()));
+            }
+            return Some(error.code());
+        }
         if let Some(error) = self.interruptions.rejected_call() {
             let failed = Failed { reason: error.text().to_owned(), traces: self.traces(&error) };
             self.fail(&failed, Verdict::reject, Stage::Abandoned);
@@ -391,7 +425,7 @@ impl Job {
 
     /// Completes the message, also after its handler was cancelled, and returns when that is durable.
     pub async fn complete(&self, completion: Verdict) -> Result<(), Error> {
-        self.interruptions.check_unfixed()?;
+        self.check_completable()?;
         match self.settle(completion.clone()).await {
             Err(_) if self.stage() == Stage::Abandoned && self.begin_commit() => {}
             result => return result,
@@ -405,9 +439,15 @@ impl Job {
         if reply.stale.is_empty() { Ok(()) } else { Err(reservation_ended()) }
     }
 
+    /// Fails if a flow has fixed the outcome, or diverges by completing its job now.
+    pub(super) fn check_completable(&self) -> Result<(), Error> {
+        self.interruptions.check_journal(Trigger::End);
+        self.interruptions.check_unfixed()
+    }
+
     /// Fails if the message can no longer be completed.
     pub(super) fn check_unsettled(&self) -> Result<(), Error> {
-        self.interruptions.check_unfixed()?;
+        self.check_completable()?;
         if self.stage() == Stage::Settled { Err(already_settled()) } else { Ok(()) }
     }
 
@@ -510,7 +550,8 @@ impl Job {
 
     /// Retries the message of a handler that blocks beyond its timeout, and tells the consumer.
     pub(super) fn mark_overdue(&self) {
-        if self.stage() == Stage::Open && self.conclude_interrupted().is_none() {
+        self.diverge_if_timed_out();
+        if self.stage() == Stage::Open && self.conclude_interrupted(|| None).is_none() {
             self.fail(&self.timed_out(), Verdict::retry, Stage::Abandoned);
         }
         let _ = self.consumer.events.send(Event::Overdue(self.number));

@@ -27,12 +27,12 @@ use crate::generated::bounds::{
     QUEUE_PROGRESS_BYTES_MAX, QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX, QUEUE_WORKER_PAUSE_MS_MAX,
 };
 use crate::generated::commit::CommitPartComplete;
-use crate::generated::defaults::QUEUE_FETCH_PAUSE;
+use crate::generated::defaults::{QUEUE_FETCH_PAUSE, QUEUE_STEP_PAUSE};
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::queue::{
-    QueueCompleteRequest, QueueDelivery, QueueExtendRequest, QueueOutcome, QueueProgressRequest, QueueSettleRequest,
-    QueueSettlement,
+    QueueCompleteRequest, QueueDelivery, QueueDivergence, QueueExtendRequest, QueueOutcome, QueueProgressRequest,
+    QueueSettleRequest, QueueSettlement,
 };
 use crate::transfer::attachment::Attachment;
 use crate::transfer::values::{LargeValue, check_value, is_large, needs_new_upload};
@@ -287,7 +287,7 @@ impl QueueMessage {
     }
 
     async fn commit_with(&self, commit: &Commit, result_file: Option<Attachment>) -> Result<Vec<u64>, Error> {
-        self.holder.job().map_or(Ok(()), |job| job.interruptions.check_unfixed())?;
+        self.holder.job().map_or(Ok(()), Job::check_completable)?;
         if !self.holder.begin_commit() {
             return Err(already_settled());
         }
@@ -408,6 +408,9 @@ pub(super) const TRACES_BYTES: usize = 4 * size_of::<u32>() + 9 * size_of::<u8>(
 /// The most that a large result adds to a SETTLE: its index, flags, ID and size, and the flags and count that precede
 /// the first one.
 pub(super) const LARGE_RESULT_BYTES: usize = 2 * size_of::<u32>() + 16 + size_of::<u64>() + 9 * size_of::<u8>();
+/// The most that a divergence adds to a SETTLE besides its two names: its index, flag and lengths, and the flags and
+/// count that precede the first one.
+pub(super) const DIVERGENCE_BYTES: usize = 4 * size_of::<u32>() + 7 * size_of::<u8>();
 
 /// What the broker is told besides the outcome.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -428,6 +431,7 @@ pub(crate) struct Verdict {
     traces: Traces,
     result_file: Option<Attachment>,
     result_dropped: bool,
+    divergence: Option<Box<QueueDivergence>>,
 }
 
 impl Verdict {
@@ -444,6 +448,7 @@ impl Verdict {
         traces: Traces::NONE,
         result_file: None,
         result_dropped: false,
+        divergence: None,
     };
 
     const fn plain(outcome: QueueOutcome) -> Self {
@@ -457,6 +462,7 @@ impl Verdict {
             traces: Traces::NONE,
             result_file: None,
             result_dropped: false,
+            divergence: None,
         }
     }
 
@@ -480,6 +486,12 @@ impl Verdict {
 
     pub(super) fn snooze(delay: Duration) -> Self {
         Self { delay: Some(whole_millis(delay)), ..Self::plain(QueueOutcome::Snooze) }
+    }
+
+    /// Delays a flow that has diverged from its journal. Only a broker without journals uses the delay.
+    pub(super) fn diverged(divergence: QueueDivergence, reason: &str) -> Self {
+        let (outcome, delay) = (QueueOutcome::Snooze, Some(whole_millis(QUEUE_STEP_PAUSE)));
+        Self { outcome, delay, divergence: Some(Box::new(divergence)), ..Self::retry(reason) }
     }
 
     /// Delays a job whose body could not be fetched, without using an attempt, so that other jobs pass it (T-46).
@@ -510,6 +522,7 @@ impl Verdict {
             causes: self.traces.causes,
             trace: self.traces.trace,
             result_dropped: unless_zero(self.result_dropped),
+            divergence: self.divergence.map(|divergence| *divergence),
             ..Default::default()
         };
         settlement.set_file(self.result_file);

@@ -60,13 +60,14 @@ impl RunFlowOptions {
 ///
 /// It skips the delays, backoffs and sleeps of the job and its children. A wait gets the next of the given signals with
 /// its name. Without one it times out, unless it waits for unfinished children. Times below 250 ms
-/// (`flow_test_skip_min`) pass in real time.
+/// (`flow_test_skip_min`) pass in real time. A job that has already diverged from its earlier runs gets one more run.
 ///
 /// # Errors
 ///
 /// `request.timeout`, which names each job's state, awaited step and last error; `payload.invalid` for a signal that
 /// does not encode; or the error of a request. `config.invalid` if the job has ended without waiting for one of the
-/// given names, while a wait or sleep got no signal: that name is probably misspelled.
+/// given names, while a wait or sleep got no signal: that name is probably misspelled. Also `config.invalid`,
+/// with the job's last error, if a job diverges.
 pub async fn run_flow(
     client: &Client,
     route: impl AsRef<str>,
@@ -78,6 +79,7 @@ pub async fn run_flow(
         queue: client.queue(),
         signals: Vec::new(),
         seen: Vec::new(),
+        known: BTreeSet::new(),
         awaited: BTreeSet::new(),
         unanswered: false,
     };
@@ -109,6 +111,8 @@ struct Runner<'a> {
     signals: Vec<(String, Vec<u8>)>,
     /// Describes the jobs of the last complete round, beginning with the flow's own.
     seen: Vec<String>,
+    /// The routes and IDs of the jobs that it has looked at.
+    known: BTreeSet<(String, u64)>,
     /// The names for which a job has waited.
     awaited: BTreeSet<String>,
     /// Whether a wait has got no signal.
@@ -152,7 +156,12 @@ impl Runner<'_> {
 
     /// Ends what a job waits for, or returns the unfinished jobs that it waits for.
     async fn advance(&mut self, route: &str, job: &QueueJobRecord) -> Result<Vec<(String, u64)>, Error> {
-        if job.state == QueueJobState::Delayed && is_far(job.ready_at) {
+        let is_delayed = job.state == QueueJobState::Delayed;
+        let has_diverged = is_delayed && job.waits.iter().any(|wait| wait.cause == "diverged");
+        if !self.known.insert((route.to_owned(), job.id)) && has_diverged {
+            return Err(failure(Code::ConfigInvalid, format!("job {} of {route}: {}", job.id, job.last_error)));
+        }
+        if has_diverged || is_delayed && is_far(job.ready_at) {
             self.queue.reschedule(route, job.id, QueueRescheduleOptions::default()).await?;
         }
         if job.state != QueueJobState::Blocked || job.awaited_step.is_empty() {

@@ -54,6 +54,10 @@ impl QueueMessage {
     ///   what to write, whatever the handler returns.
     /// - A transient error of a request. The job runs again after 5 seconds (`queue_step_pause`) without using an
     ///   attempt, whatever the handler returns.
+    /// - `config.invalid` if the run *diverges*: it does not repeat a call of an earlier run, as after a step was
+    ///   renamed. No new function has begun. The job is delayed without using an attempt, until a rollback or a handler
+    ///   with [`patched`](Flow::patched), [`added`](StepOptions::added) or [`removed`](Flow::removed) continues it. If
+    ///   the code has failed before such a call, this fails with the code's own error, and the job is delayed too.
     /// - `payload.invalid` for a stored value that does not decode, `handle.stale` for a call after the delivery has
     ///   an outcome, or another error of a request.
     ///
@@ -111,8 +115,11 @@ impl Flow {
     /// [`FinalError`](crate::FinalError). It runs at least once: it runs again if the worker dies before its value is
     /// stored.
     ///
-    /// Dropping this call drops the function. If the flow then continues, later runs must drop the call too, so prefer
-    /// the option [`timeout`](StepOptions::timeout).
+    /// Dropping this call drops the function, and stores nothing. If the flow then continues, later runs take the same
+    /// path, but a timer around the call runs again in each of them. Prefer the option
+    /// [`timeout`](StepOptions::timeout).
+    ///
+    /// A panic in the function fails the job's attempt, as it does anywhere in a handler. No further try follows.
     ///
     /// # Errors
     ///
@@ -131,7 +138,7 @@ impl Flow {
         self.step_with(name, run, StepOptions::default()).await
     }
 
-    /// Is [`step`](Self::step) with its own number of tries, or a timeout for each.
+    /// Is [`step`](Self::step) with its own number of tries, a timeout for each, or the option `added`.
     ///
     /// # Errors
     ///
@@ -238,6 +245,38 @@ impl Flow {
     /// Is [`results`](Self::results) with another codec than JSON.
     pub async fn results_with_codec<R>(&self, name: impl AsRef<str>, codec: impl Codec<R>) -> Vec<StepJob<R>> {
         self.results_as(name.as_ref(), &|stored| codec.decode(stored)).await
+    }
+
+    /// Returns whether this job takes the code that a deploy has added here. That is false for a job that had passed
+    /// this point before the deploy. The first answer is stored as the step `patch:NAME`, so all runs and all calls
+    /// with that name agree.
+    ///
+    /// ```no_run
+    /// # async fn scan() -> std::io::Result<()> { Ok(()) }
+    /// # async fn ingest(flow: &fitzwire::Flow) -> Result<(), fitzwire::StepFailed> {
+    /// if flow.patched("scan").await {
+    ///     flow.step("scan", scan).await?;
+    /// }
+    /// # Ok(()) }
+    /// ```
+    pub async fn patched(&self, name: impl AsRef<str>) -> bool {
+        let name = name.as_ref();
+        Ended::or_pending(Box::pin(async {
+            let stored = self.0.attend(|number| Box::pin(self.0.patched(number, name))).await?;
+            self.decoded(step_subject(&stored.step), decode(&stored.value))
+        }))
+        .await
+    }
+
+    /// Stands where a deploy has removed a call, so that jobs which have made that call continue. It counts as one use
+    /// of the name, and neither waits nor stores anything.
+    ///
+    /// The name is that of a step, a wait, a sleep, or a send with its wait. After a send, it stands for the wait
+    /// alone. A removed [`patched`](Self::patched) is `patch:NAME`, and a removed [`first`](Self::first) is `first:`
+    /// and the smallest of its names. Do not wait for the name afterwards, because the removed call would get the
+    /// signal.
+    pub fn removed(&self, name: impl AsRef<str>) {
+        let _ = self.0.removed(name.as_ref()); // an invalid call has ended the scope, which reports it
     }
 
     async fn step_as<T, E: Into<Failure> + 'static, F: Future<Output = Result<T, E>>>(

@@ -9,7 +9,7 @@ use std::time::Duration;
 use fitzwire::testing::ManualClock;
 use fitzwire::{
     Client, ConnectOptions, ConsumeOptions, FinalError, Flow, QueueConsumer, QueueJobState, QueueMessage, SendOptions,
-    StepFailed, handler,
+    StepFailed, StepOptions, handler,
 };
 use futures_util::future::{BoxFuture, join_all, try_join_all};
 use futures_util::stream::FuturesUnordered;
@@ -189,26 +189,23 @@ async fn failures_are_returned_in_their_order_and_before_their_fallbacks() {
     assert_eq!(effects.await, "a b c caught-a caught-b a2 b2");
 }
 
-/// The first run stores a failure and abandons a step. In the second, the undo waits for a step whose failure is new.
+/// The first run stores a failure. In the second, the undo waits for a step whose failure is new.
 #[tokio::test]
-async fn a_failure_waits_neither_for_an_undo_nor_for_an_abandoned_step() {
+async fn a_failure_does_not_wait_for_an_undo() {
     let effects = effects_of(|flow, world, _| {
         Box::pin(async move {
             if world.effects().is_empty() {
-                assert!(hang(flow, "poll").now_or_never().is_none());
                 world.fail(flow, "reserve").await.unwrap_err();
                 flow.sleep("nap", HOUR).await;
             }
+            flow.removed("nap");
             let reserve = async {
                 world.fail(flow, "reserve").await.unwrap_err();
                 world.note("caught");
                 world.succeed(flow, "refund").await
             };
             let charge = world.fail_after(flow, "charge", "caught");
-            tokio::select! {
-                _ = hang(flow, "poll") => unreachable!(),
-                (_, refunded) = async { tokio::join!(charge, reserve) } => Ok(refunded?),
-            }
+            Ok(tokio::join!(charge, reserve).1?)
         })
     });
     assert_eq!(effects.await, "reserve caught charge refund");
@@ -364,7 +361,7 @@ async fn a_failure_in_the_body_of_a_loop_over_a_buffered_stream_is_returned() {
 
 ///
 #[tokio::test]
-async fn code_that_returns_abandons_a_step_whose_failure_is_held() {
+async fn code_that_returns_stores_nothing_for_the_steps_that_it_drops() {
     with_client(ConnectOptions::new().clock(&ManualClock::default()), &[], async |client| {
         let world = Arc::new(World::default());
         let (shared, reader) = (Arc::clone(&world), client.clone());
@@ -386,7 +383,7 @@ async fn code_that_returns_abandons_a_step_whose_failure_is_held() {
         peek(client, JOBS).await;
         world.note("leave");
         assert_eq!(finished(client, id).await.state, QueueJobState::Completed);
-        assert_eq!(world.effects(), "a leave stored-2");
+        assert_eq!(world.effects(), "a leave stored-0");
     })
     .await;
 }
@@ -494,11 +491,13 @@ async fn a_result_that_waits_for_its_turn_does_not_spin() {
                 world.succeed(flow, "stored").await?;
                 flow.sleep("nap", Duration::from_millis(1)).await;
             }
+            flow.removed("nap");
+            let new = || world.well_after("held").then(|()| value(()));
             let stored = async {
                 world.seen("storing").await;
                 counting(&POLLS, world.succeed(flow, "stored")).await
             };
-            tokio::try_join!(stored, world.succeed_after(flow, "new", "held"))?;
+            tokio::try_join!(stored, flow.step_with("new", new, StepOptions::default().added(true)))?;
             Ok(())
         })
     })

@@ -16,7 +16,7 @@ use futures_util::future::{select, try_join};
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use tokio::sync::{Notify, mpsc};
 
-use crate::support::flows::{Failure, consume, declined, patient, run, send, steps, value};
+use crate::support::flows::{Failure, consume, declined, patient, run, send, steps, ticking, value};
 use crate::support::jobs::{HOUR, JOBS, broker, eventually, with_client};
 use crate::support::proxy::{AWAIT_STEP, Fault, Proxy, SET_STEP};
 
@@ -364,6 +364,7 @@ async fn an_undo_after_a_stored_failure_waits_for_a_running_step() {
                     flow.step("log", || value(())).await?;
                     return Err("crashed".into());
                 }
+                flow.removed("log");
                 let tries = AtomicU32::new(0);
                 let slow = async || {
                     if tries.fetch_add(1, Relaxed) > 0 {
@@ -502,14 +503,13 @@ async fn combinators_see_the_same_order_in_every_run() {
     .await;
 }
 
-/// Q-173.
+/// Q-231.
 #[tokio::test]
 async fn a_timer_that_fires_in_a_slow_replay_does_not_change_the_branch() {
     static RUNS: AtomicU32 = AtomicU32::new(0);
     static EFFECTS: Mutex<Vec<&str>> = Mutex::new(Vec::new());
     let clock = ManualClock::default();
     with_client(ConnectOptions::new().clock(&clock), &[], async |client| {
-        let clock = clock.clone();
         let order = handler(async move |job: QueueMessage| {
             let is_slow = RUNS.fetch_add(1, Relaxed) == 1;
             job.flow(async |flow| {
@@ -517,7 +517,6 @@ async fn a_timer_that_fires_in_a_slow_replay_does_not_change_the_branch() {
                 let step = async |name| {
                     flow.step(name, || value(())).await?;
                     if is_slow {
-                        clock.advance(Duration::from_secs(1));
                         timer.notify_one();
                     }
                     Ok::<_, StepFailed>(())
@@ -534,7 +533,10 @@ async fn a_timer_that_fires_in_a_slow_replay_does_not_change_the_branch() {
             .await
         });
         let _worker = client.queue().consume(JOBS, order, ConsumeOptions::default()).await.unwrap();
-        assert_eq!(run(client, "").await.state, QueueJobState::Completed);
+        let id = send(client, "").await;
+        let diverged = ticking(client, &clock, run_flow(client, JOBS, id, patient())).await.unwrap_err();
+        assert!(diverged.text().contains(r#""refund""#), "{diverged}");
+        assert_eq!(run_flow(client, JOBS, id, patient()).await.unwrap().state, QueueJobState::Completed);
         assert_eq!((EFFECTS.lock().unwrap().clone(), RUNS.load(Relaxed)), (vec!["ship"], 3));
     })
     .await;

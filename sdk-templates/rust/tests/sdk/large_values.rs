@@ -13,6 +13,7 @@ use fitzwire::{
 };
 use futures_util::TryStreamExt;
 
+use crate::support::flows::ticking;
 use crate::support::jobs::{HOUR, JOBS, broker, eventually, finished, peek, suspended_at};
 use crate::support::proxy::{CREATE, Fault, Proxy, READ, SET_STEP, SIGNAL};
 
@@ -21,7 +22,7 @@ type Failure = Box<dyn std::error::Error + Send + Sync>;
 const CHILDREN: &str = "queue://a/b/children";
 const LARGE: usize = 20_000;
 const QUEUE_FETCH_PAUSE: Duration = Duration::from_secs(5);
-const FLOW_ABANDONED_GRACE: Duration = Duration::from_secs(30);
+const FLOW_PATIENCE: Duration = Duration::from_secs(4);
 
 const NOT_FOUND: Fault = Fault::Error(10003);
 const CORRUPT: Fault = Fault::Error(10004);
@@ -163,7 +164,7 @@ async fn a_replay_returns_a_large_value_before_a_small_one_that_was_stored_later
 }
 
 #[tokio::test]
-async fn a_slow_fetch_of_the_winner_restarts_the_time_of_the_abandoned_loser() {
+async fn a_slow_fetch_of_the_winner_does_not_use_up_the_patience_of_the_loser() {
     for cancels_again in [true, false] {
         let (mut setup, clock) = (Setup::new(&[]).await, ManualClock::default());
         let wins = Arc::new(AtomicU32::new(0));
@@ -192,7 +193,7 @@ async fn a_slow_fetch_of_the_winner_restarts_the_time_of_the_abandoned_loser() {
         setup.proxy.hold(Some(READ));
         setup.resume(id, b"").await;
         eventually(async || (setup.proxy.seen(READ) > 0).then_some(())).await;
-        setup.skip(&clock, FLOW_ABANDONED_GRACE).await;
+        setup.skip(&clock, 8 * FLOW_PATIENCE).await;
         assert_eq!(get().await.state, QueueJobState::Running);
         setup.proxy.hold(None);
         if cancels_again {
@@ -200,12 +201,9 @@ async fn a_slow_fetch_of_the_winner_restarts_the_time_of_the_abandoned_loser() {
             continue;
         }
         eventually(async || (wins.load(Relaxed) == 2).then_some(())).await;
-        // The fetch has ended in the second period, so only the third passes without one.
-        setup.skip(&clock, FLOW_ABANDONED_GRACE).await;
-        assert_eq!(get().await.state, QueueJobState::Running);
-        setup.skip(&clock, FLOW_ABANDONED_GRACE).await;
-        let job = finished(&setup.client, id).await;
-        assert!(job.state == QueueJobState::Dead && job.last_error.contains("cancelled in an earlier run"), "{job:?}");
+        let has_stopped = async || Some(get().await).filter(|job| job.state != QueueJobState::Running);
+        let job = ticking(&setup.worker, &clock, eventually(has_stopped)).await;
+        assert!(job.state == QueueJobState::Delayed && job.last_error.contains(r#""loser""#), "{job:?}");
     }
 }
 

@@ -11,6 +11,7 @@ mod data;
 mod durable;
 mod fitzd;
 mod flow_failures;
+mod flow_journal;
 mod flow_scope;
 mod flows;
 mod goaway;

@@ -8,19 +8,18 @@ use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
 
-use super::failure::StepFailed;
+use super::journal::Side;
 use super::names::{Names, check_name};
-use super::order::Write;
+use super::order::{Place, Write};
 use super::running::Progress;
-use super::scope::{Ended, NewFailure, Scope};
+use super::scope::{Ended, Scope};
+use crate::base::clock::Finally;
+use crate::base::error::failure;
 use crate::core::method::whole_millis;
 use crate::generated::bounds::QUEUE_RETRY_DELAY_MS_MAX;
-use crate::generated::defaults::{
-    FLOW_ABANDONED_GRACE, FLOW_DURING_WAIT_MESSAGE, FLOW_INSIDE_STEP_MESSAGE, FLOW_NOT_ABANDONED_MESSAGE,
-    FLOW_RACE_TIME, QUEUE_WAIT_JOIN_MAX,
-};
-use crate::generated::queue::QueueStepFailure;
-use crate::queue::traces::Traces;
+use crate::generated::defaults::{FLOW_DURING_WAIT_MESSAGE, FLOW_INSIDE_STEP_MESSAGE, QUEUE_WAIT_JOIN_MAX};
+use crate::generated::errors::Code;
+use crate::generated::queue::{QueueStep, QueueStepCall, QueueStepFailure};
 use crate::transfer::attachment::Attachment;
 
 /// How often a call that holds back asks whether the running calls are still polled.
@@ -50,16 +49,32 @@ impl Drop for Working<'_> {
 }
 
 impl Scope {
-    /// Fails if no call may begin.
-    pub(super) fn admit(&self, name: &str) -> Result<(), Ended> {
-        if MADE_CALL.try_with(|made| made.set(true)).is_ok() {
-            return Err(self.reject(Some(name), FLOW_INSIDE_STEP_MESSAGE));
-        }
+    /// Fails if no call may begin. During a wait only a call with an entry may, because a replay has other timing.
+    pub(super) fn admit(&self, name: &str, has_entry: impl FnOnce(&Names) -> bool) -> Result<(), Ended> {
+        self.check_outside_function(name)?;
         // Before the check, because dropping a wait that is in flight cancels the handler.
-        if self.view(|state| state.wait.is_some()) {
+        if self.view(|state| !state.waits.is_empty() && !has_entry(&state.names)) {
             return Err(self.reject(Some(name), FLOW_DURING_WAIT_MESSAGE));
         }
         self.check()
+    }
+
+    /// As [`admit`](Self::admit) for a call that begins nothing new, which a wait does not exclude.
+    pub(super) fn admit_anytime(&self, name: &str) -> Result<(), Ended> {
+        self.check_outside_function(name).and_then(|()| self.check())
+    }
+
+    fn check_outside_function(&self, name: &str) -> Result<(), Ended> {
+        let is_inside = MADE_CALL.try_with(|made| made.set(true)).is_ok();
+        if is_inside { Err(self.reject(Some(name), FLOW_INSIDE_STEP_MESSAGE)) } else { Ok(()) }
+    }
+
+    /// Returns the number of a call that begins.
+    pub(super) fn number_call(&self) -> usize {
+        self.update(|state| {
+            state.begun += 1;
+            state.begun - 1
+        })
     }
 
     /// Returns the step that a name has by one of the rules of [`Names`].
@@ -81,10 +96,7 @@ impl Scope {
 
     /// Numbers and runs a call for which others hold back, and answers roll calls as long as it is polled.
     pub async fn attend<F: Future>(&self, call: impl FnOnce(usize) -> F) -> F::Output {
-        let number = self.update(|state| {
-            state.begun += 1;
-            state.begun - 1
-        });
+        let number = self.number_call();
         let mut call = pin!(call(number));
         loop {
             tokio::select! {
@@ -113,37 +125,62 @@ impl Scope {
         number
     }
 
-    /// Returns once the calls with a number below `before` have finished or are overdue.
+    /// Returns once the calls with a number below `before` have finished or are overdue. It rejects the step if
+    /// they never will, because the scope's code keeps their futures without polling them.
     pub(super) async fn hold_back(&self, step: &str, before: usize) -> Result<(), Ended> {
-        let joined = self.engine().clock().at_most(QUEUE_WAIT_JOIN_MAX, self.join(step, before));
-        if joined.await.transpose()?.is_none() {
-            self.warn_of_overdue_step("queue_wait_join_max");
-        }
-        Ok(())
-    }
-
-    /// Returns once the calls with a number below `before` have finished. It rejects the step if they never will,
-    /// because the scope's code keeps their futures without polling them.
-    async fn join(&self, step: &str, before: usize) -> Result<(), Ended> {
-        let Some(mut joined) = self.update(|state| state.running.join(before)) else { return Ok(()) };
-        let mut missed = 0;
-        while missed < MISSED_ROLL_CALLS_MAX {
-            let asked = self.call_roll();
-            if self.engine().clock().at_most(ROLL_CALL_INTERVAL, &mut joined).await.is_some() {
-                return Ok(());
-            }
-            missed = if self.view(|state| state.running.any_awaited_answered(before, asked)) { 0 } else { missed + 1 };
+        if self.hold_back_while_polled(before).await {
+            return Ok(());
         }
         self.update(|state| state.stalled = true);
         Err(self.reject(Some(step), STALLED))
     }
 
+    /// As [`hold_back`](Self::hold_back). False: the calls are not polled.
+    async fn hold_back_while_polled(&self, before: usize) -> bool {
+        let joined = self.engine().clock().at_most(QUEUE_WAIT_JOIN_MAX, self.join(before)).await;
+        if joined.is_none() {
+            self.warn_of_overdue_step("queue_wait_join_max");
+        }
+        joined.unwrap_or(true)
+    }
+
+    /// Returns once the calls with a number below `before` have finished. False: they are not polled.
+    async fn join(&self, before: usize) -> bool {
+        let Some(mut joined) = self.update(|state| state.running.join(before)) else { return true };
+        let mut missed = 0;
+        while missed < MISSED_ROLL_CALLS_MAX {
+            let asked = self.call_roll();
+            if self.engine().clock().at_most(ROLL_CALL_INTERVAL, &mut joined).await.is_some() {
+                return true;
+            }
+            missed = if self.view(|state| state.running.any_awaited_answered(before, asked)) { 0 } else { missed + 1 };
+        }
+        false
+    }
+
     /// Stores the failures that the scope's code had seen when a call began, before that call has an effect.
     pub(super) async fn act_on(&self, failures: usize) -> Result<(), Ended> {
+        self.store_unseen().await;
+        self.check_no_unseen()?;
         if self.view(|state| state.stored) < failures {
             self.write(Write::Failures(failures)).await?;
         }
         self.check()
+    }
+
+    /// Returns once the values in [`State::unseen`](super::scope::State::unseen) are stored.
+    pub(super) async fn store_unseen(&self) {
+        if self.view(|state| !state.unseen.is_empty()) {
+            let _ = self.write(Write::Nothing).await; // it follows their writes, and fails only if the scope has ended
+        }
+    }
+
+    /// Interrupts the scope if its code has taken a step for cancelled that has a result. The next run returns that
+    /// result.
+    pub(super) fn check_no_unseen(&self) -> Result<(), Ended> {
+        let Some(step) = self.view(|state| state.unseen.first().cloned()) else { return Ok(()) };
+        let cause = failure(Code::HandleStale, format!("step {step:?} has a result, so its cancellation is void"));
+        Err(self.interrupt(Some(&step), cause))
     }
 
     /// Runs the function of a step or send. It fails if the function makes a call, which would never return, or gives
@@ -151,6 +188,11 @@ impl Scope {
     pub(super) async fn function<F: Future>(&self, function: F) -> Result<F::Output, Ended> {
         let (mut function, mut settled) = (pin!(function), false);
         let result = poll_fn(|context| {
+            let _unwinding = Finally(|| {
+                if std::thread::panicking() {
+                    self.update(|state| state.has_panicked_in_function = true);
+                }
+            });
             let was_open = self.job.is_open();
             let poll = || (function.as_mut().poll(context), MADE_CALL.with(Cell::get));
             let (polled, made_call) = MADE_CALL.sync_scope(Cell::new(false), poll);
@@ -165,60 +207,108 @@ impl Scope {
     }
 }
 
-/// What dropping a call means.
-enum Dropped {
-    Abandons,
-    /// Its result is listed, so it may have lost a race.
-    MayAbandon,
-    Nothing,
+#[derive(Clone, Copy)]
+pub(super) enum Kind {
+    /// A step or send.
+    Plain,
+    /// A step with the option `added`, which has no entry and does not wait for the journal.
+    Added,
+    /// One of the calls that share the step of a patch. Dropping it cancels nothing.
+    Patch { is_added: bool },
+}
+
+/// How far a call has come, which decides what dropping it means.
+#[derive(Clone, Copy, PartialEq)]
+enum Stage {
+    Begun,
+    /// It waits for the turn of a result of an earlier run.
+    Listed,
+    /// Its function has succeeded, or its step has got a result since the listing.
+    Finished,
+    Returned,
 }
 
 /// A step or send that has not returned.
 pub(super) struct Call<'a> {
     scope: &'a Scope,
     name: &'a str,
+    kind: Kind,
     pub number: usize,
     pub step: String,
+    /// None: the step is added.
+    pub entry: Option<QueueStepCall>,
     began: Duration,
-    /// Its function waits for the calls with a lower number than this.
+    /// Its function waits for the calls with a lower number than these.
     begun_before_failure: usize,
+    begun_before_cancellation: usize,
     failures_before: usize,
     returned_before: usize,
     working: Option<Working<'a>>,
-    dropped: Dropped,
+    stage: Stage,
 }
 
 impl<'a> Call<'a> {
+    /// Admits a call, and names its step by a rule.
     pub fn begin(
         scope: &'a Scope,
         number: usize,
         name: &'a str,
         rule: fn(&mut Names, &str) -> Result<String, &'static str>,
+        kind: Kind,
     ) -> Result<Self, Ended> {
-        scope.admit(name)?;
-        let step = scope.step_of(name, rule)?;
-        let (failures_before, returned_before) = scope.view(|state| (state.failures.len(), state.returned));
-        Ok(Self {
+        scope.admit(name, |names| scope.has_entry(&names.next(name), Side::Call))?;
+        Ok(Self::new(scope, number, name, scope.step_of(name, rule)?, kind))
+    }
+
+    pub fn new(scope: &'a Scope, number: usize, name: &'a str, step: String, kind: Kind) -> Self {
+        // A step that was deployed without `added` at first has an entry, which it still reaches.
+        let entry = scope.enter(&step, Side::Call);
+        let is_added = matches!(kind, Kind::Added | Kind::Patch { is_added: true });
+        let (working, began) = (scope.work(number, &step), scope.engine().clock().now());
+        scope.view(|state| Self {
             scope,
             name,
+            kind,
             number,
-            working: Some(scope.work(number, &step)),
             step,
-            began: scope.engine().clock().now(),
-            begun_before_failure: scope.view(|state| state.begun_before_failure).min(number),
-            failures_before,
-            returned_before,
-            dropped: Dropped::Abandons,
+            entry: (!is_added).then_some(entry),
+            began,
+            begun_before_failure: state.begun_before_failure.min(number),
+            begun_before_cancellation: state.begun_before_cancellation.min(number),
+            failures_before: state.failures.len(),
+            returned_before: state.returned,
+            working: Some(working),
+            stage: Stage::Begun,
         })
     }
 
-    /// Prepares for the call's function. After a failure that function may be an undo, so the calls that were running
-    /// at the failure return first, and their failures are stored too.
-    pub async fn act(&self) -> Result<(), Ended> {
-        let before = self.begun_before_failure;
+    /// Prepares for the call's function, records its entry, and returns its step as it is now.
+    pub async fn prepare(&self) -> Result<Option<QueueStep>, Ended> {
+        if self.entry.is_some() {
+            self.scope.await_journal(self.number, &self.step).await;
+        }
+        self.act().await?;
+        if let Some(entry) = &self.entry {
+            self.scope.update(|state| state.journal.begun.insert(self.number, (self.step.clone(), entry.clone())));
+        }
+        let step = self.read().await?;
+        self.scope.check().map(|()| step)
+    }
+
+    /// Reads the call's step, and sends its entry.
+    pub async fn read(&self) -> Result<Option<QueueStep>, Ended> {
+        self.scope.read(&self.step, self.entry.as_ref()).await
+    }
+
+    /// After a failure or a cancellation the call's function may be an undo, so the calls that were running then return
+    /// first, and their failures are stored too.
+    async fn act(&self) -> Result<(), Ended> {
+        let before = self.begun_before_failure.max(self.begun_before_cancellation);
         if before > 0 {
             self.set_progress(Progress::HoldsBack); // it may wait for a held failure, which must not wait for it
-            self.scope.hold_back(&self.step, before).await?;
+            self.scope.hold_back(&self.step, self.begun_before_failure).await?;
+            // The loop over a buffered stream may make a call after an item has timed out. That is no mistake.
+            self.scope.hold_back_while_polled(before).await;
             self.set_progress(Progress::Busy);
             self.scope.write(Write::Nothing).await?; // a write follows every result that is ready
         }
@@ -235,14 +325,14 @@ impl<'a> Call<'a> {
         self.set_progress(Progress::HoldsBack);
         self.scope.hold_failure().await?;
         self.working = None;
-        self.dropped = Dropped::Nothing;
+        self.note_return();
         Ok(())
     }
 
     /// Waits for the turn of a result, which has a position in the listing or takes the next one.
     pub async fn take_turn(&mut self, listed_at: Option<usize>) -> Result<(), Ended> {
         if let Some(position) = listed_at {
-            self.dropped = Dropped::MayAbandon;
+            self.stage = Stage::Listed;
             self.return_at(position).await;
             return Ok(());
         }
@@ -260,6 +350,7 @@ impl<'a> Call<'a> {
 
     /// Performs a write and waits for its turn. It returns the stored value.
     pub async fn store(&mut self, write: Write) -> Result<Vec<u8>, Ended> {
+        self.stage = Stage::Finished;
         let written = self.scope.write(write).await?;
         self.return_at(written.position).await;
         Ok(written.value)
@@ -267,26 +358,21 @@ impl<'a> Call<'a> {
 
     async fn return_at(&mut self, position: usize) {
         self.working = None;
-        self.scope.turn(position).await;
-        self.dropped = Dropped::Nothing;
+        let follows_journal =
+            self.stage == Stage::Listed && self.entry.is_some() && self.scope.has_entry(&self.step, Side::Call);
+        self.scope.turn(Place { position, call: self.number }, follows_journal.then_some(&self.step)).await;
+        self.note_return();
     }
 
-    /// Waits to be dropped, as the call was in an earlier run, and rejects it if that does not happen in time. A fetch
-    /// may delay the winner of its race, so the time starts again if one has run during it.
+    fn note_return(&mut self) {
+        self.stage = Stage::Returned;
+        self.scope.note_result(&self.step, Side::Call);
+    }
+
+    /// Waits to be dropped, as the call was in an earlier run. Nothing holds back for it.
     pub async fn replay_abandoned(&mut self, failure: &QueueStepFailure) -> Ended {
         self.working = None;
-        self.dropped = Dropped::Nothing;
-        let limit = Duration::from_millis(failure.ran_for) + FLOW_ABANDONED_GRACE;
-        while self.scope.fetches.ran_during(self.scope.engine().clock().sleep(limit)).await {}
-        self.scope.reject(Some(&self.step), FLOW_NOT_ABANDONED_MESSAGE)
-    }
-
-    /// Whether the call is dropped for another's result, and not by a timer that a slow replay has outlasted. That timer
-    /// did not fire in the run that stored the result, so the code must not act on it.
-    fn has_lost_race(&self) -> bool {
-        let (returned, fetched_at) = self.scope.view(|state| (state.returned, state.fetched_at));
-        let is_in_time = self.scope.engine().clock().now() < self.began.max(fetched_at) + FLOW_RACE_TIME;
-        returned > self.returned_before && is_in_time
+        self.scope.await_abandonment(&self.step, Duration::from_millis(failure.ran_for)).await
     }
 
     /// Returns how long the call has run, as a failure stores it.
@@ -297,27 +383,22 @@ impl<'a> Call<'a> {
 
 impl Drop for Call<'_> {
     fn drop(&mut self) {
-        let abandons = match self.dropped {
-            Dropped::Abandons => true,
-            Dropped::MayAbandon => !self.has_lost_race(),
-            Dropped::Nothing => false,
-        };
-        self.scope.update(|state| state.names.end(self.name));
-        if abandons {
-            let (reason, ran_for) = ("the handler cancelled it".to_owned(), self.ran_for());
-            let failure = QueueStepFailure { reason, abandoned: true, ran_for, ..Default::default() };
-            let error = StepFailed::new(&self.step, failure);
-            self.scope.update(|state| {
-                let follows = state.last_step.clone();
-                state.failures.push(NewFailure {
-                    call: self.number,
-                    error,
-                    follows,
-                    source: None,
-                    traces: Traces::NONE,
-                    is_permanent: false,
-                });
-            });
-        }
+        self.scope.update(|state| {
+            state.names.end(self.name);
+            state.journal.begun.remove(&self.number);
+            if self.stage == Stage::Returned || matches!(self.kind, Kind::Patch { .. }) {
+                return;
+            }
+            state.journal.note_cancellation();
+            state.begun_before_cancellation = state.begun;
+            state.cancelled.insert(self.step.clone());
+            // While an entry is unreached, the journal shows whether an earlier run has dropped this result too.
+            let has_result =
+                self.stage == Stage::Finished || self.stage == Stage::Listed && state.journal.is_complete();
+            let has_lost_race = state.returned > self.returned_before;
+            if has_result && !has_lost_race {
+                state.unseen.push(self.step.clone());
+            }
+        });
     }
 }

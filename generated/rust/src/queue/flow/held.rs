@@ -71,8 +71,7 @@ impl Scope {
         let _ = offer.send(()); // its call may have been dropped
     }
 
-    /// Releases held failures from calls that are no longer polled or take too long, until it is dropped. It must not
-    /// use [`until`](Self::until): each poll of a result that waits for its turn would then wake the task again.
+    /// Releases held failures from calls that are no longer polled or take too long, until it is dropped.
     pub(super) async fn watch_held_failures(&self) {
         loop {
             self.failure_held.notified().await;

@@ -8,7 +8,7 @@ use crate::base::error::{Error, invalid};
 use crate::generated::bounds::QUEUE_STEP_NAME_BYTES_MAX;
 use crate::generated::defaults::{
     FLOW_NAME_TAKEN_MESSAGE, FLOW_OTHER_KIND_MESSAGE, FLOW_RESULTS_TOO_EARLY_MESSAGE, FLOW_RUNNING_TWICE_MESSAGE,
-    FLOW_SENT_TWICE_MESSAGE, FLOW_WAITED_TWICE_MESSAGE,
+    FLOW_SENT_TWICE_MESSAGE, FLOW_WAIT_AFTER_REMOVED_MESSAGE, FLOW_WAITED_TWICE_MESSAGE,
 };
 
 type Named = Result<String, &'static str>;
@@ -23,6 +23,8 @@ pub(super) struct Names {
     /// The latest send of each name.
     sent: HashMap<String, Sent>,
     kinds: HashMap<String, Kind>,
+    /// The names for which `removed` has counted a step that would still take a signal.
+    removed_open: HashSet<String>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -48,7 +50,8 @@ impl Names {
         self.steps.contains(step)
     }
 
-    fn next(&self, name: &str) -> String {
+    /// Returns the step of the next use of a name.
+    pub fn next(&self, name: &str) -> String {
         self.uses.get(name).map_or_else(|| name.to_owned(), |uses| format!("{name}#{}", uses + 1))
     }
 
@@ -86,8 +89,33 @@ impl Names {
         match self.sent.get(name) {
             Some(Sent { awaited: true, .. }) => Err(FLOW_WAITED_TWICE_MESSAGE),
             Some(sent) => Ok(sent.step.clone()),
+            None if self.removed_open.contains(name) => Err(FLOW_WAIT_AFTER_REMOVED_MESSAGE),
             None => Ok(self.next(name)),
         }
+    }
+
+    /// Returns the step of the next wait for a name, whether or not that wait is valid.
+    pub fn next_awaited(&self, name: &str) -> String {
+        self.sent.get(name).map_or_else(|| self.next(name), |sent| sent.step.clone())
+    }
+
+    /// Takes the step of a patch, which has no further uses.
+    pub fn take_patch(&mut self, name: &str) -> Named {
+        self.claim(name, Kind::Step)?;
+        if self.is_taken(name) { Err(FLOW_NAME_TAKEN_MESSAGE) } else { self.count(name) }
+    }
+
+    /// Takes the step of a removed call: that of a send which lacks its wait, or else the name's next use.
+    pub fn remove(&mut self, name: &str, is_closed: impl FnOnce(&str) -> bool) -> Named {
+        if let Some(sent) = self.sent.get_mut(name).filter(|sent| !sent.awaited) {
+            sent.awaited = true;
+            return Ok(sent.step.clone());
+        }
+        let step = self.count(name)?;
+        if !is_closed(&step) {
+            self.removed_open.insert(name.to_owned());
+        }
+        Ok(step)
     }
 
     pub fn begin_wait(&mut self, name: &str) -> Named {

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use super::call::Call;
+use super::call::{Call, Kind};
 use super::failure::{FailedTry, StepFailed};
 use super::names::Names;
 use super::order::Write;
@@ -21,6 +21,7 @@ use crate::transfer::values::{LargeValue, check_value};
 pub struct StepOptions {
     attempts: u32,
     timeout: Duration,
+    added: bool,
 }
 
 options!(StepOptions {
@@ -30,6 +31,9 @@ options!(StepOptions {
     attempts: u32,
     /// How long one try may take before its future is dropped. The default, zero, sets no limit.
     timeout: Duration,
+    /// Marks a step that a deploy has added for all jobs, also for those that have already passed this point. It is
+    /// never compared with the job's earlier runs. The default is false. See also [`patched`](crate::Flow::patched).
+    added: bool,
 });
 
 /// The value of a step, or of a wait.
@@ -50,22 +54,32 @@ impl Scope {
         &self,
         number: usize,
         name: &str,
+        run: impl FnMut() -> F,
+        encode: Encode<'_, T>,
+        options: StepOptions,
+    ) -> Result<Result<Stored, StepFailed>, Ended> {
+        let kind = if options.added { Kind::Added } else { Kind::Plain };
+        self.run_step(Call::begin(self, number, name, Names::begin_step, kind)?, run, encode, options).await
+    }
+
+    pub(super) async fn run_step<T, E: Into<Failure> + 'static, F: Future<Output = Result<T, E>>>(
+        &self,
+        mut call: Call<'_>,
         mut run: impl FnMut() -> F,
         encode: Encode<'_, T>,
         options: StepOptions,
     ) -> Result<Result<Stored, StepFailed>, Ended> {
-        let mut call = Call::begin(self, number, name, Names::begin_step)?;
         if let Some(result) = self.replay_step(&mut call).await? {
             return Ok(result);
         }
-        call.act().await?;
         let default = self.job.reservation.max_attempts.map_or(FLOW_STEP_ATTEMPTS, |max| max.min(FLOW_STEP_ATTEMPTS));
         let attempts = if options.attempts == 0 { default } else { options.attempts };
         let mut tries = 0;
         loop {
             let failed = match self.try_once(&call.step, &mut run, encode, options.timeout).await? {
                 Ok(value) => {
-                    let value = call.store(Write::Value { step: call.step.clone(), value }).await?;
+                    let write = Write::Value { step: call.step.clone(), value, entry: call.entry.clone() };
+                    let value = call.store(write).await?;
                     return Ok(Ok(self.return_value(&call, value)));
                 }
                 Err(failed) => failed,
@@ -112,7 +126,7 @@ impl Scope {
     async fn replay_step(&self, call: &mut Call<'_>) -> Result<Option<Result<Stored, StepFailed>>, Ended> {
         let (position, step) = match self.listed.get(&call.step).filter(|(_, step)| step.closed == Some(true)) {
             Some((position, step)) => (Some(*position), Some(step.clone())),
-            None => (None, self.read(&call.step).await?),
+            None => (None, call.prepare().await?),
         };
         if let Some(file) = step.as_ref().and_then(LargeValue::file) {
             let value = call.fetch_in_turn(position, file).await?;
@@ -167,6 +181,7 @@ impl Scope {
                 call: call.number,
                 error: error.clone(),
                 follows,
+                entry: call.entry.clone(),
                 source: failed.source,
                 traces,
                 is_permanent,

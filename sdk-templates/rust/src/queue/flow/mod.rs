@@ -1,4 +1,4 @@
-//! The scope of a flow, with values as bytes. `typed::flow` is its public API.
+//! The scope of a flow, with values as bytes. `typed::flow` is its public API.
 //!
 //! A call never returns one of Fitz's own errors. It ends the scope instead, which drops the scope's code. Calls write
 //! nothing themselves: the scope stores for them and lets them return one at a time, so that a call which is not being
@@ -6,15 +6,18 @@
 
 mod call;
 pub(crate) mod failure;
-mod fetches;
 mod held;
+mod journal;
 mod names;
 mod order;
+mod patches;
+mod patience;
 mod requests;
 mod running;
 pub(crate) mod scope;
 mod send;
 pub(crate) mod step;
 mod suspension;
+mod traffic;
 mod wait;
 mod warnings;

@@ -4,7 +4,7 @@
 //! dropped before its value is sent.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::future::poll_fn;
+use std::future::{pending, poll_fn};
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -13,13 +13,14 @@ use std::task::{Context, Poll, Wake, Waker};
 use tokio::sync::oneshot;
 
 use super::scope::{Ended, Scope, State};
+use crate::base::clock::Finally;
 use crate::base::codec::Record;
 use crate::base::error::{Error, failure};
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::errors::Code;
-use crate::generated::queue::{QueueFailStepReply, QueueFailStepRequest, QueueSetStepRequest};
+use crate::generated::queue::{QueueFailStepReply, QueueFailStepRequest, QueueSetStepRequest, QueueStepCall};
 use crate::queue::traces::Traces;
 use crate::transfer::attachment::Attachment;
 
@@ -28,8 +29,10 @@ const YIELDS_MAX: u32 = 32;
 
 #[derive(Default)]
 pub(super) struct Order {
-    /// The calls that have a result, by its position.
-    ready: BTreeMap<usize, Waker>,
+    /// The calls that have a result.
+    ready: BTreeMap<Place, Waker>,
+    /// Likewise with their steps, for the results that wait while an entry of the journal is due.
+    replayed: BTreeMap<Place, (String, Waker)>,
     /// The turn whose call may return. If that call is not being polled, the offer passes to the next.
     pub offered: Option<Turn>,
     writes: VecDeque<(Write, oneshot::Sender<Written>)>,
@@ -37,10 +40,17 @@ pub(super) struct Order {
     unfetched: BTreeMap<usize, Unfetched>,
 }
 
+/// Orders the results that calls have.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Place {
+    pub position: usize,
+    /// The call's number. Waits share their position, and so do the calls of one patch.
+    pub call: usize,
+}
+
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Turn {
-    /// The result at this position.
-    Result(usize),
+    Result(Place),
     /// The held failure with this number.
     Failure(usize),
 }
@@ -51,6 +61,25 @@ impl State {
         let accepted = self.order.offered.take_if(|offered| *offered == turn).is_some();
         self.returned += usize::from(accepted);
         accepted
+    }
+
+    /// Returns the first result that may be returned.
+    fn next_result(&self) -> Option<Place> {
+        let replayed = self.order.replayed.keys().next().filter(|_| !self.journal.holds_results());
+        self.order.ready.keys().next().into_iter().chain(replayed).min().copied()
+    }
+
+    /// Returns the step of the first result that waits for the journal.
+    pub(super) fn held_result(&self) -> Option<&str> {
+        let first = self.order.replayed.values().next().filter(|_| self.journal.holds_results());
+        first.map(|(step, _)| step.as_str())
+    }
+}
+
+impl Order {
+    /// Withdraws a result, and returns the waker of its call.
+    fn remove(&mut self, place: Place) -> Option<Waker> {
+        self.ready.remove(&place).or_else(|| self.replayed.remove(&place).map(|(_, call)| call))
     }
 }
 
@@ -64,6 +93,7 @@ pub(super) enum Write {
     Value {
         step: String,
         value: Vec<u8>,
+        entry: Option<QueueStepCall>,
     },
     /// Fetches a large value that a step has got since the listing.
     Fetch {
@@ -122,21 +152,32 @@ impl Activity {
 }
 
 impl Scope {
-    /// Returns when a result is the next to be returned. After the scope's end it never does.
-    pub(super) async fn turn(&self, position: usize) {
+    /// Returns when a result is the next to be returned. After the scope's end it never does. With its step, the
+    /// result also waits for the entries that are due.
+    pub(super) async fn turn(&self, place: Place, replayed: Option<&String>) {
+        let _withdraw = Finally(|| drop(self.update(|state| state.order.remove(place))));
         poll_fn(|context| {
-            self.update(|state| {
-                if state.accept(Turn::Result(position)) {
-                    return Poll::Ready(());
-                }
-                state.order.ready.insert(position, context.waker().clone());
-                Poll::Pending
-            })
+            let mut state = lock(&self.state);
+            if state.accept(Turn::Result(place)) {
+                return Poll::Ready(());
+            }
+            let waker = context.waker().clone();
+            let is_new = match replayed {
+                Some(step) => state.order.replayed.insert(place, (step.clone(), waker)).is_none(),
+                None => state.order.ready.insert(place, waker).is_none(),
+            };
+            drop(state);
+            // Announcing every poll would wake the task again for as long as the result waits.
+            if is_new {
+                self.changed.notify_waiters();
+            }
+            Poll::Pending
         })
         .await;
     }
 
-    /// Queues a write, and returns when it is durable. It is skipped if this is dropped before it has begun.
+    /// Queues a write, and returns when it is durable. It is skipped if this is dropped before it has begun,
+    /// unless it is an [unseen](State::unseen) value.
     pub(super) async fn write(&self, write: Write) -> Result<Written, Ended> {
         let (answer, answered) = oneshot::channel();
         self.update(|state| state.order.writes.push_back((write, answer)));
@@ -166,8 +207,8 @@ impl Scope {
         let mut position = self.listed.len();
         loop {
             self.until(|state| {
-                let Order { offered, ready, writes, .. } = &state.order;
-                offered.is_some() || !ready.is_empty() || !writes.is_empty() || state.can_release_failure()
+                let Order { offered, writes, .. } = &state.order;
+                offered.is_some() || state.next_result().is_some() || !writes.is_empty() || state.can_release_failure()
             })
             .await;
             activity.idle().await;
@@ -178,11 +219,12 @@ impl Scope {
                 self.offer_failure();
                 continue;
             };
-            if answer.is_closed() {
+            if answer.is_closed() && !matches!(&write, Write::Value { step, .. } if self.is_unseen(step)) {
                 continue;
             }
+            let _traffic = self.traffic.begin();
             let stored = match write {
-                Write::Value { step, value } => self.store_value(&step, value, &mut answer).await,
+                Write::Value { step, value, entry } => self.store_value(&step, value, entry, &mut answer).await,
                 Write::Fetch { step, file } => unless_dropped(&mut answer, self.fetch(&step, file)).await,
                 Write::Failures(count) => Some(self.store_failures(count).await.map(|()| Vec::new())),
                 Write::Nothing => Some(Ok(Vec::new())),
@@ -197,7 +239,7 @@ impl Scope {
     /// Fetches the value of the first result, unless its call is dropped. False: it needs no fetch.
     async fn fetch_next(&self) -> bool {
         let next = self.update(|state| {
-            let first = *state.order.ready.first_key_value()?.0;
+            let first = state.next_result()?.position;
             let unfetched = state.order.unfetched.remove(&first)?;
             state.order.offered = None;
             Some(unfetched)
@@ -205,8 +247,6 @@ impl Scope {
         let Some(Unfetched { step, file, mut answer }) = next else { return false };
         if let Some(Ok(value)) = unless_dropped(&mut answer, self.fetch(&step, file)).await {
             let _ = answer.send(value);
-            let now = self.engine().clock().now();
-            self.update(|state| state.fetched_at = now);
         }
         true
     }
@@ -215,25 +255,41 @@ impl Scope {
     fn offer_next(&self) -> bool {
         let next = self.update(|state| {
             state.order.offered = None;
-            state.order.ready.pop_first()
+            let place = state.next_result()?;
+            Some((place, state.order.remove(place)?))
         });
-        let Some((position, call)) = next else { return false };
+        let Some((place, call)) = next else { return false };
         if self.check().is_ok() {
-            self.update(|state| state.order.offered = Some(Turn::Result(position)));
+            self.update(|state| state.order.offered = Some(Turn::Result(place)));
             call.wake();
         }
         true
     }
 
-    /// Returns the value that the broker has stored, or None if the call was dropped during its upload.
+    fn is_unseen(&self, step: &str) -> bool {
+        self.view(|state| state.unseen.iter().any(|unseen| unseen == step))
+    }
+
+    /// Returns the value that the broker has stored, or None if the call has lost a race during its upload.
     async fn store_value(
         &self,
         step: &str,
         value: Vec<u8>,
+        entry: Option<QueueStepCall>,
         answer: &mut oneshot::Sender<Written>,
     ) -> Option<Result<Vec<u8>, Ended>> {
-        let offer = unless_dropped(answer, self.offer_value(value)).await?;
-        let store = async { self.set_step(step, offer?).await };
+        let lost = async {
+            answer.closed().await;
+            if self.is_unseen(step) {
+                pending::<()>().await;
+            }
+        };
+        let offer = tokio::select! {
+            biased;
+            () = lost => return None,
+            offer = self.offer_value(value) => offer,
+        };
+        let store = async { self.set_step(step, offer?, entry.as_ref()).await };
         Some(match self.engine().operation(QueueSetStepRequest::NAME, self.route(), store).await {
             Ok(reply) if reply.timed_out => Err(self.reject(Some(step), FLOW_OTHER_KIND_MESSAGE)),
             Ok(reply) => Ok(reply.value),
@@ -246,9 +302,9 @@ impl Scope {
         let held = &self.job.reservation;
         for index in self.view(|state| state.stored)..count {
             self.check()?;
-            let (error, follows, traces) = self.view(|state| {
+            let (error, follows, traces, entry) = self.view(|state| {
                 let failure = &state.failures[index];
-                (failure.error.clone(), failure.follows.clone(), failure.traces.clone())
+                (failure.error.clone(), failure.follows.clone(), failure.traces.clone(), failure.entry.clone())
             });
             let step = error.step();
             let request = QueueFailStepRequest {
@@ -260,7 +316,9 @@ impl Scope {
                 follows,
                 ..Default::default()
             };
-            let store = self.store_failure(request, traces);
+            let store = self.with_entry(entry.as_ref(), |call| {
+                self.store_failure(QueueFailStepRequest { call, ..request.clone() }, traces.clone())
+            });
             let reply = self.engine().operation(QueueFailStepRequest::NAME, self.route(), store).await;
             if !reply.map_err(|error| self.fail(Some(step), error))?.stored {
                 let cause = failure(Code::HandleStale, format!("step {step:?} has a result, so its failure is void"));

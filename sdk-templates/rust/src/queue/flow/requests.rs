@@ -1,16 +1,53 @@
-//! Stores the values and failures of a scope's steps through any outage.
+//! Stores the values and failures of a scope's steps through any outage, and sends the
+//! entries of its calls.
+
+use std::sync::Arc;
 
 use super::scope::Scope;
 use crate::base::error::Error;
 use crate::base::operation::Operation;
 use crate::generated::defaults::RETRY_BACKOFF;
-use crate::generated::errors::Outcome;
-use crate::generated::queue::{QueueSetStepReply, QueueSetStepRequest};
+use crate::generated::errors::{Code, Outcome};
+use crate::generated::queue::{QueueSetStepReply, QueueSetStepRequest, QueueStepCall};
+use crate::generated::session::capability::FLOW_JOURNAL;
 use crate::queue::send::resending;
 use crate::queue::uploads::WhenFull;
 use crate::transfer::values::{LargeValue, Offer, fetch_into, is_large, needs_new_upload};
 
 impl Scope {
+    /// Sends a request with a call's entry, or without it if the broker has no journal.
+    pub(super) async fn with_entry<T, F: Future<Output = Result<T, Error>>>(
+        &self,
+        entry: Option<&QueueStepCall>,
+        send: impl Fn(Option<QueueStepCall>) -> F,
+    ) -> Result<T, Error> {
+        let mut entry = entry.filter(|_| self.engine().can_send(0, FLOW_JOURNAL));
+        loop {
+            match send(entry.cloned()).await {
+                // The client has meanwhile reconnected to another broker.
+                Err(error) if entry.is_some() && error.code() == Code::ConnUnsupported => entry = None,
+                result => return result,
+            }
+        }
+    }
+
+    /// Resends the entries of running functions in each new session, because a failover may have lost them. It never
+    /// returns.
+    pub(super) async fn resend_entries(&self) {
+        let mut session = Arc::clone(&self.job.reservation.session);
+        loop {
+            session.ended.wait().await;
+            session = self.engine().next_session().await;
+            if !session.can(FLOW_JOURNAL) {
+                continue;
+            }
+            for (step, entry) in self.view(|state| state.journal.begun.clone()).into_values() {
+                // The request that stores the function's result carries the entry again, and meets any lasting error.
+                let _ = self.ask_steps(Some(step), None, Some(entry)).await;
+            }
+        }
+    }
+
     /// Sends `SET_STEP` or `FAIL_STEP`, and resends it until the broker answers or the delivery ends, because the
     /// step's work is done. An error response is never resent, so a full quota cannot stall the handler.
     pub(super) async fn send_until_answered<R: Operation + Clone>(&self, request: R) -> Result<R::Reply, Error> {
@@ -40,12 +77,18 @@ impl Scope {
     }
 
     /// Sends `SET_STEP`, and returns its reply with the stored value inline.
-    pub(super) async fn set_step(&self, step: &str, mut offer: Offer) -> Result<QueueSetStepReply, Error> {
+    pub(super) async fn set_step(
+        &self,
+        step: &str,
+        mut offer: Offer,
+        entry: Option<&QueueStepCall>,
+    ) -> Result<QueueSetStepReply, Error> {
         let (route, message_id) = (self.route().to_owned(), self.job.reservation.id);
         let request = QueueSetStepRequest { route, message_id, name: step.to_owned(), ..Default::default() };
         let mut failures = 0_u32;
         let mut reply = loop {
-            match self.send_until_answered(offer.within(&request)).await {
+            let send = |call| self.send_until_answered(QueueSetStepRequest { call, ..offer.within(&request) });
+            match self.with_entry(entry, send).await {
                 Err(error) if offer.file.is_some() && needs_new_upload(&error) => {
                     self.holder.pause_before_upload(error, failures).await?;
                 }
@@ -63,7 +106,7 @@ impl Scope {
         if record.file().is_none() {
             return Ok(());
         }
-        let fetched = self.fetches.count(Box::pin(fetch_into(self.engine(), self.route(), record))).await;
+        let fetched = Box::pin(fetch_into(self.engine(), self.route(), record)).await;
         fetched.inspect_err(|error| self.job.interruptions.note_failed_fetch(step, error))
     }
 }

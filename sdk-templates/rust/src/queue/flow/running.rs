@@ -14,6 +14,8 @@ pub(super) enum Progress {
     Unpolled,
     /// It waits for other calls: its function follows a failure, or its own failure is held.
     HoldsBack,
+    /// It waits until the run has reached every entry of the journal, which may need a wait or failure to return.
+    AwaitsJournal,
 }
 
 struct Entry {
@@ -29,11 +31,11 @@ struct Entry {
 #[derive(Default)]
 pub(super) struct Running {
     calls: BTreeMap<usize, Entry>,
-    /// The calls for which waits and undos hold back: all that are not overdue.
+    /// The calls for which waits and undos hold back: all that are not overdue and do not wait for the journal.
     awaited: BTreeSet<usize>,
     /// The calls for which failures are held: the awaited ones that are busy.
     busy: BTreeSet<usize>,
-    /// The calls for which the scope's end waits: all that do not hold back.
+    /// The calls for which the scope's end waits: all that do not wait themselves.
     active: BTreeSet<usize>,
     /// Each is told once no call with a number below its key is awaited.
     joins: BTreeMap<usize, Vec<oneshot::Sender<()>>>,
@@ -115,11 +117,11 @@ impl Running {
     /// Puts a call into the sets to which it belongs, and completes the joins that no longer wait for it.
     fn index(&mut self, number: usize) {
         let call = self.calls.get(&number);
-        let awaited = call.filter(|call| !call.is_overdue);
+        let awaited = call.filter(|call| !call.is_overdue && call.progress != Progress::AwaitsJournal);
         for (set, belongs) in [
             (&mut self.awaited, awaited.is_some()),
             (&mut self.busy, awaited.is_some_and(|call| call.progress == Progress::Busy)),
-            (&mut self.active, call.is_some_and(|call| call.progress != Progress::HoldsBack)),
+            (&mut self.active, call.is_some_and(|call| matches!(call.progress, Progress::Busy | Progress::Unpolled))),
         ] {
             if belongs {
                 set.insert(number);

@@ -1,19 +1,22 @@
 //! Opens a scope, runs its code, and ends it.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fmt::Display;
 use std::future::pending;
+use std::mem::take;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::Notify;
 
 use super::failure::StepFailed;
-use super::fetches::Fetches;
 use super::held::Held;
+use super::journal::Journal;
 use super::names::Names;
 use super::order::{Activity, Order};
+use super::patches::Patch;
 use super::running::Running;
+use super::traffic::Traffic;
 use crate::base::clock::Once;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::mutex::lock;
@@ -21,9 +24,10 @@ use crate::core::engine::Engine;
 use crate::core::options::Failure;
 use crate::generated::defaults::{FLOW_OPENED_TWICE_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE, QUEUE_FAILURE_JOIN_MAX};
 use crate::generated::errors::Code;
-use crate::generated::queue::{QueueStep, QueueStepsReply, QueueStepsRequest};
+use crate::generated::queue::{QueueStep, QueueStepCall, QueueStepsReply, QueueStepsRequest};
 use crate::queue::client::QueueClient;
 use crate::queue::escapes::Escape;
+use crate::queue::interruptions::Trigger;
 use crate::queue::job::Job;
 use crate::queue::message::{Holder, QueueMessage};
 use crate::queue::traces::Traces;
@@ -50,25 +54,36 @@ pub(crate) struct Scope {
     /// The steps that the job had when the scope was opened, each with its position in the listing.
     pub(super) listed: HashMap<String, (usize, QueueStep)>,
     pub(super) ended: Once<Error>,
-    pub(super) fetches: Fetches,
+    pub(super) traffic: Traffic,
     /// Asks the calls that are being polled to answer in [`State::running`].
     pub(super) roll_call: Notify,
     /// Is notified when a failure is added to [`State::held`].
     pub(super) failure_held: Notify,
-    state: Mutex<State>,
-    changed: Notify,
+    /// The delivery shares it, to ask whether the run lags behind its journal.
+    pub(super) state: Arc<Mutex<State>>,
+    pub(super) changed: Notify,
 }
 
 #[derive(Default)]
 pub(super) struct State {
     pub names: Names,
     pub order: Order,
-    /// The name of the wait that has not returned, even if it was dropped.
-    pub wait: Option<String>,
-    /// How many calls other than waits have begun, which is the next one's number.
+    pub journal: Journal,
+    /// The patches that the run has asked for, by their steps.
+    pub patches: HashMap<String, Arc<Patch>>,
+    /// The steps of the waits that have not returned, even if they were dropped, by the numbers of their calls.
+    pub waits: BTreeMap<usize, String>,
+    /// How many calls have begun, which is the next one's number.
     pub begun: usize,
     /// How many of them had begun when the last failure was returned, whether new or replayed.
     pub begun_before_failure: usize,
+    /// How many had begun when the scope's code last dropped a step or send.
+    pub begun_before_cancellation: usize,
+    /// The steps of the calls that it has dropped.
+    pub cancelled: HashSet<String>,
+    /// Those of them that had a result and have not lost a race. The code must not act on their cancellation.
+    pub unseen: Vec<String>,
+    pub has_panicked_in_function: bool,
     pub running: Running,
     pub held: Held,
     /// The number of the last roll call.
@@ -79,8 +94,6 @@ pub(super) struct State {
     pub stalled: bool,
     /// The number of results that calls have returned.
     pub returned: usize,
-    /// When the fetch of a listed value last ended.
-    pub fetched_at: Duration,
     /// The step whose result was returned last.
     pub last_step: Option<String>,
     /// This run's failures in their order. The first `stored` of them are stored.
@@ -95,6 +108,7 @@ pub(super) struct NewFailure {
     pub call: usize,
     pub error: StepFailed,
     pub follows: Option<String>,
+    pub entry: Option<QueueStepCall>,
     pub source: Option<Failure>,
     pub traces: Traces,
     /// The error was final, or the step has used its own attempts.
@@ -117,14 +131,20 @@ impl Scope {
             client: message.client.clone(),
             listed: HashMap::new(),
             ended: Once::new(),
-            fetches: Fetches::default(),
+            traffic: Traffic::default(),
             roll_call: Notify::new(),
             failure_held: Notify::new(),
-            state: Mutex::default(),
+            state: Arc::default(),
             changed: Notify::new(),
         };
         match scope.list().await {
-            Ok(steps) => {
+            Ok((steps, extra_patience)) => {
+                let journal = Journal::new(&steps, extra_patience, scope.engine().clock().now());
+                if !journal.is_complete() {
+                    let state = Arc::clone(&scope.state);
+                    job.interruptions.follow_journal(move || lock(&state).lag());
+                }
+                scope.update(|state| state.journal = journal);
                 scope.listed = steps.into_iter().enumerate().map(|step| (step.1.name.clone(), step)).collect();
                 Ok(scope)
             }
@@ -132,32 +152,38 @@ impl Scope {
         }
     }
 
-    async fn list(&self) -> Result<Vec<QueueStep>, Ended> {
+    /// Returns the job's steps, and this run's extra patience.
+    async fn list(&self) -> Result<(Vec<QueueStep>, Duration), Ended> {
         self.check()?;
-        let (mut steps, mut after) = (Vec::new(), None);
+        let (mut steps, mut after, mut extra_patience) = (Vec::new(), None, None);
         loop {
-            let page = self.ask_steps(None, after).await.map_err(|error| self.fail(None, error))?;
+            let page = self.ask_steps(None, after, None).await.map_err(|error| self.fail(None, error))?;
             steps.extend(page.steps);
+            extra_patience = extra_patience.max(page.extra_patience);
             after = page.next;
             if after.is_none() {
-                return Ok(steps);
+                return Ok((steps, Duration::from_millis(extra_patience.unwrap_or_default())));
             }
         }
     }
 
-    /// Reads one step, which also checks that there is room for it.
-    pub(super) async fn read(&self, step: &str) -> Result<Option<QueueStep>, Ended> {
-        let reply = self.ask_steps(Some(step.to_owned()), None).await;
-        Ok(reply.map_err(|error| self.fail(Some(step), error))?.steps.pop())
+    /// Reads one step, which also checks that there is room for it and records an entry.
+    pub(super) async fn read(&self, step: &str, entry: Option<&QueueStepCall>) -> Result<Option<QueueStep>, Ended> {
+        match self.with_entry(entry, |call| self.ask_steps(Some(step.to_owned()), None, call)).await {
+            Ok(mut reply) => Ok(reply.steps.pop()),
+            Err(error) if error.code() == Code::QueueInflightExpired => Err(self.end_as_lost(step, error)),
+            Err(error) => Err(self.fail(Some(step), error)),
+        }
     }
 
     /// Returns a step's large value. A failure ends the scope, and the scope's end cancels the fetch.
     pub(super) async fn fetch(&self, step: &str, file: Attachment) -> Result<Vec<u8>, Ended> {
         self.check()?;
+        let _traffic = self.traffic.begin();
         let fetched = tokio::select! {
             biased;
             _ = self.ended.wait() => return Err(Ended(())),
-            fetched = self.fetches.count(fetch_value(self.engine(), self.route(), file)) => fetched,
+            fetched = fetch_value(self.engine(), self.route(), file) => fetched,
         };
         fetched.map_err(|error| {
             self.job.interruptions.note_failed_fetch(step, &error);
@@ -165,27 +191,36 @@ impl Scope {
         })
     }
 
-    async fn ask_steps(&self, name: Option<String>, after: Option<String>) -> Result<QueueStepsReply, Error> {
+    pub(super) async fn ask_steps(
+        &self,
+        name: Option<String>,
+        after: Option<String>,
+        call: Option<QueueStepCall>,
+    ) -> Result<QueueStepsReply, Error> {
         let (route, message_id) = (self.route().to_owned(), self.job.reservation.id);
         let scope_token = Some(self.job.reservation.token);
-        let request = QueueStepsRequest { route, message_id, name, after, scope_token, ..Default::default() };
+        let request = QueueStepsRequest { route, message_id, name, after, scope_token, call, ..Default::default() };
         Box::pin(self.engine().ask(&request)).await
     }
 
     /// Runs the scope's code, and returns its result or the first cause that has ended the scope.
     pub async fn run<T, E: From<Error>>(&self, code: impl Future<Output = Result<T, E>>) -> Result<T, E> {
         let activity = Arc::new(Activity::default());
+        let code = async {
+            let result = code.await;
+            self.store_unseen().await;
+            result
+        };
         let result = tokio::select! {
             biased;
             () = Box::pin(self.finish_after_end()) => None,
             result = activity.watch(self.warn_of_dropped_branches(code)) => Some(result),
             () = Box::pin(self.serve(&activity)) => None,
             () = Box::pin(self.watch_held_failures()) => None,
+            () = Box::pin(self.watch_patience()) => None,
+            () = Box::pin(self.resend_entries()) => None,
         };
         let closed = Box::pin(self.close(matches!(result, Some(Ok(_))))).await;
-        if matches!((&result, &closed), (Some(Ok(_)), Ok(()))) {
-            self.warn_of_unreached_step();
-        }
         self.note_escapes();
         if let (Some(result), Ok(())) = (result, closed) {
             return result;
@@ -210,13 +245,21 @@ impl Scope {
     }
 
     /// Fails if the scope has ended, and stores the failures of code that has succeeded. That code may have given the
-    /// delivery its outcome, as with a commit.
+    /// delivery its outcome, as with a commit. If failed code diverges, its own error still leaves the scope: only the
+    /// handler's error can be described, and it becomes the reason of the divergence.
     async fn close(&self, succeeded: bool) -> Result<(), Ended> {
         self.check_not_ended()?;
-        if !succeeded || !self.job.is_open() {
+        if !self.job.is_open() {
             return Ok(());
         }
-        if let Some(wait) = self.view(|state| state.wait.clone()) {
+        if !succeeded {
+            self.job.interruptions.check_journal(Trigger::Failure);
+            return Ok(());
+        }
+        self.job.interruptions.check_journal(Trigger::End);
+        self.check_not_ended()?;
+        self.check_no_unseen()?;
+        if let Some(wait) = self.view(|state| state.waits.values().next().cloned()) {
             return Err(self.reject(Some(&wait), FLOW_UNFINISHED_WAIT_MESSAGE));
         }
         self.store_failures(self.view(|state| state.failures.len())).await
@@ -224,7 +267,8 @@ impl Scope {
 
     /// Tells the delivery what becomes of the job if the handler fails with one of the scope's failures.
     fn note_escapes(&self) {
-        let State { failures, stored, replayed, .. } = self.update(std::mem::take);
+        let (failures, stored, replayed) =
+            self.update(|state| (take(&mut state.failures), state.stored, take(&mut state.replayed)));
         for error in replayed {
             self.job.escapes.add(error.to_string(), Escape::Stored, None);
         }
@@ -246,11 +290,16 @@ impl Scope {
     pub(super) fn check(&self) -> Result<(), Ended> {
         self.check_not_ended()?;
         self.job.check_open().map_err(|cause| self.end(cause))?;
-        if self.job.is_cancelled() { Err(self.end(handler_cancelled())) } else { Ok(()) }
+        if !self.job.is_cancelled() {
+            return Ok(());
+        }
+        self.job.diverge_if_timed_out();
+        Err(self.end(handler_cancelled()))
     }
 
     fn check_not_ended(&self) -> Result<(), Ended> {
-        // A second scope, or a failed fetch of the message's `results`, fixes the outcome through the delivery.
+        // A divergence, a second scope or a failed fetch of the message's `results` fixes the outcome through the
+        // delivery.
         self.job.interruptions.check_unfixed().map_err(|cause| self.end(cause))?;
         if self.ended.happened() { Err(Ended(())) } else { Ok(()) }
     }
@@ -320,6 +369,13 @@ impl Scope {
             }
             changed.await;
         }
+    }
+}
+
+impl Drop for Scope {
+    fn drop(&mut self) {
+        // The delivery may hold the state, and the error of a function may hold the delivery.
+        drop(self.update(|state| take(&mut state.failures)));
     }
 }
 

@@ -1,6 +1,6 @@
 //! Sends the children of a step once, and lists their results.
 
-use super::call::Call;
+use super::call::{Call, Kind};
 use super::failure::StepFailed;
 use super::names::Names;
 use super::scope::{Ended, NewFailure, Scope};
@@ -19,21 +19,20 @@ impl Scope {
         name: &str,
         run: impl FnOnce(QueueParent) -> F,
     ) -> Result<(), Ended> {
-        let mut call = Call::begin(self, number, name, Names::begin_send)?;
+        let mut call = Call::begin(self, number, name, Names::begin_send, Kind::Plain)?;
         if self.listed.get(&incomplete_mark(&call.step)).is_some_and(|(_, mark)| mark.failure.is_some()) {
             return Err(self.reject(Some(&call.step), FLOW_SENT_IN_PART_MESSAGE));
         }
         if self.replay_send(&mut call).await? {
             return Ok(());
         }
-        call.act().await?;
         let parent = QueueParent::new(self.route(), self.job.reservation.id, &call.step);
         let sent = self.function(Box::pin(async { run(parent).await.map(drop) })).await?;
         if sent.as_ref().is_err_and(|error| error.code() == Code::QueueBadRequest) {
-            self.mark_if_sent_in_part(number, &call.step).await?;
+            self.mark_if_sent_in_part(&call).await?;
         }
         sent.map_err(|error| self.fail(Some(&call.step), error))?;
-        if !self.read(&call.step).await?.as_ref().is_some_and(has_children) {
+        if !call.read().await?.as_ref().is_some_and(has_children) {
             return Err(self.reject(Some(&call.step), FLOW_SENT_NOTHING_MESSAGE));
         }
         call.take_turn(None).await
@@ -41,13 +40,21 @@ impl Scope {
 
     /// Follows a rejected request of a send's function. Later runs would skip a function that has sent children before
     /// that, and lose the others.
-    async fn mark_if_sent_in_part(&self, call: usize, step: &str) -> Result<(), Ended> {
-        if !self.read(step).await?.as_ref().is_some_and(has_children) {
+    async fn mark_if_sent_in_part(&self, call: &Call<'_>) -> Result<(), Ended> {
+        if !call.read().await?.as_ref().is_some_and(has_children) {
             return Ok(());
         }
         let failure = QueueStepFailure { reason: FLOW_SENT_IN_PART_MESSAGE.to_owned(), ..Default::default() };
-        let error = StepFailed::new(&incomplete_mark(step), failure);
-        let mark = NewFailure { call, error, follows: None, source: None, traces: Traces::NONE, is_permanent: false };
+        let error = StepFailed::new(&incomplete_mark(&call.step), failure);
+        let mark = NewFailure {
+            call: call.number,
+            error,
+            follows: None,
+            entry: None,
+            source: None,
+            traces: Traces::NONE,
+            is_permanent: false,
+        };
         self.update(|state| state.failures.push(mark));
         self.act_on(self.view(|state| state.failures.len())).await
     }
@@ -57,7 +64,7 @@ impl Scope {
         let listed = self.listed.get(&call.step).filter(|(_, step)| step.jobs > 0 || step.closed == Some(true));
         let (position, step) = match listed {
             Some((position, step)) => (Some(*position), Some(step.clone())),
-            None => (None, self.read(&call.step).await?),
+            None => (None, call.prepare().await?),
         };
         match step {
             Some(step) if has_children(&step) => call.take_turn(position).await.map(|()| true),
@@ -72,7 +79,7 @@ impl Scope {
     }
 
     pub async fn results(&self, number: usize, name: &str) -> Result<Vec<QueueStepJob>, Ended> {
-        self.admit(name)?;
+        self.admit(name, |_| false)?;
         let step = self.step_of(name, |names, name| names.results(name))?;
         let _working = self.work(number, &step);
         let options = QueueStepJobsOptions::default();
@@ -92,6 +99,6 @@ fn incomplete_mark(step: &str) -> String {
 }
 
 /// Whether a send has made this step. Without a value or a timeout, only an empty batch makes a step done.
-fn has_children(step: &QueueStep) -> bool {
+pub(super) fn has_children(step: &QueueStep) -> bool {
     step.jobs > 0 || step.state == QueueStepState::Done && !has_value(step) && !step.timed_out
 }

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use super::scope::Scope;
+use super::scope::{Ended, Scope};
 use crate::base::error::{Error, failure};
 use crate::core::method::whole_millis;
 use crate::core::options::check_range;
 use crate::generated::bounds::QUEUE_RETRY_DELAY_MS_MAX;
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::names::operation::QUEUE_AWAIT_STEP;
-use crate::generated::queue::{QueueAwaitState, QueueAwaitStepReply, QueueAwaitStepRequest};
+use crate::generated::queue::{QueueAwaitState, QueueAwaitStepReply, QueueAwaitStepRequest, QueueStepCall};
 use crate::queue::job::{Job, WaitState};
 use crate::queue::message::{Verdict, already_settled};
 use crate::queue::send::resending;
@@ -57,23 +57,40 @@ impl Scope {
         })
     }
 
+    /// Releases a lost or cancelled job, which keeps its group and its slot until then.
+    fn release_lost(&self) {
+        let held = &self.job.reservation;
+        StaleMessages::release(&held.session, held.request(Verdict::RELEASE));
+    }
+
+    /// Ends the delivery as a wait does, because the broker has answered that its reservation has ended.
+    pub(super) fn end_as_lost(&self, step: &str, error: Error) -> Ended {
+        if !self.job.begin_wait() {
+            return self.end(error);
+        }
+        self.release_lost();
+        self.job.end_wait(WaitState::Suspended);
+        self.end(suspended_at(self.route(), step))
+    }
+
     /// Sends AWAIT, applies its answer to the delivery, and fetches a large value. None: the reservation has ended.
     pub(super) async fn send_await(
         &self,
         step: &str,
         request: QueueAwaitStepRequest,
+        entry: Option<&QueueStepCall>,
     ) -> Result<Option<QueueAwaitStepReply>, Error> {
-        let (job, held) = (&*self.job, &self.job.reservation);
+        let job = &*self.job;
         if !job.begin_wait() {
             return Err(already_settled());
         }
         let in_flight = InFlight { job, step, ends_as: None };
-        let (state, result) = match resending(self.engine(), request, 0).await {
+        let send = |call| resending(self.engine(), QueueAwaitStepRequest { call, ..request.clone() }, 0);
+        let (state, result) = match self.with_entry(entry, send).await {
             Ok(reply) if reply.state == QueueAwaitState::Suspended => (WaitState::Suspended, Ok(None)),
             Ok(reply) => (WaitState::Idle, Ok(Some(reply))),
             Err(error) if matches!(error.code(), Code::QueueInflightExpired | Code::QueueMessageNotFound) => {
-                // A lost or cancelled job keeps its group and its slot until its worker releases it.
-                StaleMessages::release(&held.session, held.request(Verdict::RELEASE));
+                self.release_lost();
                 (WaitState::Suspended, Ok(None))
             }
             Err(error) if error.outcome() == Some(Outcome::Rejected) => (WaitState::Idle, Err(error)),

@@ -1,4 +1,4 @@
-//! Reports overdue steps, code whose runs differ, and code that a suspension cuts off.
+//! Reports overdue steps and code that a suspension cuts off.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -7,13 +7,10 @@ use std::task::{Context, Wake, Waker};
 
 use super::scope::Scope;
 use crate::base::error::Error;
-use crate::base::logging::{HANDLER_FAILED, Kind, STEP_OVERDUE, STEP_UNREACHED};
-use crate::generated::defaults::{FLOW_BACKGROUND_WAIT_MESSAGE, FLOW_NOT_REACHED_MESSAGE};
+use crate::base::logging::{HANDLER_FAILED, Kind, STEP_OVERDUE};
+use crate::generated::defaults::FLOW_BACKGROUND_WAIT_MESSAGE;
 use crate::queue::job::WaitState;
 use crate::queue::message::Reservation;
-
-/// The step of the jobs that a commit's `after` names. It is done before the first run.
-const AFTER: &str = "after";
 
 /// The waker of one poll. Each future that this poll leaves pending keeps a clone.
 struct CountedWaker(Waker);
@@ -41,7 +38,9 @@ impl Scope {
     pub(super) async fn warn_of_dropped_branches<F: Future>(&self, code: F) -> F::Output {
         let mut code = pin!(code);
         poll_fn(|context| {
-            let Some(wait) = self.view(|state| state.wait.clone()) else { return code.as_mut().poll(context) };
+            let Some(wait) = self.view(|state| state.waits.values().next_back().cloned()) else {
+                return code.as_mut().poll(context);
+            };
             let counted = Arc::new(CountedWaker(context.waker().clone()));
             let polled = code.as_mut().poll(&mut Context::from_waker(&Waker::from(Arc::clone(&counted))));
             if self.job.wait_state() == WaitState::Suspended && Arc::strong_count(&counted) > 1 {
@@ -56,19 +55,6 @@ impl Scope {
     pub(super) fn warn_if_too_late(&self, rejection: &Error) {
         if self.job.wait_state() != WaitState::Idle {
             self.warn_once(HANDLER_FAILED, &rejection.to_string());
-        }
-    }
-
-    /// Names the first ended step that no call has taken, which shows that an earlier run took another path.
-    pub(super) fn warn_of_unreached_step(&self) {
-        let first = self.view(|state| {
-            let ended = self.listed.values().filter(|(_, step)| step.closed == Some(true) || step.timed_out);
-            let unreached = ended.filter(|(_, step)| step.name != AFTER && !state.names.is_taken(&step.name));
-            unreached.min_by_key(|(position, _)| position)
-        });
-        if let Some((_, step)) = first {
-            let (held, problem) = (&self.job.reservation, format!("step {:?} {FLOW_NOT_REACHED_MESSAGE}", step.name));
-            self.job.consumer.log.limited(STEP_UNREACHED.of(&held.route).job(held.id, held.attempt).error(problem));
         }
     }
 }

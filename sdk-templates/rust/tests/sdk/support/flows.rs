@@ -1,14 +1,15 @@
 //! What the tests of a flow's scope share.
 
 use std::future::ready;
+use std::time::Duration;
 
-use fitzwire::testing::{RunFlowOptions, run_flow};
+use fitzwire::testing::{ManualClock, RunFlowOptions, run_flow};
 use fitzwire::{
     Client, ConsumeOptions, FinalError, QueueConsumer, QueueJobRecord, QueueMessage, QueueStepsOptions, SendOptions,
 };
 use futures_util::TryStreamExt;
 
-use super::jobs::{HOUR, JOBS};
+use super::jobs::{HOUR, JOBS, peek};
 
 pub type Failure = Box<dyn std::error::Error + Send + Sync>;
 
@@ -29,6 +30,22 @@ pub fn patient() -> RunFlowOptions {
 
 pub async fn run(client: &Client, body: &str) -> QueueJobRecord {
     run_flow(client, JOBS, send(client, body).await, patient()).await.unwrap()
+}
+
+/// Runs a future while a client's clock moves. The round trip after each move lets its timers run and keeps its
+/// session.
+pub async fn ticking<T>(client: &Client, clock: &ManualClock, future: impl Future<Output = T>) -> T {
+    let tick = async {
+        loop {
+            clock.advance(Duration::from_millis(50));
+            peek(client, JOBS).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        result = Box::pin(future) => result,
+        never = Box::pin(tick) => never,
+    }
 }
 
 /// Returns the names of a job's steps, each with its value.

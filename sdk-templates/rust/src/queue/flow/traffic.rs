@@ -1,26 +1,25 @@
-//! Counts a scope's fetches of large step values, which delay the winner of a race in a replay.
+//! Counts a scope's writes, waits and fetches in flight. While there is one, a replay is not out of patience.
 
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 
 use crate::base::clock::Finally;
 
 #[derive(Default)]
-pub(super) struct Fetches {
+pub(super) struct Traffic {
     begun: AtomicUsize,
     ended: AtomicUsize,
 }
 
-impl Fetches {
-    /// Runs a fetch, which counts as running until it returns or is dropped.
-    pub async fn count<T>(&self, fetch: impl Future<Output = T>) -> T {
+impl Traffic {
+    /// Counts a request as in flight until the result is dropped.
+    pub fn begin(&self) -> impl Drop {
         self.begun.fetch_add(1, SeqCst);
-        let _end = Finally(|| {
+        Finally(|| {
             self.ended.fetch_add(1, SeqCst);
-        });
-        fetch.await
+        })
     }
 
-    /// Waits for a period to pass, and returns whether a fetch has run at any time during it.
+    /// Waits for a period to pass, and returns whether a request was in flight at any time during it.
     pub async fn ran_during(&self, period: impl Future<Output = ()>) -> bool {
         let ended_before = self.ended.load(SeqCst);
         period.await;

@@ -1,0 +1,78 @@
+//! The calls with which a changed handler says what it means.
+
+use std::future::ready;
+use std::sync::Arc;
+
+use super::call::{Call, Kind};
+use super::journal::Side;
+use super::names::Names;
+use super::scope::{Ended, Scope, State};
+use super::step::{StepOptions, Stored};
+use crate::base::clock::Once;
+use crate::core::options::Failure;
+use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
+
+/// The step of the jobs that a commit's `after` names. It is done before the first run.
+const AFTER: &str = "after";
+
+/// What the calls of `patched` with one name share.
+pub(super) struct Patch {
+    /// The answer that is stored unless the step has one.
+    proposal: bool,
+    stored: Once<Vec<u8>>,
+}
+
+impl Scope {
+    /// Returns the stored answer for a patch. Every call tries to get it until one has, because the code may drop the
+    /// first call or stop polling it.
+    pub async fn patched(&self, number: usize, name: &str) -> Result<Stored, Ended> {
+        let step = format!("patch:{name}");
+        if name.is_empty() {
+            return Err(self.reject(None, "patched needs a name"));
+        }
+        let patch = if let Some(patch) = self.view(|state| state.patches.get(&step).cloned()) {
+            self.admit_anytime(&step)?;
+            patch
+        } else {
+            self.admit(&step, |_| self.has_entry(&step, Side::Call))?;
+            self.step_of(&step, Names::take_patch)?;
+            let proposal = self.has_entry(&step, Side::Call) || self.view(|state| self.is_at_front(state));
+            let patch = Arc::new(Patch { proposal, stored: Once::new() });
+            self.update(|state| state.patches.insert(step.clone(), Arc::clone(&patch)));
+            patch
+        };
+        let own = async {
+            let call = Call::new(self, number, &step, step.clone(), Kind::Patch { is_added: !patch.proposal });
+            let answer = || ready(Ok::<_, Failure>(patch.proposal));
+            let encode = |answer: &bool| Ok(answer.to_string().into_bytes());
+            let stored = self.run_step(call, answer, &encode, StepOptions::default()).await?;
+            stored.map(|stored| stored.value).map_err(|_| self.reject(Some(&step), FLOW_OTHER_KIND_MESSAGE))
+        };
+        let value = tokio::select! {
+            biased;
+            value = patch.stored.wait() => value,
+            value = own => value?,
+        };
+        patch.stored.set(value.clone());
+        Ok(Stored { step, value })
+    }
+
+    /// Whether no earlier run has come further than this one. Steps that 0.5.0 has stored have no entries.
+    fn is_at_front(&self, state: &State) -> bool {
+        let lies_ahead = self.listed.values().any(|(_, step)| {
+            let has_result = step.closed == Some(true) || step.timed_out || step.jobs > 0;
+            let has_entry = step.call.is_some() || step.wait_call.is_some();
+            has_result && !has_entry && step.name != AFTER && !state.names.is_taken(&step.name)
+        });
+        state.journal.is_complete() && !lies_ahead
+    }
+
+    /// Takes the step of a call that the code no longer makes.
+    pub fn removed(&self, name: &str) -> Result<(), Ended> {
+        self.admit_anytime(name)?;
+        let is_closed = |step: &str| self.listed.get(step).is_some_and(|(_, listed)| listed.closed == Some(true));
+        let step = self.step_of(name, |names, name| names.remove(name, is_closed))?;
+        self.pass_over(&step);
+        Ok(())
+    }
+}
