@@ -6102,6 +6102,19 @@
     put: |-
       if !fault("flow.untaken-signal-listed-closed") { listAsNotClosed(reply.Steps, f.Flows.MayBeUntaken(j.ID)) }
 
+- id: flow.divergence-without-backoff
+  side: broker
+  breaks: [Q-227]
+  what: delays a diverged job for the same time after each divergence
+  killed_by: [FLOW-DIVERGED]
+  edits:
+  - file: broker/queue/internal/outcome/divergence.go
+    find: |-
+      d, earlier := x.Details, x.Details.Divergences()
+    put: |-
+      d, earlier := x.Details, x.Details.Divergences()
+      if fault("flow.divergence-without-backoff") { earlier = 0 }
+
 - id: flow.failure-listed-last
   side: broker
   breaks: [Q-165]

@@ -1303,6 +1303,7 @@ types:
       - {name: held_slots, type: u64, optional: true, doc: "Reservations that last although their job was cancelled or their session has ended."}
       - {name: held_slot, type: held_slot, optional: true, doc: "The one that has lasted longest."}
       - {name: without_progress, type: without_progress, optional: true, doc: "Its jobs that have run for queue_stall_ms without a new progress report or a step."}
+      - {name: diverged, type: diverged_jobs, optional: true, doc: "Its jobs whose last run has diverged from their flow's journal."}
       - {name: paused_until, type: string, optional: true, doc: "When its pause ends, RFC 3339. Absent if it lasts until the queue is resumed."}
       - {name: paused_groups, type: u64, optional: true, doc: "Groups that are paused."}
       - {name: dead_held_groups, type: u64, optional: true, doc: "Groups that a dead letter holds."}
@@ -1367,6 +1368,11 @@ types:
       - {name: jobs, type: u64, doc: "Their number."}
       - {name: id, type: string, doc: "The lowest of their IDs, in decimal digits."}
       - {name: seconds, type: seconds, doc: "That job has made no progress for at least so long."}
+  diverged_jobs:
+    doc: The jobs of a queue whose flows have diverged.
+    fields:
+      - {name: jobs, type: u64, doc: "Their number."}
+      - {name: id, type: string, doc: "The lowest of their IDs, in decimal digits."}
   queue_policy:
     doc: The settings of a queue. An absent one has its default.
     fields:
@@ -1461,6 +1467,7 @@ types:
       - {name: last_error, type: string, optional: true, doc: "Why its last attempt failed, or why it is dead."}
       - {name: awaited_step, type: string, optional: true, doc: "The step that it waits for, or died of."}
       - {name: failing, type: bool, optional: true, doc: "True if it is delayed because it waits for its next attempt after a failure."}
+      - {name: diverged, type: bool, optional: true, doc: "True if it is delayed because its last run has diverged from its journal."}
       - {name: died_of_step, type: bool, optional: true, doc: "True if it is dead because that step is broken."}
       - {name: cause, type: bool, optional: true, doc: "True for the first five dead and the first five cancelled jobs that break the flow."}
       - {name: history_kept, type: bool, optional: true, doc: "True if the requested job has finished, and keep_history has kept this one."}
@@ -1627,6 +1634,7 @@ types:
       - {name: dead, type: u64, doc: "Dead letters."}
       - {name: blocked, type: u64, optional: true, doc: "Messages that wait for another with their group or unique key, or for a step."}
       - {name: suspended, type: suspended_jobs, optional: true, doc: "Those of the blocked messages that wait for a step."}
+      - {name: diverged, type: u64, optional: true, doc: "Jobs whose last run has diverged from their flow's journal."}
       - {name: paused, type: u64, optional: true, doc: "Queues that are paused."}
       - {name: parked, type: u64, doc: "RESERVE requests that wait."}
       - {name: subscriptions, type: u64, doc: "Registrations."}
@@ -1879,7 +1887,7 @@ types:
   job_wait:
     doc: One cause for which a job waits.
     fields:
-      - {name: cause, type: string, doc: "One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes."}
+      - {name: cause, type: string, doc: "One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes."}
       - {name: held_by, type: string, optional: true, doc: "The ID of the job that it waits for, in decimal digits."}
       - {name: not_before, type: string, optional: true, doc: "When this cause ends, RFC 3339."}
   stream_records:

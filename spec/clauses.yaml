@@ -273,7 +273,7 @@ clauses:
   Q-166: {proof: [{scenario: queue/FLOW-OLD-HANDLER}, {test: broker/queue TestOldHandlerHandsBackAJobOfTheScope}, {test: broker/queue TestOldWorkerHandsBackAJobWithALargeValue}]}
   Q-167: {proof: [{scenario: queue/FLOW-OLD-HANDLER}, {test: broker/queue TestUntakenSignalIsLogged}]}
   Q-226: {proof: [{test: conformance/flows TestScope}]}
-  Q-227: {proof: [{test: conformance/flows TestScope}]}
+  Q-227: {proof: [{scenario: queue/FLOW-DIVERGED}, {test: broker/queue TestDivergedJobBacksOffWithoutAnAttempt}, {test: broker/queue TestDivergenceEndsWithAnotherOutcome}]}
   Q-228: {proof: [{test: conformance/flows TestScope}]}
   Q-135: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-SDK-SENDS}]}
   Q-136: {proof: [{scenario: queue/FLOW-AFTER}, {scenario: queue/FLOW-SDK-SENDS}, {test: broker/queue TestCommitWithAnInvalidStepStoresNothing}]}

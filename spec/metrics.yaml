@@ -133,6 +133,7 @@ metrics:
     - {name: fitz_queue_failing, type: gauge, doc: "Queues whose last five attempts or more have all failed."}
     - {name: fitz_queue_stalled, type: gauge, labels: [cause], doc: "Queues with jobs that have waited for queue_stall_ms, by cause room, paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority or backlog."}
     - {name: fitz_queue_jobs_without_progress, type: gauge, doc: "Jobs that have run for queue_stall_ms without a new progress report or a step."}
+    - {name: fitz_queue_diverged_jobs, type: gauge, doc: "Jobs whose last run has diverged from their flow's journal."}
     - {name: fitz_queue_index_bytes, type: gauge, doc: "What the indexes of all tenants count for queue_index_total_bytes_max."}
     - {name: fitz_queue_index_limit_bytes, type: gauge, doc: "The value of queue_index_total_bytes_max, in a cluster the least of its nodes, or 0 without a limit."}
     - {name: fitz_queue_waiting_for_room, type: gauge, doc: "Delayed jobs that wait until there is room for their next step."}

@@ -16,7 +16,21 @@ import (
 
 // Info replies with the policy and the counts of a queue.
 func (d *Domain) Info(s peer.Session, call peer.Call, r pattern.Route, _ wire.QueueInfoRequestView) {
-	d.describe(s, call, r, func(f *family, path string) domain.Message { return view.Info(f.State(), path, s.Wants) })
+	d.whenShown(s, call, r, func(f *family, call peer.Call, path string) {
+		reply := view.Info(f.State(), path, s.Wants)
+		var complete func()
+		if s.Wants(wire.CapFlowJournal) {
+			complete = view.AddDiverged(reply, f.State(), f.Jobs.Queue(path))
+		}
+		if complete == nil {
+			s.Reply(call, domain.Encode(reply))
+			return
+		}
+		f.Then(func() {
+			complete()
+			s.Reply(call, domain.Encode(reply))
+		})
+	})
 }
 
 // StoppedGroups replies with the groups whose jobs a dead letter holds, and then with the paused ones.
@@ -33,17 +47,21 @@ func (d *Domain) LargestGroups(s peer.Session, call peer.Call, r pattern.Route, 
 	d.describe(s, call, r, func(f *family, path string) domain.Message { return view.LargestGroups(f.Jobs.Queue(path), limit) })
 }
 
-// describe sends a reply about a queue after the changes in flight are durable, so that it shows none that a crash
-// could undo (ST-04).
+// describe sends a reply about a queue.
 func (d *Domain) describe(s peer.Session, call peer.Call, r pattern.Route, reply func(f *family, path string) domain.Message) {
+	d.whenShown(s, call, r, func(f *family, call peer.Call, path string) { s.Reply(call, domain.Encode(reply(f, path))) })
+}
+
+// whenShown calls answer under the lock after a queue's changes in flight are durable, so that it shows none that a
+// crash could undo (ST-04).
+func (d *Domain) whenShown(s peer.Session, call peer.Call, r pattern.Route, answer func(f *family, call peer.Call, path string)) {
 	path := r.Clone().Path()
 	d.Execute(s, call, store.Reading, len(r.Text()), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		answer := func(call peer.Call) { s.Reply(call, domain.Encode(reply(f, path))) }
 		if q := f.Jobs.Queue(path); f.configuring > 0 || q != nil && (q.Changing() || q.Steered()) {
-			f.AfterFlush(s, call, func(call peer.Call) { f.Do(func() { answer(call) }) })
+			f.AfterFlush(s, call, func(call peer.Call) { f.Do(func() { answer(f, call, path) }) })
 		} else {
-			answer(call)
+			answer(f, call, path)
 		}
 	})
 }
@@ -55,6 +73,7 @@ type (
 	Stalled  = view.Stalled
 	Gapped   = view.Gapped
 	Silent   = view.Silent
+	Diverged = view.Diverged
 )
 
 // SilenceRemedy says what to do about a job that runs without progress.

@@ -318,6 +318,22 @@ tests:
         eval_time: 15m
         exp_samples: []
 
+  - name: diverged flows are reported if they outlast a rolling deploy
+    interval: 1m
+    input_series:
+      - {series: 'fitz_queue_diverged_jobs{job="brokers", instance="a"}', values: 3x15 0x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 8m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="FitzFlowDiverged"}', value: 1}
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+
   - name: results that are deleted early are reported
     interval: 1m
     input_series:

@@ -29,7 +29,7 @@ func (in *instance) overview() adminapi.Overview {
 		Rejected:        in.host.Files.Rejections(),
 		WithDeadLetters: in.queue.FamiliesWithDeadLetters(), Failing: in.queue.FailingQueues(),
 		Stranded: in.queue.StrandedQueues(), Stalled: in.queue.StalledQueues(), Gapped: in.queue.GappedQueues(),
-		Silent: in.queue.SilentQueues(),
+		Silent: in.queue.SilentQueues(), Diverged: in.queue.DivergedQueues(),
 		Usage: func(family uint32, use func(name string, used, limit int64)) {
 			for _, d := range in.inspected() {
 				d.Usage(family, use)

@@ -41,6 +41,7 @@ type Facts struct {
 	Stranded               []queue.Stranded
 	Stalled                []queue.Stalled
 	Silent                 []queue.Silent
+	Diverged               []queue.Diverged
 	Gapped                 []queue.Gapped
 	Stopped, NearRetention []consumer.Trouble
 }
@@ -62,7 +63,7 @@ func Of(f *Facts) adminapi.Overview {
 	o.Findings = append([]adminapi.Finding{}, slices.Concat( // never nil, which JSON would show as null
 		expired, findingsOf(&f.Status, o.Limits, f.WithDeadLetters, f.Cluster.Nodes), notRenewed,
 		rejectionFindings(f.Rejected),
-		differenceFindings(f.Cluster), failingFindings(f.Failing), strandedFindings(f.Stranded),
+		differenceFindings(f.Cluster), divergedFindings(f.Diverged), failingFindings(f.Failing), strandedFindings(f.Stranded),
 		silentFindings(f.Silent), stalledFindings(f.Stalled), gapFindings(f.Gapped), consumerFindings(f.Stopped, f.NearRetention),
 	)...)
 	if len(o.Findings) > 0 {

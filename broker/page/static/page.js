@@ -1613,7 +1613,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x361d9eb509a38e33n;
+var specFingerprint = 0x44e90ed72ef751fan;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -9180,6 +9180,7 @@ var tones2 = {
   ready: "plain",
   delayed: "plain",
   failing: "bad",
+  diverged: "bad",
   blocked: "wait",
   suspended: "plain",
   running: "busy",
@@ -9195,15 +9196,20 @@ function stateBadge(state) {
   return badge(tones2[stateWord(state)], stateWord(state));
 }
 var supersededMeans = "A newer job with its unique key has completed, so its work is probably done.";
-function isFailing({ failing, waits = [] }) {
-  return failing ?? waits.some(({ cause }) => cause === "backoff");
+var troubles = {
+  failing: "It waits for its next attempt after a failure.",
+  diverged: "Its last run has not repeated its flow's earlier calls. It waits for a rollback or corrected code."
+};
+function troubleOf({ failing, diverged, waits = [] }) {
+  if (diverged ?? waits.some(({ cause }) => cause === "diverged")) return "diverged";
+  return failing ?? waits.some(({ cause }) => cause === "backoff") ? "failing" : void 0;
 }
 function jobBadge(job) {
   const { state, awaited_step, superseded } = job;
   if (superseded)
     return Object.assign(badge(tones2.superseded, "superseded"), { title: `A dead letter. ${supersededMeans}` });
-  if (isFailing(job))
-    return Object.assign(badge(tones2.failing, "failing"), { title: "It waits for its next attempt after a failure." });
+  const trouble2 = troubleOf(job);
+  if (trouble2) return Object.assign(badge(tones2[trouble2], trouble2), { title: troubles[trouble2] });
   return state === "blocked" && awaited_step ? badge(tones2.suspended, "suspended") : stateBadge(state);
 }
 
@@ -10407,6 +10413,12 @@ function holds(queue2) {
     const text = `Job ${id} has run for ${duration(seconds)} without progress. ${advice2}`;
     found2.push({ tone: "bad", label: `${count(jobs2)} without progress`, text });
   }
+  if (queue2.diverged) {
+    const { jobs: jobs2, id } = queue2.diverged;
+    const advice2 = "Its last error names both steps. Roll back the change, or correct the code.";
+    const text = `Job ${id} has not repeated its flow's earlier calls. ${advice2}`;
+    found2.push({ tone: "bad", label: `${count(jobs2)} diverged`, text });
+  }
   if (queue2.suspended) found2.push(suspension(queue2.suspended));
   return found2;
 }
@@ -10568,6 +10580,7 @@ var queues = {
 var causes = /* @__PURE__ */ new Map([
   ["delay", ["delayed", "the end of its delay"]],
   ["backoff", ["backoff", "its next attempt after a failure"]],
+  ["diverged", ["diverged", "code that repeats its flow's earlier calls, as its last error explains"]],
   ["room", ["room", "room for its next step, because a limit or a quota is reached"]],
   ["step", ["a step", "a step of its flow"]],
   ["dead_letter", ["dead letter %", "dead letter %, which holds its group until it is retried or dropped"]],
@@ -10590,6 +10603,9 @@ function words({ cause, held_by }, long) {
   const text = known ?? printable2(cause);
   return held_by ? [`${text} (`, `job ${held_by}`, ")"] : [text, "", ""];
 }
+function isDelay({ cause }) {
+  return cause === "delay" || cause === "backoff" || cause === "diverged";
+}
 function until2({ not_before }) {
   return not_before ? `, until ${moment(not_before)} (${relative(Date.parse(not_before))})` : "";
 }
@@ -10598,7 +10614,7 @@ function waitsCell(waits, step) {
     const what = wait2.cause === "step" && step ? printable2(step) : words(wait2, false).join("");
     return wait2.not_before ? `${what} until ${instant(Date.parse(wait2.not_before))}` : what;
   };
-  const timed = waits.filter(({ cause }) => cause === "delay" || cause === "backoff");
+  const timed = waits.filter(isDelay);
   const others = waits.filter((wait2) => !timed.includes(wait2)).map(brief);
   return [...timed.map(brief), ...others.length > 0 ? [`waits for ${others.join(", ")}`] : []].join(", ");
 }
@@ -10644,7 +10660,7 @@ var jobs = (selection) => ({
       name: "job-state",
       title: "State",
       width: "6.2rem",
-      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded} ${isFailing(item)}`,
+      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded} ${troubleOf(item)}`,
       draw: (_, { item }) => [jobBadge(item)]
     },
     { name: "at", title: "Sent", width: "4.2rem", value: ({ item }) => instant(Date.parse(item.sent_at)) },
@@ -10851,7 +10867,7 @@ var JobsView = class extends ContentView {
       facts.unshift(["Superseded", `${supersededMeans} Only "Retry job" runs this dead letter again.`]);
     this.refreshDetail(job);
     if (job.waits?.length) facts.unshift(["Waiting for", this.#waits]);
-    if (job.ready_at && !job.waits?.some(({ cause }) => cause === "delay" || cause === "backoff")) {
+    if (job.ready_at && !job.waits?.some(isDelay)) {
       facts.push(["Ready at", moment(job.ready_at)]);
     }
     if (job.session) {
@@ -10919,7 +10935,7 @@ var JobsView = class extends ContentView {
       ];
       const waits = job.waits?.length ? ` It waits for ${waitsText(job.waits)}.` : "";
       return {
-        text: `${it} is now ${isFailing(job) ? "failing" : job.state}.${waits}`,
+        text: `${it} is now ${troubleOf(job) ?? job.state}.${waits}`,
         detail: { badge: jobBadge(job), error: job.last_error, facts }
       };
     }

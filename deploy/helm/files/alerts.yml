@@ -412,6 +412,16 @@ groups:
             fitz overview names the job, and the broker's log its worker. If the handler hangs, restart the worker and give it
             a timeout. If the job only takes long, let it report progress, or raise queue_stall_ms.
 
+      - alert: FitzFlowDiverged
+        expr: fitz_queue_diverged_jobs > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Flows have diverged from their journals at {{ $labels.instance }}"
+          description: >-
+            The deployed code does not repeat the calls of their earlier runs, so they cannot continue. fitz overview names a job
+            and both steps. Roll back the change, or say what it means with patched, added or removed. The jobs then continue.
+
       - alert: FitzQueuePaused
         expr: fitz_queue_paused > 0
         for: 6h

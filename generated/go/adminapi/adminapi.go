@@ -397,6 +397,8 @@ type Queue struct {
 	HeldSlot HeldSlot `json:"held_slot,omitempty,omitzero"`
 	// Its jobs that have run for queue_stall_ms without a new progress report or a step.
 	WithoutProgress WithoutProgress `json:"without_progress,omitempty,omitzero"`
+	// Its jobs whose last run has diverged from their flow's journal.
+	Diverged DivergedJobs `json:"diverged,omitempty,omitzero"`
 	// When its pause ends, RFC 3339. Absent if it lasts until the queue is resumed.
 	PausedUntil string `json:"paused_until,omitempty"`
 	// Groups that are paused.
@@ -535,6 +537,14 @@ type WithoutProgress struct {
 	ID string `json:"id"`
 	// That job has made no progress for at least so long.
 	Seconds float64 `json:"seconds"`
+}
+
+// DivergedJobs is an object: the jobs of a queue whose flows have diverged.
+type DivergedJobs struct {
+	// Their number.
+	Jobs uint64 `json:"jobs"`
+	// The lowest of their IDs, in decimal digits.
+	ID string `json:"id"`
 }
 
 // QueuePolicy is an object: the settings of a queue. An absent one has its default.
@@ -759,6 +769,8 @@ type FlowJob struct {
 	AwaitedStep string `json:"awaited_step,omitempty"`
 	// True if it is delayed because it waits for its next attempt after a failure.
 	Failing bool `json:"failing,omitempty"`
+	// True if it is delayed because its last run has diverged from its journal.
+	Diverged bool `json:"diverged,omitempty"`
 	// True if it is dead because that step is broken.
 	DiedOfStep bool `json:"died_of_step,omitempty"`
 	// True for the first five dead and the first five cancelled jobs that break the flow.
@@ -1103,6 +1115,8 @@ type QueueStatus struct {
 	Blocked uint64 `json:"blocked,omitempty"`
 	// Those of the blocked messages that wait for a step.
 	Suspended SuspendedJobs `json:"suspended,omitempty,omitzero"`
+	// Jobs whose last run has diverged from their flow's journal.
+	Diverged uint64 `json:"diverged,omitempty"`
 	// Queues that are paused.
 	Paused uint64 `json:"paused,omitempty"`
 	// RESERVE requests that wait.
@@ -1629,8 +1643,8 @@ const (
 
 // JobWait is an object: one cause for which a job waits.
 type JobWait struct {
-	// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
-	// concurrency, rate, no_worker, stranded and backlog. A later release may add causes.
+	// One of delay, backoff, diverged, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover,
+	// paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes.
 	Cause string `json:"cause"`
 	// The ID of the job that it waits for, in decimal digits.
 	HeldBy string `json:"held_by,omitempty"`

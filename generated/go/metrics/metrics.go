@@ -483,6 +483,8 @@ type Queue struct {
 	// JobsWithoutProgress is fitz_queue_jobs_without_progress: jobs that have run for queue_stall_ms without a new progress
 	// report or a step.
 	JobsWithoutProgress prometheus.Gauge
+	// DivergedJobs is fitz_queue_diverged_jobs: jobs whose last run has diverged from their flow's journal.
+	DivergedJobs prometheus.Gauge
 	// IndexBytes is fitz_queue_index_bytes: what the indexes of all tenants count for queue_index_total_bytes_max.
 	IndexBytes prometheus.Gauge
 	// IndexLimitBytes is fitz_queue_index_limit_bytes: the value of queue_index_total_bytes_max, in a cluster the least of
@@ -576,6 +578,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		Failing:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_failing", Help: "Queues whose last five attempts or more have all failed."}),
 		Stalled:                 factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_stalled", Help: "Queues with jobs that have waited for queue_stall_ms, by cause room, paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority or backlog."}, []string{"cause"}),
 		JobsWithoutProgress:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_jobs_without_progress", Help: "Jobs that have run for queue_stall_ms without a new progress report or a step."}),
+		DivergedJobs:            factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_diverged_jobs", Help: "Jobs whose last run has diverged from their flow's journal."}),
 		IndexBytes:              factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_bytes", Help: "What the indexes of all tenants count for queue_index_total_bytes_max."}),
 		IndexLimitBytes:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_limit_bytes", Help: "The value of queue_index_total_bytes_max, in a cluster the least of its nodes, or 0 without a limit."}),
 		WaitingForRoom:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_waiting_for_room", Help: "Delayed jobs that wait until there is room for their next step."}),

@@ -159,7 +159,8 @@ permission on the queue.
 
 A stall says why ready or blocked jobs have waited for queue_stall_ms. A held slot belongs to a cancelled job, or to one whose
 worker has lost its session; "fitz queue cancel --free-slot" frees it. "fitz queue groups" lists the groups that are paused or
-held by a dead letter. An ending gap is a job whose record could not be appended to the stream of --endings.`
+held by a dead letter. An ending gap is a job whose record could not be appended to the stream of --endings.
+A diverged job is a flow whose last run has not repeated the calls of its earlier runs. "divergence" has the error of the oldest.`
 }
 
 // Run prints the counts and the policy of a queue.
@@ -177,6 +178,8 @@ func (c *queueInfoCmd) Run(a *app) error {
 		f.add("delayed", info.Delayed)
 		addIfSet(&f, "waiting_for_room", orZero(info.WaitingForRoom))
 		addIfSet(&f, "room_cause", orZero(info.RoomCause))
+		addIfSet(&f, "diverged", orZero(info.Diverged))
+		addIfSet(&f, "divergence", orZero(info.Divergence))
 		f.add("blocked", info.Blocked)
 		addIfSet(&f, "suspended", orZero(info.Suspended))
 		f.add("running", info.Running)
@@ -267,6 +270,9 @@ func heldBy(q adminapi.Queue) string {
 	}
 	if n := q.WithoutProgress.Jobs; n > 0 {
 		reasons = append(reasons, fmt.Sprint(n, " without progress"))
+	}
+	if n := q.Diverged.Jobs; n > 0 {
+		reasons = append(reasons, fmt.Sprint(n, " diverged"))
 	}
 	if q.Stall != "" && q.Stall != q.Gate {
 		reasons = append(reasons, "stalled: "+q.Stall)

@@ -29,7 +29,8 @@ searched. Unfinished jobs and dead letters come first, oldest first, and then
 finished jobs that have a record, newest first. A job that finishes meanwhile may be listed twice.
 A finished job has a body, headers and causes only if its queue has the setting keep_history.
 
-A job is shown as failing while it waits for its next attempt after a failure. --state and --json call it delayed.
+A job is shown as failing while it waits for its next attempt after a failure, and as diverged if its flow has not repeated
+its earlier calls. --state and --json call both delayed.
 --json adds times, headers and the first 200 bytes of the body. The exit code is 1 if no job matches, or if a large
 body may hide a match and --count was not reached.
 ` + needsToken
@@ -149,6 +150,8 @@ func (c *queueSearchCmd) unfinishedMatch(m adminapi.QueueMessage) match {
 	switch {
 	case slices.ContainsFunc(m.Waits, func(w adminapi.JobWait) bool { return w.Cause == "backoff" }):
 		state, f.object["failing"] = "failing", true
+	case slices.ContainsFunc(m.Waits, func(w adminapi.JobWait) bool { return w.Cause == "diverged" }):
+		state, f.object["diverged"] = "diverged", true
 	case state == adminapi.QueueMessageStateBlocked && m.AwaitedStep != "":
 		state = "suspended"
 	}

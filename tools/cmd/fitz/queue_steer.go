@@ -48,6 +48,9 @@ type runNowCmd struct {
 	All     bool     `help:"Instead of an ID: every job that waits out a backoff or snooze. Jobs that were sent with a delay or rescheduled keep their time."`
 	Group   bytesArg `placeholder:"GROUP" help:"With --all, only the jobs of this group."`
 	EndWait bool     `help:"For a suspended job: end its sleep, or let its wait time out. Its flow continues as after that timeout, which may cancel an order."`
+
+	ForgetJournal bool `help:"Delete the journal of the job's flow, so that changed code continues it unchecked. An effect, such as a payment, may then repeat."`
+	Yes           bool `help:"Confirm --all --forget-journal. Without this flag that command only prints what it would do."`
 }
 
 // Help is the long help text.
@@ -55,6 +58,11 @@ func (*runNowCmd) Help() string {
 	return `A job keeps its attempts, and still waits for its group, a pause and the queue's limits. With an ID, standard error
 says what the job still waits for, and --json has that as "waits". With --all it names the queue's pauses and limits, if you have read
 permission. For dead letters use "fitz queue dead retry".
+
+--forget-journal is the last resort for a flow that has diverged: its code does not repeat the calls of its earlier runs. Prefer to
+roll back, or to correct the code. Finished steps keep their values, but a renamed step runs again and repeats its effect. With --all
+it applies to every flow of the queue or group that is not running, diverged or not, and needs --yes. Suspended jobs and dead letters
+lose their journals too, and otherwise stay as they are.
 
 ` + waitingHelp
 }
@@ -67,34 +75,76 @@ func (c *runNowCmd) Run(a *app) error {
 	if c.EndWait && c.All {
 		return usage("--end-wait needs an ID, because a sleep cannot be told from a wait for an approval")
 	}
+	if c.Yes && (!c.All || !c.ForgetJournal) {
+		return usage("--yes is only for --all with --forget-journal")
+	}
 	group, err := groupName(c.Group)
 	choiceErr := exactlyOne("an ID or --all", c.ID != nil, c.All)
 	if err := cmp.Or(checkRoute(&route.Queue, c.Route), choiceErr, err); err != nil {
 		return err
 	}
-	if !c.All {
-		return a.change(func(ctx context.Context, client *fitz.Client) error {
-			if err := client.Queue().Reschedule(ctx, c.Route, *c.ID, &fitz.QueueRescheduleOptions{EndWait: c.EndWait}); err != nil {
-				if !c.EndWait && errors.Is(err, fitz.ErrQueueMessageNotWaiting) && strings.Contains(err.Error(), "waits for its step") {
-					return fmt.Errorf("%w; if that step is a sleep or has a timeout, --end-wait ends it", err)
-				}
-				return err
-			}
-			waits := a.noteJobWaits(ctx, client.Queue(), waitingJob{c.Route, *c.ID})
-			return a.done(withWaits(messageObject(c.Route, *c.ID), waits))
-		})
+	switch {
+	case !c.All:
+		return a.change(func(ctx context.Context, client *fitz.Client) error { return c.runOne(ctx, a, client.Queue()) })
+	case c.ForgetJournal && !c.Yes:
+		return a.read(func(ctx context.Context, client *fitz.Client) error { return c.preview(ctx, a, client.Queue(), group) })
 	}
-	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		count, err := client.Queue().RetryNow(ctx, c.Route, &fitz.QueueRetryNowOptions{Group: group})
-		if err != nil {
-			return err
+	return a.change(func(ctx context.Context, client *fitz.Client) error { return c.runAll(ctx, a, client.Queue(), group) })
+}
+
+func (c *runNowCmd) runOne(ctx context.Context, a *app, queue *fitz.QueueClient) error {
+	o := &fitz.QueueRescheduleOptions{EndWait: c.EndWait, ForgetJournal: c.ForgetJournal}
+	if err := queue.Reschedule(ctx, c.Route, *c.ID, o); err != nil {
+		if !c.EndWait && errors.Is(err, fitz.ErrQueueMessageNotWaiting) && strings.Contains(err.Error(), "waits for its step") {
+			return fmt.Errorf("%w; if that step is a sleep or has a timeout, --end-wait ends it", err)
 		}
-		a.notePauses(ctx, client.Queue(), c.Route)
-		a.noteLimits(ctx, client.Queue(), c.Route)
-		object := groupObject(c.Route, group)
-		object["count"] = count
-		return a.printEither(object, "ended the backoff of "+counted(count, "job")+" in "+display.Text(c.Route))
-	})
+		return err
+	}
+	object := messageObject(c.Route, *c.ID)
+	if c.ForgetJournal {
+		object["forgotten"] = true
+		a.note("job %d has no journal now; %s", *c.ID, mayRepeat)
+	}
+	return a.done(withWaits(object, a.noteJobWaits(ctx, queue, waitingJob{c.Route, *c.ID})))
+}
+
+func (c *runNowCmd) runAll(ctx context.Context, a *app, queue *fitz.QueueClient, group string) error {
+	count, err := queue.RetryNow(ctx, c.Route, &fitz.QueueRetryNowOptions{Group: group, ForgetJournal: c.ForgetJournal})
+	if err != nil {
+		return err
+	}
+	object := groupObject(c.Route, group)
+	object["count"] = count
+	if c.ForgetJournal {
+		object["forgotten"] = true
+		a.note("deleted %s; %s", c.journals(group), mayRepeat)
+	}
+	a.notePauses(ctx, queue, c.Route)
+	a.noteLimits(ctx, queue, c.Route)
+	return a.printEither(object, "ended the backoff of "+counted(count, "job")+" in "+display.Text(c.Route))
+}
+
+// mayRepeat is the risk of --forget-journal.
+const mayRepeat = "changed code continues unchecked, and may repeat an effect"
+
+// journals describes what --all --forget-journal deletes.
+func (c *runNowCmd) journals(group string) string {
+	where := display.Text(c.Route)
+	if group != "" {
+		where = "the group " + display.Text(group) + " of " + where
+	}
+	return "the journal of every flow in " + where + " that is not running"
+}
+
+// preview prints what --all --forget-journal would do.
+func (c *runNowCmd) preview(ctx context.Context, a *app, queue *fitz.QueueClient, group string) error {
+	object := groupObject(c.Route, group)
+	object["forgotten"] = false
+	if info, err := queue.Info(ctx, c.Route, nil); err == nil { // the command does not need read permission
+		object["diverged"] = orZero(info.Diverged)
+		a.note("%s has %s", c.Route, counted(orZero(info.Diverged), "diverged job"))
+	}
+	return a.printEither(object, "would delete "+c.journals(group)+", so that "+mayRepeat+"; add --yes to confirm")
 }
 
 type rescheduleCmd struct {

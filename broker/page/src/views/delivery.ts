@@ -109,6 +109,12 @@ export function holds(queue: Answers['queue']): Hold[] {
     const text = `Job ${id} has run for ${duration(seconds)} without progress. ${advice}`;
     found.push({ tone: 'bad', label: `${count(jobs)} without progress`, text });
   }
+  if (queue.diverged) {
+    const { jobs, id } = queue.diverged;
+    const advice = 'Its last error names both steps. Roll back the change, or correct the code.';
+    const text = `Job ${id} has not repeated its flow's earlier calls. ${advice}`;
+    found.push({ tone: 'bad', label: `${count(jobs)} diverged`, text });
+  }
   if (queue.suspended) found.push(suspension(queue.suspended));
   return found;
 }

@@ -21,8 +21,8 @@ import { FlowSection } from './flow_section.js';
 import { editPolicy, parseDuration } from './policy.js';
 import { type Flow, flow, oldest } from './queues.js';
 import { JobSearch } from './search.js';
-import { isFailing, jobBadge, supersededMeans } from './states.js';
-import { waitLines, waitsCell, waitsText } from './waits.js';
+import { jobBadge, supersededMeans, troubleOf } from './states.js';
+import { isDelay, waitLines, waitsCell, waitsText } from './waits.js';
 
 type Job = admin.Answers['queue_message'];
 type Changed = admin.Answers['changed'];
@@ -60,7 +60,7 @@ const jobs = (selection: Selection): Content<Job> => ({
       name: 'job-state',
       title: 'State',
       width: '6.2rem',
-      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded} ${isFailing(item)}`,
+      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded} ${troubleOf(item)}`,
       draw: (_, { item }) => [jobBadge(item)],
     },
     { name: 'at', title: 'Sent', width: '4.2rem', value: ({ item }) => instant(Date.parse(item.sent_at)) },
@@ -289,7 +289,7 @@ export class JobsView extends ContentView<Job> {
       facts.unshift(['Superseded', `${supersededMeans} Only "Retry job" runs this dead letter again.`]);
     this.refreshDetail(job);
     if (job.waits?.length) facts.unshift(['Waiting for', this.#waits]);
-    if (job.ready_at && !job.waits?.some(({ cause }) => cause === 'delay' || cause === 'backoff')) {
+    if (job.ready_at && !job.waits?.some(isDelay)) {
       facts.push(['Ready at', moment(job.ready_at)]);
     }
     if (job.session) {
@@ -363,7 +363,7 @@ export class JobsView extends ContentView<Job> {
       ];
       const waits = job.waits?.length ? ` It waits for ${waitsText(job.waits)}.` : '';
       return {
-        text: `${it} is now ${isFailing(job) ? 'failing' : job.state}.${waits}`,
+        text: `${it} is now ${troubleOf(job) ?? job.state}.${waits}`,
         detail: { badge: jobBadge(job), error: job.last_error, facts },
       };
     }

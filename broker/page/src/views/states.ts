@@ -11,6 +11,7 @@ const tones = {
   ready: 'plain',
   delayed: 'plain',
   failing: 'bad',
+  diverged: 'bad',
   blocked: 'wait',
   suspended: 'plain',
   running: 'busy',
@@ -37,20 +38,27 @@ interface Stated {
   readonly awaited_step?: string;
   readonly superseded?: boolean;
   readonly failing?: boolean;
+  readonly diverged?: boolean;
   readonly waits?: readonly Answers['job_wait'][];
 }
 
-/** Whether a job waits for its next attempt after a failure. */
-export function isFailing({ failing, waits = [] }: Stated): boolean {
-  return failing ?? waits.some(({ cause }) => cause === 'backoff');
+const troubles = {
+  failing: 'It waits for its next attempt after a failure.',
+  diverged: "Its last run has not repeated its flow's earlier calls. It waits for a rollback or corrected code.",
+};
+
+/** Returns what is wrong with a delayed job, if anything is. */
+export function troubleOf({ failing, diverged, waits = [] }: Stated): keyof typeof troubles | undefined {
+  if (diverged ?? waits.some(({ cause }) => cause === 'diverged')) return 'diverged';
+  return (failing ?? waits.some(({ cause }) => cause === 'backoff')) ? 'failing' : undefined;
 }
 
-/** Is stateBadge, but tells suspended jobs from blocked ones, failing from delayed, and superseded from dead. */
+/** Is stateBadge, but has words of its own for suspended, failing, diverged and superseded jobs. */
 export function jobBadge(job: Stated): HTMLElement {
   const { state, awaited_step, superseded } = job;
   if (superseded)
     return Object.assign(badge(tones.superseded, 'superseded'), { title: `A dead letter. ${supersededMeans}` });
-  if (isFailing(job))
-    return Object.assign(badge(tones.failing, 'failing'), { title: 'It waits for its next attempt after a failure.' });
+  const trouble = troubleOf(job);
+  if (trouble) return Object.assign(badge(tones[trouble], trouble), { title: troubles[trouble] });
   return state === 'blocked' && awaited_step ? badge(tones.suspended, 'suspended') : stateBadge(state);
 }

@@ -9,6 +9,7 @@ type Wait = Answers['job_wait'];
 const causes = new Map<string, readonly [short: string, long: string]>([
   ['delay', ['delayed', 'the end of its delay']],
   ['backoff', ['backoff', 'its next attempt after a failure']],
+  ['diverged', ['diverged', "code that repeats its flow's earlier calls, as its last error explains"]],
   ['room', ['room', 'room for its next step, because a limit or a quota is reached']],
   ['step', ['a step', 'a step of its flow']],
   ['dead_letter', ['dead letter %', 'dead letter %, which holds its group until it is retried or dropped']],
@@ -34,6 +35,11 @@ function words({ cause, held_by }: Wait, long: boolean): [before: string, job: s
   return held_by ? [`${text} (`, `job ${held_by}`, ')'] : [text, '', ''];
 }
 
+/** Whether a cause is the job's own delay, so that it has the time at which the job is ready. */
+export function isDelay({ cause }: Wait): boolean {
+  return cause === 'delay' || cause === 'backoff' || cause === 'diverged';
+}
+
 function until({ not_before }: Wait): string {
   return not_before ? `, until ${moment(not_before)} (${relative(Date.parse(not_before))})` : '';
 }
@@ -44,7 +50,7 @@ export function waitsCell(waits: readonly Wait[], step: string | undefined): str
     const what = wait.cause === 'step' && step ? printable(step) : words(wait, false).join('');
     return wait.not_before ? `${what} until ${instant(Date.parse(wait.not_before))}` : what;
   };
-  const timed = waits.filter(({ cause }) => cause === 'delay' || cause === 'backoff');
+  const timed = waits.filter(isDelay);
   const others = waits.filter((wait) => !timed.includes(wait)).map(brief);
   return [...timed.map(brief), ...(others.length > 0 ? [`waits for ${others.join(', ')}`] : [])].join(', ');
 }

@@ -54,6 +54,7 @@ func ExtraPatience(d *rows.Details) time.Duration {
 
 // The parts of a diverged job's error.
 const (
+	heading      = "the flow has diverged: "
 	changeAdvice = "Roll back the change, or say what it means with patched, added or removed. " +
 		"Put whatever can differ between runs into a step. " +
 		"As a last resort, which may repeat an effect, use fitz queue run-now ROUTE ID --forget-journal"
@@ -64,14 +65,17 @@ const (
 	divergenceBytesMax = bounds.QueueReasonBytesMax - len("job 18446744073709551615: ")
 )
 
+// UnknownDivergence stands for a diverged job's error if that cannot be read.
+const UnknownDivergence = heading + "a run has not called a step that an earlier run called. " + changeAdvice
+
 // DescribeDivergence returns the last error of a job whose run has not called the step missing. called is the step
 // that it has called instead, or empty if it has ended, and codeError is the error with which it has ended, if any.
 // Only that error is ever shortened, so the names are not escaped, which could make them four times as long.
 func DescribeDivergence(missing, called, codeError string) string {
-	text := `the flow has diverged: an earlier run called step "` + missing + `", and this run `
+	text := heading + `an earlier run called step "` + missing + `", and this run `
 	switch {
 	case called == missing:
-		text = `the flow has diverged: an earlier run cancelled step "` + missing + `", and this run did not. ` + cancelAdvice
+		text = heading + `an earlier run cancelled step "` + missing + `", and this run did not. ` + cancelAdvice
 	case called != "":
 		text += `called step "` + called + `" instead. ` + changeAdvice
 	case codeError != "":
@@ -84,6 +88,9 @@ func DescribeDivergence(missing, called, codeError string) string {
 	}
 	return strings.ToValidUTF8(text[:min(len(text), divergenceBytesMax)], "")
 }
+
+// IsDivergence reports whether a last error comes from DescribeDivergence.
+func IsDivergence(lastError string) bool { return strings.HasPrefix(lastError, heading) }
 
 // WithoutCodeError returns such an error without the handler's own, which may contain a user's data.
 func WithoutCodeError(divergence string) string {

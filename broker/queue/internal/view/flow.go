@@ -130,6 +130,7 @@ func (x flowSource) Job(ref flowmap.Ref) (job adminapi.FlowJob, namedBy []flowma
 	job.State = n.State().String()
 	if j := n.Job; j != nil {
 		job.Attempts, job.AwaitedStep, job.Failing = j.Attempts, j.Awaits(), j.Failing()
+		job.Diverged = j.Diverged() && j.State() == backlog.Delayed
 		if j.ReasonBytes > 0 || j.Cause != 0 {
 			x.failed[job.ID] = j.Record()
 		}

@@ -23,6 +23,7 @@ func (v *View[F]) Status(status *adminapi.Status) {
 		s.Ready, s.Delayed = s.Ready+totals.Jobs[backlog.Ready], s.Delayed+totals.Jobs[backlog.Delayed]
 		s.Reserved, s.Dead = s.Reserved+totals.Jobs.Inflight(), s.Dead+totals.Jobs[backlog.Dead]
 		s.Blocked, s.Paused, s.Parked = s.Blocked+totals.Jobs.Blocked(), s.Paused+totals.Paused, s.Parked+f.Matcher.Parked()
+		s.Diverged += totals.Diverged
 	}
 }
 
@@ -34,6 +35,7 @@ func (v *View[F]) Sample() {
 	m.Queues.Set(float64(s.Queues))
 	m.Parked.Set(float64(s.Parked))
 	m.Paused.Set(float64(s.Paused))
+	m.DivergedJobs.Set(float64(s.Diverged))
 	for kind, n := range map[string]uint64{"jobs": s.Suspended.Jobs, "time": s.Suspended.Time, "signal": s.Suspended.Signal} {
 		m.Suspended.WithLabelValues(kind).Set(float64(n))
 	}

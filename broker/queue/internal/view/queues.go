@@ -76,6 +76,7 @@ func (h holders) describe(f *state.Family, q *backlog.Queue) (item adminapi.Queu
 	item.Policy = admindispatch.QueuePolicyOf(&p.PolicySettings)
 	describeStops(&item, f, q)
 	describeSilence(&item, q)
+	describeDiverged(&item, q)
 	addSuspended(&item.Suspended, f.Flows.Waits(q.Route.Path()))
 	if state := q.Gate(); state != wire.QueueGateOpen {
 		item.Gate = state.String()

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.6.0";
-pub const SPEC_FINGERPRINT: u64 = 0x361d9eb509a38e33;
+pub const SPEC_FINGERPRINT: u64 = 0x44e90ed72ef751fa;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

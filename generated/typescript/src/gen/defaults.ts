@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x361d9eb509a38e33n;
+export const specFingerprint = 0x44e90ed72ef751fan;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

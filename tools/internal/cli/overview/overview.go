@@ -40,6 +40,9 @@ func Lines(s *adminapi.Status) []string {
 		lines = append(lines, fmt.Sprintf("suspended %d of the blocked: %d for jobs, %d for a time, %d for a signal",
 			w.Jobs+w.Time+w.Signal, w.Jobs, w.Time, w.Signal))
 	}
+	if n := s.Queue.Diverged; n > 0 {
+		lines = append(lines, fmt.Sprintf(`diverged  %d flows cannot continue with the deployed code; "fitz overview" says what to do`, n))
+	}
 	if a := s.Attachments; a != (adminapi.AttachmentStatus{}) {
 		lines = append(lines, fmt.Sprintf("files     %d with %d bytes, %d missing, %d uploads, %d pipes", a.Files, a.Bytes, a.Missing, a.Uploads, a.Pipes))
 	}

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x361d9eb509a38e33;
+    public const ulong SpecFingerprint = 0x44e90ed72ef751fa;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

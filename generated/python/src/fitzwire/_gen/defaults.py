@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.6.0"
-SPEC_FINGERPRINT: Final = 0x361D9EB509A38E33
+SPEC_FINGERPRINT: Final = 0x44E90ED72EF751FA
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
