@@ -144,6 +144,27 @@ func TestDivergenceEndsWithAnotherOutcome(t *testing.T) {
 }
 
 //
+func TestOnlyANewEntryEndsTheDivergences(t *testing.T) {
+	w := newWorld(t, nil)
+	s := w.diverger()
+	s.send(plain("order")...)
+	d := s.take(1, "order")[0]
+	s.call(d, "charge", "")
+	s.settle(diverging(d))
+	d = s.runAgain(d.MessageID)
+	s.call(d, "charge", "")
+	s.countsDiverged(1)
+	s.call(d, "ship", "charge")
+	s.countsDiverged(0)
+	equal(t, s.record(d.MessageID).LastError, "")
+	s.restart()
+	s = w.diverger()
+	s.countsDiverged(0)
+	s.settle(diverging(s.take(1, "order")[0]))
+	s.waitsFor(d.MessageID, "diverged@5s")
+}
+
+//
 func TestReleaseAndRunNowKeepTheDivergences(t *testing.T) {
 	s, id := divergedOnce(t, plain("order")[0])
 	s.settle(outcome(s.runAgain(id), wire.QueueOutcomeRelease, ""))
