@@ -6098,9 +6098,45 @@
   edits:
   - file: broker/queue/steps.go
     find: |-
-      listAsNotClosed(reply.Steps, f.Flows.MayBeUntaken(j.ID))
+      if marks.MayBeUntaken(step) {
     put: |-
-      if !fault("flow.untaken-signal-listed-closed") { listAsNotClosed(reply.Steps, f.Flows.MayBeUntaken(j.ID)) }
+      if marks.MayBeUntaken(step) && !fault("flow.untaken-signal-listed-closed") {
+
+- id: flow.forgetting-loses-marks
+  side: broker
+  breaks: [Q-167, Q-228]
+  what: deletes the marks of signals with the journal's entries
+  killed_by: [FLOW-JOURNAL-FORGET]
+  edits:
+  - file: broker/queue/internal/flow/journal.go
+    find: |-
+      row.Notes = row.Notes.With(n)
+    put: |-
+      if !fault("flow.forgetting-loses-marks") { row.Notes = row.Notes.With(n) }
+
+- id: flow.running-job-forgets
+  side: broker
+  breaks: [Q-228]
+  what: deletes the journal of a running job
+  killed_by: [FLOW-JOURNAL-FORGET]
+  edits:
+  - file: broker/queue/journal.go
+    find: |-
+      return j.State() != backlog.Reserved &&
+    put: |-
+      return (j.State() != backlog.Reserved || fault("flow.running-job-forgets")) &&
+
+- id: flow.entry-replaced
+  side: broker
+  breaks: [Q-226]
+  what: replaces a step's entry with that of a later request
+  killed_by: [FLOW-JOURNAL]
+  edits:
+  - file: broker/queue/internal/flow/journal.go
+    find: |-
+      if l.has(step, kind) {
+    put: |-
+      if l.has(step, kind) && !fault("flow.entry-replaced") {
 
 - id: flow.divergence-without-backoff
   side: broker
@@ -6219,9 +6255,9 @@
   edits:
   - file: broker/queue/flows.go
     find: |-
-      >= f.Limits.QueueStepsMax
+      int(f.Limits.QueueStepsMax)-planned) {
     put: |-
-      >= f.Limits.QueueStepsMax && !fault("flow.unlimited-steps")
+      int(f.Limits.QueueStepsMax)-planned) && !fault("flow.unlimited-steps") {
 
 - id: flow.foreign-parent
   side: broker

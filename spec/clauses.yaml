@@ -271,10 +271,10 @@ clauses:
   Q-164: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestEndWaitEndsOnlyADeadline}]}
   Q-165: {proof: [{scenario: queue/FLOW-SCOPE}, {test: broker/queue TestFailureIsListedWhereTheHandlerGotIt}]}
   Q-166: {proof: [{scenario: queue/FLOW-OLD-HANDLER}, {test: broker/queue TestOldHandlerHandsBackAJobOfTheScope}, {test: broker/queue TestOldWorkerHandsBackAJobWithALargeValue}]}
-  Q-167: {proof: [{scenario: queue/FLOW-OLD-HANDLER}, {test: broker/queue TestUntakenSignalIsLogged}]}
-  Q-226: {proof: [{test: conformance/flows TestScope}]}
+  Q-167: {proof: [{scenario: queue/FLOW-OLD-HANDLER}, {scenario: queue/FLOW-JOURNAL-FORGET}, {test: broker/queue TestUntakenSignalIsLogged}, {test: broker/queue TestMarksOfSignalsAreStored}]}
+  Q-226: {proof: [{scenario: queue/FLOW-JOURNAL}, {test: broker/queue TestEntriesShareTheFsyncOfTheNextWrite}, {test: broker/queue TestOlderFormatIgnoresEntries}]}
   Q-227: {proof: [{scenario: queue/FLOW-DIVERGED}, {test: broker/queue TestDivergedJobBacksOffWithoutAnAttempt}, {test: broker/queue TestDivergenceEndsWithAnotherOutcome}]}
-  Q-228: {proof: [{test: conformance/flows TestScope}]}
+  Q-228: {proof: [{scenario: queue/FLOW-JOURNAL-FORGET}, {test: broker/queue TestRetryNowForgetsAllJournalsOfItsQueueOrGroup}]}
   Q-135: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-SDK-SENDS}]}
   Q-136: {proof: [{scenario: queue/FLOW-AFTER}, {scenario: queue/FLOW-SDK-SENDS}, {test: broker/queue TestCommitWithAnInvalidStepStoresNothing}]}
   Q-137: {proof: [{scenario: queue/FLOW-TIMEOUT}, {scenario: queue/FLOW-AFTER}, {test: broker/queue TestParentSeesTheSameFailuresInEveryRun}]}

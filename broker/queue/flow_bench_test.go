@@ -3,6 +3,7 @@
 package queue_test
 
 import (
+	"fmt"
 	"runtime/debug"
 	"syscall"
 	"testing"
@@ -35,6 +36,24 @@ func BenchmarkSleeping(b *testing.B) {
 			})
 		})
 	})
+}
+
+// BenchmarkTenSteps reports the CPU time and the fsyncs of a flow with ten steps, with and without their entries.
+func BenchmarkTenSteps(b *testing.B) {
+	for _, journal := range []bool{false, true} {
+		b.Run(fmt.Sprint("journal=", journal), func(b *testing.B) {
+			w := newWorld(b, nil)
+			s, cpuBefore := w.journaler(), processCPU(b)
+			for b.Loop() {
+				s.send(entry{})
+				d := s.take(1, "")[0]
+				s.runSteps(d, 10, journal)
+				s.settle(outcome(d, complete, ""))
+			}
+			b.ReportMetric(float64((processCPU(b)-cpuBefore).Microseconds())/float64(b.N), "cpu-µs/flow")
+			b.ReportMetric(w.Metric("fitz_storage_flush_seconds")/float64(b.N), "fsyncs/flow")
+		})
+	}
 }
 
 func measureIdleJobs(b *testing.B, batch int, add func(session)) {

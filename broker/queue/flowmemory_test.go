@@ -39,6 +39,16 @@ func TestChargesOfStepsMatchTheHeap(t *testing.T) {
 			}
 		}
 	}
+	entries := func(count uint64, nameLength int) func(session) {
+		return func(s session) {
+			s.Wanted |= wire.CapFlowJournal
+			d := running(s)
+			for i := range count {
+				stepper{s}.call(d, name(nameLength, i), name(nameLength, i/2))
+			}
+			s.settle(after(time.Hour, outcome(d, snooze, "")))
+		}
+	}
 	children := func(count int, completed bool) func(session) {
 		return func(s session) {
 			d, batch := running(s), batchOf("", 0, make([]entry, count)...)
@@ -62,7 +72,7 @@ func TestChargesOfStepsMatchTheHeap(t *testing.T) {
 		"sleep": {2000, sleeping(8)}, "sleep with a long name": {2000, sleeping(128)},
 		"checkpoint": {2000, checkpoints(1, 8)}, "checkpoints with long names": {150, checkpoints(33, 128)},
 		"child": {1000, children(1, false)}, "children": {100, children(65, false)}, "outcomes": {100, children(33, true)},
-		"after": {2000, pair},
+		"after": {2000, pair}, "entry": {1000, entries(1, 8)}, "entries with long names": {100, entries(33, 128)},
 	} {
 		t.Run(kind, func(t *testing.T) {
 			compareWithHeap(t, c.flows, 3, func(_ world, s session) {
@@ -78,7 +88,7 @@ func TestChargesOfStepsMatchTheHeap(t *testing.T) {
 //
 //fitz:tier bulky
 func TestSleepingFlowWithTenStepsTakesLittleHeap(t *testing.T) {
-	const most = 1400
+	const most = 1700
 	flows := size(1000, 100_000)
 	used := compareWithHeap(t, flows, 2, func(_ world, s session) {
 		for i := range flows {
@@ -88,6 +98,7 @@ func TestSleepingFlowWithTenStepsTakesLittleHeap(t *testing.T) {
 			d := s.take(1, "")[0]
 			for step := range 10 {
 				set := &wire.QueueSetStepRequest{Route: jobs, MessageID: d.MessageID, Name: fmt.Sprint("send-label", step)}
+				set.Call, set.HasCall = following(fmt.Sprint("send-label", max(step-1, 0))), true
 				equal(t, s.Call(wire.TypeQueueSetStep, set, nil), 0)
 			}
 			equal(t, s.Call(wire.TypeQueueAwaitStep, sleepRequest(d, "cool-off", day), nil), 0)

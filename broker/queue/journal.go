@@ -28,16 +28,34 @@ func (f *family) forMarks(batch *store.Batch) *store.Batch {
 	return nil
 }
 
-// submitNotes stores a batch that has only entries and marks, if any. No reply waits for it.
+// submitNotes stores a batch that has only entries and marks, if any. No reply waits for it, and it shares the fsync
+// of the next write, which is usually the step's value.
 func (f *family) submitNotes(batch store.Batch) {
 	if len(batch) > 0 {
-		f.submitBuffered(batch)
+		f.Store.Defer(batch)
 		f.ReportIndex()
 	}
 }
 
-// forgetJournal deletes the entries of a job that is not running, and reports whether it had any.
-func (f *family) forgetJournal(batch *store.Batch, j *backlog.Job) bool {
+// forgetJournal deletes the entries of a job that is not running, which leaves it nothing to diverge from.
+func (f *family) forgetJournal(batch *store.Batch, j *backlog.Job) {
 	j.EndDivergence(batch)
-	return f.Flows.ForgetEntries(batch, j)
+	f.Flows.ForgetEntries(batch, j)
+}
+
+// forgetting deletes the entries of a group's jobs that are not running, or for "" those of the whole queue.
+func (f *family) forgetting(group string) operation {
+	selects := func(j *backlog.Job) bool { return j.State() != backlog.Reserved && f.Flows.HasEntries(j.ID) }
+	return operation{to: backlog.Delayed, selects: selects, forgets: true}.within(group)
+}
+
+// forgetSlice applies such an operation.
+func (f *family) forgetSlice(q *backlog.Queue, slice []*backlog.Job) {
+	var c change
+	c.publish = q.Steer(func() {
+		for _, j := range slice {
+			f.forgetJournal(&c.batch, j)
+		}
+	}).Publish
+	f.submit(c, func() {})
 }

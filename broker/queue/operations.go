@@ -25,6 +25,7 @@ type operation struct {
 	freeSlots bool                    // it leaves no stub, and removes stubs
 	named     bool                    // its dead letters were chosen by id, so it requeues superseded ones too
 	purges    bool                    // it then deletes the queue's records too
+	forgets   bool                    // it only deletes the entries of journals
 
 	skipsSuperseded bool // although they are named
 }
@@ -229,6 +230,8 @@ func (w *walk) changeBatch(f *family) (changed adminapi.Changed, more bool) {
 	case w.surveying:
 		w.survey(slice, more)
 		return changed, true
+	case w.forgets:
+		f.forgetSlice(q, slice)
 	case w.steers():
 		f.steerSlice(q, slice, w.to)
 	case w.to == backlog.Ready:

@@ -23,9 +23,9 @@ func steerable(j *backlog.Job, now clock.Instant) bool {
 	return j.State().Waits() && !j.Erased() && !j.Expired(now)
 }
 
-// steer executes a request that changes one such job, and replies once that is durable.
+// steer executes a request that changes one such job, or with alsoDead a dead letter, and replies once that is durable.
 func (d *Domain) steer(
-	s peer.Session, call peer.Call, r pattern.Route, id uint64,
+	s peer.Session, call peer.Call, r pattern.Route, id uint64, alsoDead bool,
 	change func(*family, *settlements, *backlog.Job) *domain.Rejection,
 ) {
 	changes := &settlements{noRoom: d.Store.For(s.Family()).Refusal(store.Adding) != ""}
@@ -33,7 +33,7 @@ func (d *Domain) steer(
 		f.Serve(now)
 		switch j := f.present(s, call, r, id); {
 		case j == nil:
-		case steerable(j, now):
+		case steerable(j, now), alsoDead && j.State() == backlog.Dead:
 			var rejection *domain.Rejection
 			steering := j.Queue.Steer(func() { rejection = change(f, changes, j) })
 			if rejection != nil {
@@ -80,29 +80,39 @@ func msUntil(c clock.Clock, unixMs uint64) int64 {
 	return max(int64(min(unixMs, math.MaxInt64))-c.Wall().UnixMilli(), 0)
 }
 
-// Reschedule changes when a waiting job is due.
+// Reschedule changes when a waiting job is due, and deletes its journal on request.
 func (d *Domain) Reschedule(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRescheduleRequestView) {
-	d.steer(s, call, r, req.MessageID, func(f *family, c *settlements, j *backlog.Job) *domain.Rejection {
-		delayMs, longest := max(int64(req.Delay), msUntil(f.Clock, req.RunAt)), f.Limits.QueueDelaySecsMax
-		switch now := f.Clock.Now(); {
-		case req.HasRunAt && req.Delay > 0:
-			return reject(wire.CodeQueueBadRequest, "run_at cannot be combined with a delay")
-		case req.EndWait && (req.HasRunAt || req.Delay > 0):
-			return reject(wire.CodeQueueBadRequest, "end_wait cannot be combined with a delay or run_at")
-		case req.EndWait:
-			return c.endWait(f, j)
-		case j.State() == backlog.Suspended:
-			return reject(wire.CodeQueueMessageNotWaiting, fmt.Sprintf("the job waits for its step %q", j.Awaits()))
-		case delayMs/1000 > longest:
-			return reject(wire.CodeQueueBadRequest,
-				fmt.Sprintf("delay and run_at must be at most queue_delay_secs_max (%d s) ahead", longest))
-		case j.Expired(now.Add(domain.Ms(delayMs))):
-			return reject(wire.CodeQueueBadRequest,
-				fmt.Sprintf("delay and run_at must end before the job expires, in %v", j.Expiry.Sub(now).Round(time.Millisecond)))
+	d.steer(s, call, r, req.MessageID, req.ForgetJournal, func(f *family, c *settlements, j *backlog.Job) *domain.Rejection {
+		rejection := c.reschedule(f, j, &req)
+		if rejection == nil && req.ForgetJournal {
+			f.forgetJournal(&c.batch, j)
 		}
-		f.Jobs.Reschedule(&c.batch, j, domain.Ms(delayMs))
-		return nil
+		return rejection
 	})
+}
+
+func (c *settlements) reschedule(f *family, j *backlog.Job, req *wire.QueueRescheduleRequestView) *domain.Rejection {
+	delayMs, longest := max(int64(req.Delay), msUntil(f.Clock, req.RunAt)), f.Limits.QueueDelaySecsMax
+	switch now := f.Clock.Now(); {
+	case req.HasRunAt && req.Delay > 0:
+		return reject(wire.CodeQueueBadRequest, "run_at cannot be combined with a delay")
+	case req.EndWait && (req.HasRunAt || req.Delay > 0):
+		return reject(wire.CodeQueueBadRequest, "end_wait cannot be combined with a delay or run_at")
+	case req.EndWait:
+		return c.endWait(f, j)
+	case req.ForgetJournal && (j.State() == backlog.Suspended || j.State() == backlog.Dead):
+		return nil
+	case j.State() == backlog.Suspended:
+		return reject(wire.CodeQueueMessageNotWaiting, fmt.Sprintf("the job waits for its step %q", j.Awaits()))
+	case delayMs/1000 > longest:
+		return reject(wire.CodeQueueBadRequest,
+			fmt.Sprintf("delay and run_at must be at most queue_delay_secs_max (%d s) ahead", longest))
+	case j.Expired(now.Add(domain.Ms(delayMs))):
+		return reject(wire.CodeQueueBadRequest,
+			fmt.Sprintf("delay and run_at must end before the job expires, in %v", j.Expiry.Sub(now).Round(time.Millisecond)))
+	}
+	f.Jobs.Reschedule(&c.batch, j, domain.Ms(delayMs))
+	return nil
 }
 
 // endWait moves the deadline of a suspended job's step to the present.
@@ -122,7 +132,7 @@ func (c *settlements) endWait(f *family, j *backlog.Job) *domain.Rejection {
 
 // SetPriority changes the priority of a waiting job.
 func (d *Domain) SetPriority(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueSetPriorityRequestView) {
-	d.steer(s, call, r, req.MessageID, func(f *family, c *settlements, j *backlog.Job) *domain.Rejection {
+	d.steer(s, call, r, req.MessageID, false, func(f *family, c *settlements, j *backlog.Job) *domain.Rejection {
 		f.Jobs.SetPriority(&c.batch, j, int8(req.Priority))
 		return nil
 	})
@@ -130,7 +140,7 @@ func (d *Domain) SetPriority(s peer.Session, call peer.Call, r pattern.Route, re
 
 // DeadLetter makes a waiting job a dead letter.
 func (d *Domain) DeadLetter(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueDeadLetterRequestView) {
-	d.steer(s, call, r, req.MessageID, func(f *family, c *settlements, j *backlog.Job) *domain.Rejection {
+	d.steer(s, call, r, req.MessageID, false, func(f *family, c *settlements, j *backlog.Job) *domain.Rejection {
 		c.bury(f, j, string(req.Reason))
 		return nil
 	})
@@ -143,9 +153,29 @@ func (c *settlements) bury(f *family, j *backlog.Job, reason string) {
 
 // RetryNow makes the backed-off jobs of a queue or a group due.
 func (d *Domain) RetryNow(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRetryNowRequestView) {
-	if group := string(req.Group); !req.HasGroup || !d.rejectsEmpty(s, call, "group", group) {
+	switch group := string(req.Group); {
+	case req.HasGroup && d.rejectsEmpty(s, call, "group", group):
+	case req.ForgetJournal:
+		d.forgetAndRetry(s, call, r, group)
+	default:
 		d.changeFor(s, call, r, d.runningBackedOff(group))
 	}
+}
+
+// forgetAndRetry is RetryNow with forget_journal. The journals go first, so that no job which it has made due can run
+// with one.
+func (d *Domain) forgetAndRetry(s peer.Session, call peer.Call, r pattern.Route, group string) {
+	d.Execute(s, call, store.Removing, len(r.Text()), func(f *family, now clock.Instant) {
+		f.Serve(now)
+		path, request, end := r.Clone().Path(), f.Hold(s, call), f.beginSteering(s)
+		forget, retry := &walk{operation: f.forgetting(group), path: path}, &walk{operation: d.runningBackedOff(group), path: path}
+		forget.run(f, 0, func(forgotten uint64) {
+			retry.run(f, 0, func(count uint64) {
+				end()
+				request.Reply(domain.Encode(&wire.QueueRetryNowReply{Count: count, Forgotten: forgotten, HasForgotten: true}))
+			})
+		})
+	})
 }
 
 // steering returns the operation that ends the delay of some waiting jobs, or makes them dead letters.

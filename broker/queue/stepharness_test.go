@@ -143,11 +143,11 @@ func (s stepper) restart() stepper {
 	return s.w.stepper()
 }
 
-// hasNoSteps checks that no step or outcome is stored or charged.
+// hasNoSteps checks that no step, outcome or journal is stored or charged.
 func (s stepper) hasNoSteps() {
 	s.w.t.Helper()
 	s.w.Settle()
-	for _, table := range []store.Table{store.QueueSteps, store.QueueOutcomes} {
+	for _, table := range []store.Table{store.QueueSteps, store.QueueOutcomes, store.QueueJournals} {
 		equal(s.w.t, s.w.Store.Each(table, func(store.Key, []byte) bool { return false }), nil)
 	}
 	equal(s.w.t, s.w.Queue().StepIndex(), "0 jobs in 0 queues, 0 steps, 0 outcomes, 0 bytes, waits {0 0 0}, chores false")

@@ -107,21 +107,3 @@ func TestUntakenSignalIsLogged(t *testing.T) {
 	const line = `msg="a job has completed without taking a signal" family=1 route=` + jobs + " id=1 step=payment#2 count=1\n"
 	equal(t, strings.Contains(log.String(), line), true)
 }
-
-// Q-167: the scope would report a closed step that its code has not reached.
-func TestLoadedSignalIsNotClosedUntilAHandlerAsks(t *testing.T) {
-	s := world{storetest.New(t, storetest.Options{}), t}.stepper()
-	s.send(plain("order")...)
-	s.signal(1, "early", "x", "", "early false")
-	s = s.restart()
-	d := s.next()
-	isClosed := func() bool {
-		var page wire.QueueStepsReply
-		r := wire.QueueStepsRequest{Route: jobs, MessageID: d.MessageID, ScopeToken: d.Token, HasScopeToken: true}
-		equal(t, s.Call(wire.TypeQueueSteps, &r, &page), 0)
-		return page.Steps[0].Closed
-	}
-	equal(t, isClosed(), false)
-	s.await(d, "early", untimed, "done x")
-	equal(t, isClosed(), true)
-}

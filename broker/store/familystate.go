@@ -155,6 +155,13 @@ func (t Tenant) Submit(c Change) {
 	}
 }
 
+// Defer is likewise Store.Defer.
+func (t Tenant) Defer(batch Batch) {
+	if !t.Sealed() {
+		t.Store.Defer(batch)
+	}
+}
+
 // SalvageFamilyStates repairs the states of a salvaged copy (ST-16). A family with a malformed state or an unfinished import
 // is frozen and keeps its rows, because the row that finished the import may be among the lost ones.
 func SalvageFamilyStates(r *Repair) {

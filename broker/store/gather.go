@@ -63,7 +63,7 @@ func (g *gatherer) noteAnswered(group []Change) {
 // gather waits for the writers that were just answered, if that is likely to pay. The lock is held.
 func (s *Store) gather() {
 	g := &s.gatherer
-	wait := g.plan(len(s.changes))
+	wait := g.plan(s.prompt())
 	g.took, g.gathered = 0, false
 	if wait == 0 {
 		return
@@ -76,11 +76,11 @@ func (s *Store) gather() {
 		s.work.Signal()
 	})
 	defer timer.Stop()
-	g.expected = len(s.changes) + g.writers
-	for len(s.changes) < g.expected && !overdue && !s.ending {
+	g.expected = s.prompt() + g.writers
+	for s.prompt() < g.expected && !overdue && !s.ending {
 		s.work.Wait()
 	}
-	g.gathered, g.expected = len(s.changes) >= g.expected, 0
+	g.gathered, g.expected = s.prompt() >= g.expected, 0
 	if !g.gathered {
 		g.sample.misses++
 	}

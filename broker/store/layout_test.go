@@ -187,6 +187,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	writeHistoryLayouts(t, w, s)
 	writeValueLayouts(t, w, s)
 	writeResultLayouts(t, w, s)
+	writeJournalLayouts(t, s)
 	writeDeletionLayouts(t, w, s) // last, since it leaves a deletion unfinished
 }
 

@@ -87,3 +87,38 @@ func TestBodyOfAnEndedJobStaysDeleted(t *testing.T) {
 	}
 	w.Check()
 }
+
+// ST-16: a journal moves with its job, and goes without one.
+func TestJournalIsSalvagedWithItsJob(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	s := flowScript{t, w.Session()}
+	s.session.Wanted |= wire.CapFlowJournal
+	m := s.startParent()
+	s.begin(parentQueue, m, "charge", wire.QueueStepCall{})
+	page := func(id uint64, number byte) []byte {
+		return append(store.QueueJournals.At(1, "r/a/parents", id), 0, 0, 0, number)
+	}
+	orphan := store.Op{Key: page(m.MessageID+1, 0), Value: []byte{0, 1, 'x'}}
+	w.Store.Submit(store.Change{Batch: store.Batch{orphan}})
+	w.Store.Flush()
+	if _, err := storetest.Queue(w).Check(); err == nil {
+		t.Error("the check passes")
+	}
+
+	lost := w.Repair(store.Batch{
+		{Verb: store.Delete, Key: store.QueueMessages.At(1, "r/a/parents", m.MessageID)}, {Key: page(m.MessageID, 1), Value: []byte{0, 9}},
+	})
+	if len(lost) != 2 || !strings.Contains(strings.Join(lost, "\n"), `a part of the journal of "queue://r/a/parents"`) {
+		t.Errorf("the list is %q", lost)
+	}
+	w.Check()
+	s.session = w.Session()
+	s.session.Wanted |= wire.CapFlowJournal
+	var listing wire.QueueStepsReply
+	s.call(wire.TypeQueueSteps, &wire.QueueStepsRequest{
+		Route: "queue://lost/and/found", MessageID: m.MessageID, ScopeToken: 1, HasScopeToken: true,
+	}, &listing)
+	if len(listing.Steps) != 1 || !listing.Steps[0].HasCall {
+		t.Errorf("the job has %+v", listing.Steps)
+	}
+}

@@ -138,6 +138,9 @@ func Describe(key []byte) string {
 			n, _ = Key{Suffix: k.Suffix[:8]}.Number()
 			what = fmt.Sprintf("the step %q of %q message %d", k.Suffix[8:], "queue://"+k.Name, n)
 		}
+	case QueueJournals:
+		n, _ = Key{Suffix: k.Suffix[:min(8, len(k.Suffix))]}.Number()
+		what = fmt.Sprintf("a part of the journal of %q message %d", "queue://"+k.Name, n)
 	case QueueOutcomes:
 		what = fmt.Sprintf("the result of %q message %d", "queue://"+k.Name, n)
 	case QueueEvictedResults:

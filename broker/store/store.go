@@ -95,6 +95,7 @@ type Store struct {
 	writing   clock.Instant // since when; clock.Never between writes
 	ending    bool
 	gatherer  gatherer
+	deferred  deferral
 	snapshots map[*Snapshot]clock.Instant
 	stalls    uint64 // that the metric has
 
@@ -264,17 +265,21 @@ func Reserve(limits *bounds.Limits, total uint64) uint64 {
 
 // Submit gives a change the next place in the one order (ST-02). It does not wait.
 func (s *Store) Submit(c Change) {
-	size := c.Batch.size()
-	s.pending.Add(size)
-	s.tenants.queued.Add(c.Batch.Family(), size)
+	s.countPending(c.Batch)
 	s.mu.Lock()
 	s.changes = append(s.changes, c)
 	s.submitted++
-	enough := len(s.changes) >= s.gatherer.expected
+	enough := s.prompt() >= s.gatherer.expected
 	s.mu.Unlock()
 	if enough {
 		s.work.Signal()
 	}
+}
+
+func (s *Store) countPending(batch Batch) {
+	size := batch.size()
+	s.pending.Add(size)
+	s.tenants.queued.Add(batch.Family(), size)
 }
 
 // Flush returns when all that was submitted is flushed. It is for operators, not for the turn of a family. Its only error is ErrEnded.
@@ -292,13 +297,14 @@ func (s *Store) run() {
 		s.done += uint64(len(group))
 		s.writing = clock.Never
 		s.gather()
-		for len(s.changes) == 0 && !s.ending {
+		for s.prompt() == 0 && !s.ending {
 			s.work.Wait()
 		}
 		s.mu.Unlock()
 		runtime.Gosched() // the session that wakes the flusher puts it ahead of those that are about to submit, and could share this flush
 		s.mu.Lock()
 		group, s.changes, s.writing = s.changes, group[:0], s.clock.Now()
+		s.deferred.count = 0
 		ending := s.ending
 		s.mu.Unlock()
 		s.write(group, ending)
@@ -418,7 +424,7 @@ func (s *Store) account(bytes int64) {
 func (s *Store) Idle() (mark uint64, idle bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.submitted, s.done == s.submitted
+	return s.submitted, s.done+uint64(s.deferred.count) == s.submitted
 }
 
 // Close flushes and closes the engine. Nothing reads any more.
@@ -430,6 +436,9 @@ func (s *Store) Close() {
 	s.closeFiles()
 	s.mu.Lock()
 	s.ending = true
+	if s.deferred.timer != nil {
+		s.deferred.timer.Stop()
+	}
 	s.mu.Unlock()
 	s.work.Signal()
 	s.flusher.Wait()

@@ -134,7 +134,7 @@ func TestCapabilities(t *testing.T) {
 		t.Error(got)
 	}
 	c := wire.AnnouncedCapabilities&^own | 1<<46
-	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory transfer jobs schedule_jobs slow_handlers one_request commits levels workers tickets token_refresh job_control stream_control kv_control call_headers job_starts job_endings consumer_watch kv_updates no_echo job_steering flows orderly_close flow_scope job_states job_history bit 46" {
+	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory transfer jobs schedule_jobs slow_handlers one_request commits levels workers tickets token_refresh job_control stream_control kv_control call_headers job_starts job_endings consumer_watch kv_updates no_echo job_steering flows orderly_close flow_scope job_states job_history flow_journal bit 46" {
 		t.Error(got)
 	}
 	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|1<<45) {

@@ -112,12 +112,12 @@ func (x *Index) addNote(batch *store.Batch, j *backlog.Job, n rows.Note) {
 	x.putPage(&row, batch != nil || last.stored)
 }
 
-// ForgetEntries deletes a job's entries and keeps its marks. It reports whether there were any.
-func (x *Index) ForgetEntries(batch *store.Batch, j *backlog.Job) bool {
-	if !x.HasEntries(j.ID) {
-		return false
-	}
+// ForgetEntries deletes a job's entries and keeps its marks.
+func (x *Index) ForgetEntries(batch *store.Batch, j *backlog.Job) {
 	l := x.journals[j.ID]
+	if l == nil {
+		return
+	}
 	for _, p := range slices.Clone(l.pages) {
 		row := rows.JournalPage{Path: j.Queue.Route.Path(), ID: j.ID, Number: p.number}
 		for n := range p.notes.All() {
@@ -125,16 +125,17 @@ func (x *Index) ForgetEntries(batch *store.Batch, j *backlog.Job) bool {
 				row.Notes = row.Notes.With(n)
 			}
 		}
-		if len(row.Notes) == 0 {
+		switch len(row.Notes) {
+		case len(p.notes):
+		case 0:
 			batch.Delete(row.Key(x.family))
 			x.ForgetPage(&row)
-		} else if len(row.Notes) < len(p.notes) {
+		default:
 			batch.Set(row.Key(x.family), row.Notes)
 			x.putPage(&row, true)
 		}
 	}
 	l.counted = false
-	return true
 }
 
 // eraseJournal adds the deletion of a job's journal to the batch that removes the job.

@@ -50,6 +50,9 @@ func Check(s *store.Store, ids *index.IDs, families map[uint32]*backlog.Backlog)
 		return "", err
 	}
 	summary := fmt.Sprintf("queue: %d messages%s", len(jobs), flows)
+	if err := checkJournals(s, jobs); err != nil {
+		return "", err
+	}
 	if err := checkRecords(s, ids, jobs, failed); err != nil {
 		return "", err
 	}

@@ -29,6 +29,7 @@ func Salvage(r *store.Repair) {
 	r.Each(store.QueueMessages, s.job)
 	r.Each(store.QueueBodies, s.body)
 	s.flows()
+	s.journals()
 	salvageOutboxes(r)
 	r.Each(store.QueueRecordExpiries, func(k store.Key, _ []byte) { r.Delete(store.QueueRecordExpiries, k) })
 	r.Each(store.QueueRecordKeys, func(k store.Key, _ []byte) { r.Delete(store.QueueRecordKeys, k) })
