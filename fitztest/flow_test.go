@@ -116,11 +116,12 @@ func TestRunFlowFailsAtARenamedStepAndContinuesAfterTheRollback(t *testing.T) {
 		var name atomic.Value
 		var charges atomic.Int32
 		name.Store("charge")
-		client, id := startFlow(t, func(ctx context.Context, _ *fitz.Client, _ *fitz.QueueMessage, flow *fitz.Flow) (string, error) {
+		order := func(ctx context.Context, _ *fitz.Client, _ *fitz.QueueMessage, flow *fitz.Flow) (string, error) {
 			charge := func(context.Context) (int32, error) { return charges.Add(1), nil }
 			n, err := fitz.Step(ctx, flow, name.Load().(string), charge, nil)
 			return fmt.Sprint(n), errors.Join(err, flow.Sleep(ctx, "nap", time.Hour))
-		})
+		}
+		client, id := startFlow(t, order)
 		fitztest.RunFlow(t, client, flowJobs, id, &fitztest.FlowOptions{Until: "nap"})
 		name.Store("pay")
 		recorder := fatalRecorder{t, make(chan string)}

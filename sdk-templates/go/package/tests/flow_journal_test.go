@@ -268,13 +268,14 @@ func TestRunThatSkipsACallCannotEnd(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			testFlow(t, func(x *flowTest) {
-				runs := 0
-				consume(x.T, x.client, &fitz.ConsumeOptions{Timeout: time.Second}, func(ctx context.Context, m *fitz.QueueMessage) error {
+				runs, options := 0, &fitz.ConsumeOptions{Timeout: time.Second}
+				consume(x.T, x.client, options, func(ctx context.Context, m *fitz.QueueMessage) error {
 					_ = m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
 						if runs++; runs > 1 {
 							return c.body(ctx, m, flow)
 						}
-						return errors.Join(flow.Step(ctx, "charge", takes(0, nil), nil), flow.Sleep(ctx, "nap", time.Second))
+						_ = flow.Step(ctx, "charge", takes(0, nil), nil)
+						return flow.Sleep(ctx, "nap", time.Second)
 					})
 					return nil
 				})
@@ -313,7 +314,8 @@ func TestBrokerWithoutJournalsGetsNoEntryAndNoDivergence(t *testing.T) {
 		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
 			pass(2 * sdk.DefaultQueueKeepAfter) // the reservation then outlasts its session
 			if runs++; runs == 2 {
-				network.Edit(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeServerHello}, func(value []byte) []byte {
+				hellos := fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeServerHello}
+				network.Edit(hellos, func(value []byte) []byte {
 					var hello wire.ServerHello
 					_ = hello.DecodeValue(value)
 					hello.SetCapabilities(hello.AllCapabilities() &^ wire.CapFlowJournal)
@@ -341,15 +343,16 @@ func TestChangedHandlerContinuesOldAndNewJobs(t *testing.T) {
 			r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
 				if old {
 					old = false
-					return errors.Join(flow.Step(ctx, "fax", x.effect("fax", nil), nil), flow.Sleep(ctx, "nap", time.Hour))
+					_ = flow.Step(ctx, "fax", x.effect("fax", nil), nil)
+					return flow.Sleep(ctx, "nap", time.Hour)
 				}
 				ask := func() error {
 					patched, err := flow.Patched(ctx, "scan")
 					x.note(patched)
 					return err
 				}
-				asked := branches(ask, ask)
-				err := errors.Join(<-asked, <-asked, flow.Step(ctx, "audit", x.effect("audit", nil), &fitz.StepOptions{Added: true}))
+				asked, added := branches(ask, ask), &fitz.StepOptions{Added: true}
+				err := errors.Join(<-asked, <-asked, flow.Step(ctx, "audit", x.effect("audit", nil), added))
 				flow.Removed("fax")
 				flow.Removed("nap")
 				return err
@@ -385,7 +388,8 @@ func TestPanicOrExitInAFunctionFailsTheAttempt(t *testing.T) {
 				r := x.handle(func(ctx context.Context, m *fitz.QueueMessage) error {
 					_ = m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
 						if sends {
-							_ = flow.Send(ctx, "ship", func(ctx context.Context, _ *fitz.QueueParent) error { return run(ctx) })
+							send := func(ctx context.Context, _ *fitz.QueueParent) error { return run(ctx) }
+							_ = flow.Send(ctx, "ship", send)
 						} else {
 							_ = flow.Step(ctx, "ship", run, nil)
 						}

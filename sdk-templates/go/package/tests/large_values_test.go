@@ -126,7 +126,8 @@ func TestSlowFetchIsNoDivergence(t *testing.T) {
 			defer cancel()
 			lost := inBackground(func() error { return flow.Step(racing, "loser", untilCancelled, nil) })
 			if replay {
-				held := x.broker.Network().Hold(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeAttachmentRead})
+				reads := fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeAttachmentRead}
+				held := x.broker.Network().Hold(reads)
 				time.AfterFunc(sdk.DefaultFlowPatience+time.Second, held.Remove)
 			}
 			got, err := fitz.Step(ctx, flow, "winner", returning(largeValue), nil)
