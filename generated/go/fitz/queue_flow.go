@@ -189,7 +189,7 @@ func (f *Flow) admit(ctx context.Context, name string, claim func(inOpener bool)
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
 	if err := f.checkActive(); err != nil {
-		if caller != f.opener && CodeOf(err) == sdk.CodeJobSuspended {
+		if caller != f.opener && CodeOf(err) == sdk.CodeJobSuspended && len(f.waiting) > 0 { // not a lost reservation
 			f.warnOnce(name, sdk.MessageFlowAfterSuspension)
 		}
 		f.swallowed++

@@ -119,7 +119,11 @@ func TestSignalWakesAJobAndKeepsItsFirstValue(t *testing.T) {
 	if out := s.ok(onQueue("steps 1"), "") + s.ok(onQueue("get 1"), ""); strings.Contains(out, "\x1b") {
 		t.Errorf("a control character is printed: %q", out)
 	}
-	if err := s.sleepNext("late", 0); err != nil {
+	err := s.flowOfNext(func(ctx context.Context, flow *fitz.Flow) error {
+		_, err := flow.Wait(ctx, "approval", 0)
+		return errors.Join(err, flow.Sleep(ctx, "late", 0))
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
 	s.steps(
