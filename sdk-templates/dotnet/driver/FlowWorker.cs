@@ -34,6 +34,16 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
 
         public Op[][] Branches { get; init; } = [];
 
+        public Op[][] Then { get; init; } = [];
+
+        public int Limit { get; init; }
+
+        public long CancelAfterMs { get; init; }
+
+        public bool Block { get; init; }
+
+        public bool Added { get; init; }
+
         public string[] Children { get; init; } = [];
 
         public bool AllowFailure { get; init; }
@@ -85,6 +95,9 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
                 "try" => TryAsync(op, trace),
                 "all" => AllAsync(op, trace),
                 "race" => RaceAsync(op, trace),
+                "pause" => PauseAsync(op),
+                "patched" => PatchedAsync(op, trace),
+                "removed" => Removed(op),
                 "sleep" => Flow.SleepAsync(op.Name, op.Time),
                 "wait" => WaitAsync(op, trace),
                 "first" => FirstAsync(op, trace),
@@ -103,8 +116,19 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
 
     private async Task StepAsync(Op op, List<string> trace)
     {
-        string value = await Flow.StepAsync(op.Name, CallAsync, new() { Attempts = op.Attempts, Timeout = op.Time });
-        trace.Add($"{op.Name}={value}");
+        var options = new StepOptions { Attempts = op.Attempts, Timeout = op.Time, Added = op.Added };
+        Task<string> step = Flow.StepAsync(op.Name, CallAsync, options);
+        try
+        {
+            // This timer ends only the waiting, because nothing but its own timeout cancels a step's function.
+            if (op.CancelAfterMs > 0) step = step.WaitAsync(TimeSpan.FromMilliseconds(op.CancelAfterMs));
+            trace.Add($"{op.Name}={await step}");
+        }
+        catch (TimeoutException)
+        {
+            trace.Add($"{op.Name}=cancelled");
+            await RunAsync(op.Catch, trace);
+        }
 
         async Task<string> CallAsync(CancellationToken cancellationToken)
         {
@@ -136,25 +160,57 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
     }
 
     /// <summary>Starts the branches, each of which returns its own entries.</summary>
-    private Task<string[]>[] Start(Op op, List<string> trace) =>
+    private Task<string[]>[] Start(Op op, List<string> trace, SemaphoreSlim? slots = null) =>
     [
         .. op.Branches.Select(async (ops, index) =>
         {
             List<string> own = [.. trace, $"branch {index}"];
             int inherited = own.Count;
-            await RunAsync(ops, own);
+            if (slots is not null) await slots.WaitAsync();
+            try
+            {
+                await RunAsync(ops, own);
+            }
+            finally
+            {
+                slots?.Release();
+            }
             return own.Skip(inherited).ToArray();
         }),
     ];
 
-    private async Task AllAsync(Op op, List<string> trace) =>
-        trace.AddRange((await Task.WhenAll(Start(op, trace))).SelectMany(entries => entries));
+    private async Task AllAsync(Op op, List<string> trace)
+    {
+        using SemaphoreSlim? slots = op.Limit > 0 ? new(op.Limit) : null;
+        trace.AddRange((await Task.WhenAll(Start(op, trace, slots))).SelectMany(entries => entries));
+    }
 
     private async Task RaceAsync(Op op, List<string> trace)
     {
         Task<string[]>[] branches = Start(op, trace);
         Task<string[]> winner = await Task.WhenAny(branches);
-        trace.AddRange([$"won {Array.IndexOf(branches, winner)}", .. await winner]);
+        int index = Array.IndexOf(branches, winner);
+        trace.AddRange([$"won {index}", .. await winner]);
+        await RunAsync(op.Then.ElementAtOrDefault(index) ?? [], trace);
+    }
+
+    private static async Task PauseAsync(Op op)
+    {
+        if (op.Block) Thread.Sleep(op.Time);
+        else await Task.Delay(op.Time);
+    }
+
+    private async Task PatchedAsync(Op op, List<string> trace)
+    {
+        bool isPatched = await Flow.PatchedAsync(op.Name);
+        trace.Add(isPatched ? $"{op.Name} patched" : $"{op.Name} unpatched");
+        if (isPatched) await RunAsync(op.Body, trace);
+    }
+
+    private Task Removed(Op op)
+    {
+        Flow.Removed(op.Name);
+        return Task.CompletedTask;
     }
 
     private async Task WaitAsync(Op op, List<string> trace)

@@ -154,7 +154,7 @@ public sealed partial class InterruptedStepTests
     }
 
     [Fact]
-    public async Task AStepThatAnotherSdkHasAbandonedIsRejectedAfterItsTime()
+    public async Task AStepThatAnotherSdkHasAbandonedDivergesAfterItsTime()
     {
         ulong id = await SendAsync();
         await FailInEarlierRunAsync("ship", abandoned: true);
@@ -169,9 +169,9 @@ public sealed partial class InterruptedStepTests
             }),
             id);
         Task step = await awaited.Task.WaitAsync(Patience);
-        await PassInPartsAsync(Defaults.FlowAbandonedGrace);
+        await PassInPartsAsync(Defaults.FlowPatience);
         Assert.False(step.IsCompleted);
         await _time.PassAsync(TimeSpan.FromSeconds(2));
-        Assert.EndsWith($"step \"ship\" {Defaults.FlowNotAbandonedMessage}", (await delivered).LastError);
+        AssertDiverged(await delivered, "ship");
     }
 }

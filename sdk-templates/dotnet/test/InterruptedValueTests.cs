@@ -71,7 +71,7 @@ public sealed partial class InterruptedStepTests
     {
         ulong id = await SendWithLargeStepAsync();
         await FailInEarlierRunAsync("ship", abandoned: true);
-        TimeSpan second = TimeSpan.FromSeconds(1), limit = (2 * second) + Defaults.FlowAbandonedGrace;
+        TimeSpan second = TimeSpan.FromSeconds(1), limit = (2 * second) + Defaults.FlowPatience;
         Deferred begun = new(), late = new(), raced = new(), later = new();
         Task<QueueJobRecord> delivered = DeliverAsync((job, _) => job.FlowAsync(RaceAsync), id);
         await begun.Task.WaitAsync(Patience);
@@ -86,7 +86,7 @@ public sealed partial class InterruptedStepTests
         await PassInPartsAsync(staysAwaited ? 2 * limit : second);
         later.SetResult();
         QueueJobRecord record = await delivered;
-        if (staysAwaited) Assert.EndsWith($"step \"ship\" {Defaults.FlowNotAbandonedMessage}", record.LastError);
+        if (staysAwaited) AssertDiverged(record, "ship");
         else Assert.Equal((QueueJobState.Completed, ""), (record.State, record.LastError));
 
         async Task RaceAsync(Flow flow)

@@ -16,6 +16,7 @@ internal static class FlowTests
         await TestShipmentAsync(client);
         await TestLoopAsync(client);
         await TestFirstAsync(client);
+        await TestChangedHandlerAsync(client);
     }
 
     private static async Task TestOrderAsync(FitzClient client)
@@ -64,6 +65,39 @@ internal static class FlowTests
         var rejecting = new RunFlowOptions { Signals = { ["rejected"] = ["bob"] } };
         await FlowRunner.RunFlowAsync(client, Requests, await client.Queue.SendAsync(Requests, ""), rejecting);
         await FlowRunner.RunFlowAsync(client, Requests, await client.Queue.SendAsync(Requests, ""));
+    }
+
+    private static async Task TestChangedHandlerAsync(FitzClient client)
+    {
+        const string Documents = "queue://acme/shop/documents";
+        List<string> calls = [];
+        QueueConsumer old = await client.Queue.ConsumeAsync(Documents, (job, _) => job.FlowAsync(OldAsync));
+        ulong id = await client.Queue.SendAsync(Documents, "");
+        await FlowRunner.RunFlowAsync(client, Documents, id, new() { Until = "review" });
+        await old.DrainAsync();
+
+        await client.Queue.ConsumeAsync(Documents, (job, _) => job.FlowAsync(NewAsync));
+        await FlowRunner.RunFlowAsync(client, Documents, id, new() { Signals = { ["review"] = ["ok"] } });
+        AssertEqual("embed", string.Join(", ", calls)); // this job had passed the new step
+
+        async Task OldAsync(Flow flow)
+        {
+            await flow.StepAsync("embed", _ => RecordAsync("embed"));
+            await flow.WaitAsync("review");
+        }
+
+        async Task NewAsync(Flow flow)
+        {
+            if (await flow.PatchedAsync("scan")) await flow.StepAsync("scan", _ => RecordAsync("scan"));
+            await flow.StepAsync("embed", _ => RecordAsync("embed"));
+            await flow.WaitAsync("review");
+        }
+
+        Task RecordAsync(string call)
+        {
+            calls.Add(call);
+            return Task.CompletedTask;
+        }
     }
 
     /// <summary>Stands for the assertion of your test framework.</summary>

@@ -33,6 +33,19 @@ internal static class KeyedSend
         return fits ? request : (TRequest)(object)(failed with { Causes = null, Trace = null });
     }
 
+    /// <summary>Drops the entry of a flow's call if the session's broker has no journals.</summary>
+    private static TRequest Supported<TRequest>(Session session, TRequest request)
+    {
+        if (session.Capabilities.HasFlag(Capability.FlowJournal)) return request;
+        return request switch
+        {
+            QueueSetStepRequest value => (TRequest)(object)(value with { Call = null }),
+            QueueFailStepRequest failure => (TRequest)(object)(failure with { Call = null }),
+            QueueAwaitStepRequest wait => (TRequest)(object)(wait with { Call = null }),
+            _ => request,
+        };
+    }
+
     public static async Task<TReply> ExchangeAsync<TRequest, TReply>(
         Engine engine, Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken)
     {
@@ -47,7 +60,7 @@ internal static class KeyedSend
             {
                 int bytes = engine.WaitingSize(operation, request);
                 Session session = await engine.ReadyAsync(cancellationToken, bytes, until: notAfter);
-                TRequest fitted = Fitted(engine, operation, request);
+                TRequest fitted = Fitted(engine, operation, Supported(session, request));
                 call = session.Submit(operation, fitted, cancellationToken, one => one with { NotAfter = notAfter });
                 using IDisposable? late = lost is null ? null : clock.After(timeout - clock.Now, () =>
                     session.GiveUp(call, Failures.Of(ErrorCodes.RequestTimeout, "no reply in time")));

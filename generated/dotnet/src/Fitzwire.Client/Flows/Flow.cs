@@ -21,6 +21,12 @@ public sealed record StepOptions
     /// no limit.
     /// </summary>
     public TimeSpan Timeout { get; init; }
+
+    /// <summary>
+    /// Says that a deploy has added this step, and that jobs which have passed this point run it too. Such a step is
+    /// not compared with earlier runs, so never use it for a renamed step. The default is false.
+    /// </summary>
+    public bool Added { get; init; }
 }
 
 /// <summary>What has ended a wait before its timeout: a signal, or the end of children.</summary>
@@ -46,6 +52,7 @@ public sealed class Flow
 {
     private readonly FlowScope _scope;
     private readonly FlowRequests _requests;
+    private readonly Dictionary<string, Task<bool>> _patches = []; // also the lock
 
     internal Flow(FlowScope scope) => (_scope, _requests) = (scope, new(scope));
 
@@ -167,7 +174,8 @@ public sealed class Flow
     /// Suspends the job until a time has passed since a run first reached this call. A signal with the name wakes it
     /// early.
     /// </summary>
-    public Task SleepAsync(string name, TimeSpan duration) => WaitAsync(name, duration);
+    public Task SleepAsync(string name, TimeSpan duration) =>
+        _scope.CallAsync(name, call => _requests.SleepAsync(call, duration), SignalOf);
 
     /// <summary>
     /// Waits for the first of several signals or sends, and returns it, or null after the timeout. The others remain
@@ -208,6 +216,37 @@ public sealed class Flow
             var results = new Coding<T>(StepCodecs.OfSignal(codec), Route);
             return [.. call.Children!.Select(child => TypedSteps.Decode(child, results))];
         });
+
+    /// <summary>
+    /// Returns whether this job takes the code that a deploy has added here. It is false for a job that had already
+    /// passed this point. A job keeps its first answer, so all calls with one name agree.
+    /// </summary>
+    /// <param name="name">The name of the change. The answer is stored as the step <c>patch:NAME</c>.</param>
+    public Task<bool> PatchedAsync(string name)
+    {
+        string step = $"patch:{name}";
+        lock (_patches)
+        {
+            if (!_scope.IsInsideStep && _patches.TryGetValue(step, out Task<bool>? answer)) return answer;
+            return _patches[step] = _scope.CallAsync(
+                step, call => _requests.PatchedAsync(call, name), call => Decode(call, PatchCodec.Instance));
+        }
+    }
+
+    /// <summary>
+    /// Stands where a deploy has removed a step, a send with its wait, a wait or a sleep, so that the jobs which have
+    /// made that call continue. It stores nothing. Delete it when those jobs have ended.
+    /// </summary>
+    /// <remarks>
+    /// It counts as one use of the name. After a send that was made, it stands for that send's wait. A later wait for a
+    /// signal needs another name, because the removed call would get its signal. An invalid use ends the flow, whose
+    /// next call then throws.
+    /// </remarks>
+    /// <param name="name">
+    /// The removed call's name. That of a patch is <c>patch:NAME</c>, and that of a wait for the first of several names
+    /// is <c>first:</c> and the smallest of them.
+    /// </param>
+    public void Removed(string name) => _scope.Remove(name ?? "");
 
     private Task<T> WaitForFirstAsync<T>(IEnumerable<string> names, TimeSpan? timeout, Func<FlowCall, T> decode)
     {

@@ -9,14 +9,17 @@ namespace Fitzwire;
 /// One run of a flow: it admits calls, returns their results one at a time, and ends. The flow's code
 /// runs in a <see cref="FlowContext"/>, the functions of steps on the pool, and everything else on the loop.
 /// </summary>
-internal sealed class FlowScope
+internal sealed partial class FlowScope : IFlowRun
 {
     private static readonly AsyncLocal<FlowScope?> Inside = new();
 
     private readonly FlowContext _context;
     private readonly HashSet<FlowCall> _calls = []; // they have not returned
     private readonly RunningSteps _steps; // the steps and sends among them
+    private readonly List<FlowCall> _waits = []; // the waits among them; only a replay can have several
+    private readonly JournalWaits _journalWaits;
     private readonly QuietPause _quiet;
+    private readonly ResultGap _gap;
     private readonly List<FlowCall> _mayBeUnseen = []; // they have failed, or had not returned when the code did
     private readonly Life _open = new(); // ends with the scope or its code; nothing begins afterwards
     private readonly Life _working = new(); // ends when running functions are cancelled
@@ -25,24 +28,29 @@ internal sealed class FlowScope
     private ExceptionDispatchInfo? _cause; // what has ended the scope
     private Exception? _codeError;
     private IDisposable? _joinLimit;
-    private FlowCall? _wait;
     private int _inFlight; // calls whose function or request has not ended
+    private int _parked; // those among them that wait for other calls
     private int _lateCalls;
     private bool _reportsLateCode; // a suspension has ended the scope, and no code that continues has been reported
 
     public FlowScope(Job job)
     {
         Job = job;
-        Journal = new(job);
+        Journal = new(Engine.Clock);
+        Results = new(job, Journal);
         _context = new(() => job.Reservation.IsSuspended, ReportDroppedCode);
         _changed = new(Engine.Loop);
         _steps = new(job.Steps, Engine.Clock, NoticeProgress);
+        _journalWaits = new(this, _steps);
         _quiet = new(Engine.Clock, NoticeProgress);
+        _gap = new(Engine.Clock, NoticeProgress);
     }
 
     public Job Job { get; }
 
     public FlowJournal Journal { get; }
+
+    public FlowResults Results { get; }
 
     public FlowNames Names { get; } = new();
 
@@ -54,21 +62,27 @@ internal sealed class FlowScope
     /// <summary>Is cancelled when running functions and their requests must stop.</summary>
     public CancellationToken Working => _working.Token;
 
+    /// <summary>Whether the caller is the function of one of its steps or sends.</summary>
+    public bool IsInsideStep => Inside.Value == this;
+
+    /// <summary>The wait that has asked the broker, or else the first that has not returned.</summary>
+    private FlowCall? Wait => _waits.FindLast(wait => wait.HasBegun) ?? _waits.FirstOrDefault();
+
     private Exception ErrorOfCalls =>
         _cause?.SourceException ?? Failures.Of(ErrorCodes.HandleStale, "the flow has ended");
 
     /// <summary>Runs the flow's code, and throws what leaves the scope.</summary>
     public async Task RunAsync(Func<Task> code)
     {
-        if (Job.Steps.RejectSecondFlow is { } reject) throw reject();
-        Job.Steps.RejectSecondFlow = RejectSecondFlow;
+        if (Job.Steps.Flow is { } first) throw first.RejectSecondFlow();
+        Job.Steps.Flow = this;
         // This outlasts the scope.
         _ = Job.Working.OnCancelled(Engine.Loop, () =>
         {
             NoticeEnd();
             _working.End();
         });
-        await WorkAsync(null, Journal.LoadAsync);
+        await WorkAsync(null, Results.LoadAsync);
         NoticeEnd();
         if (!_open.IsOver)
         {
@@ -83,13 +97,6 @@ internal sealed class FlowScope
         _cause?.Throw();
         if (_codeError is not null) ExceptionDispatchInfo.Throw(StepFailedException.WithCauses(_codeError));
         foreach (FlowCall call in _mayBeUnseen) ReportIfUnseen(call);
-        WarnOfUnreachedStep();
-    }
-
-    /// <summary>Names the first ended step that no call has taken. An earlier run has taken another path.</summary>
-    public void WarnOfUnreachedStep()
-    {
-        if (Journal.EndedSteps.FirstOrDefault(step => !Names.IsTaken(step)) is { } first) Job.Steps.NotReached(first);
     }
 
     /// <summary>Logs a step or send that has not succeeded, unless the code has awaited it .</summary>
@@ -111,7 +118,7 @@ internal sealed class FlowScope
     private void ReportDroppedCode() => Engine.Loop.Post(() => // the caller may hold any lock
     {
         NoticeEnd();
-        ReportLateCode(_wait?.Step, Defaults.FlowBackgroundWaitMessage);
+        ReportLateCode(Wait?.Step, Defaults.FlowBackgroundWaitMessage);
     });
 
     private void ReportLateCode(string? step, string sentence)
@@ -137,11 +144,14 @@ internal sealed class FlowScope
         {
             error = thrown;
         }
+        string? reason = error is null ? null : Traces.ReasonOf(error); // off the loop: it is code of the program
         Engine.Loop.Do(() =>
         {
             // Code that settles its job as its last act has not been cut short.
             if (Job.Working.IsCancellationRequested) NoticeEnd();
-            if (error is null && _wait is { } wait)
+            // A failure can stop a pool of threads at another item in each run.
+            if (Journal.Holds(isThreaded: error is not null)) DivergeIfUnreached(error, reason);
+            if (error is null && Wait is { } wait)
             {
                 Fail(wait.Step, FlowCall.Rejection(wait.Step, Defaults.FlowUnfinishedWaitMessage));
             }
@@ -156,7 +166,7 @@ internal sealed class FlowScope
     {
         try
         {
-            await Journal.StoreFailuresAsync(Journal.FailureCount, () => _cause?.Throw());
+            await Results.StoreFailuresAsync(Results.FailureCount, () => _cause?.Throw());
         }
         catch (Exception error)
         {
@@ -206,13 +216,14 @@ internal sealed class FlowScope
             else if (!Job.Reservation.IsSuspended) call.Throw(ErrorOfCalls);
             return;
         }
-        call.FailuresSeen = Journal.FailureCount;
+        call.FailuresSeen = Results.FailureCount;
         _calls.Add(call);
         _quiet.Restart(call);
+        _gap.End();
+        if (call.IsOrdered) Journal.NoteOrderedCall();
         _ = WorkAsync(call, async () =>
         {
-            if (Inside.Value == this) throw FlowCall.Rejection(call.Name, Defaults.FlowInsideStepMessage);
-            if (_wait is not null) throw FlowCall.Rejection(call.Name, Defaults.FlowDuringWaitMessage);
+            if (IsInsideStep) throw FlowCall.Rejection(call.Name, Defaults.FlowInsideStepMessage);
             await run(call);
             _context.WhenIdle(ReturnNext);
         });
@@ -231,6 +242,7 @@ internal sealed class FlowScope
             Fail(call?.Step, error);
         }
         _inFlight--;
+        _journalWaits.NoteProgress();
         _changed.Ring();
     }
 
@@ -248,14 +260,16 @@ internal sealed class FlowScope
         NoticeEnd();
         if (_open.IsOver) return null;
         // The code's reaction to a queued result may begin a step, so a held failure follows them all.
-        if (Journal.IsEmpty && _quiet.HasPassed && _steps.TakeDueFailure() is { } failed) Journal.AddNew(failed);
-        if (Journal.NextIsFailure && !_quiet.HasPassed) return null;
-        if (Journal.TakeNext() is not { } call) return null;
+        if (Results.IsEmpty && _quiet.HasPassed && _steps.TakeDueFailure() is { } failed) Results.AddNew(failed);
+        _journalWaits.HoldResult(Results.HeldByJournal);
+        if (Results.IsEmpty || _gap.DelaysResult() || Results.TakeNext() is not { } call) return null;
+        _journalWaits.NoteProgress();
+        if (call.IsThreaded) _gap.Begin();
         _calls.Remove(call);
         _quiet.Restart(call);
         if (call.Kind == FlowCallKind.Function) _steps.Returned(call);
         if (call.Failure is not null) _mayBeUnseen.Add(call);
-        if (_wait == call) _wait = null;
+        if (call.Kind == FlowCallKind.Wait) _waits.Remove(call);
         _changed.Ring();
         return call;
     }
@@ -273,49 +287,56 @@ internal sealed class FlowScope
         if (!_open.IsOver) _steps.Hold(call);
     }
 
-    /// <summary>Notes that an earlier run has cancelled a step, so that nothing waits for it .</summary>
-    public void MarkAbandoned(FlowCall call)
-    {
-        call.Kind = FlowCallKind.Abandoned;
-        _steps.StopWaitingFor(call);
-        NoticeProgress();
-    }
-
-    /// <summary>Lets a wait and the held failures continue if they waited for a step that no longer counts.</summary>
-    private void NoticeProgress()
+    /// <summary>Lets a wait and the queued results continue if what they waited for no longer counts.</summary>
+    public void NoticeProgress()
     {
         _changed.Ring();
         _context.WhenIdle(ReturnNext);
     }
 
+    /// <summary>Rejects a call that begins during a wait.</summary>
+    public void CheckNoWait(FlowCall call)
+    {
+        if (_waits.Count > 0) throw FlowCall.Rejection(call.Name, Defaults.FlowDuringWaitMessage);
+    }
+
     /// <summary>Begins a wait, and lets running calls return and the code react to them.</summary>
-    public Task BeginWaitAsync(FlowCall call)
+    public async Task BeginWaitAsync(FlowCall call)
     {
         call.Kind = FlowCallKind.Wait;
-        _wait = call;
-        return JoinAsync(UntilReturnedAsync(), atLimit: null);
+        Reach(call);
+        _waits.Add(call);
+        Wire.QueueStep? listed = Results.Listed(call.Step);
+        call.IsReplayed = call.HasListedEntry && listed is { State: Wire.QueueStepState.Done };
+        // Such a wait cannot suspend the job, and the unreached calls may follow its result.
+        bool isDone = call.IsReplayed || listed is { Closed: true };
+        if (!isDone) await WaitForJournalAsync(call);
+        await JoinAsync(UntilReturnedAsync(), atLimit: null);
 
         async Task UntilReturnedAsync()
         {
-            while (!_steps.IsEmpty || !Journal.IsEmpty) await _changed.WaitAsync(Open);
+            while (!(isDone ? _steps.AllWaitForJournal : _steps.IsEmpty) || !Results.IsEmpty)
+            {
+                await _changed.WaitAsync(Open);
+            }
         }
     }
 
     /// <summary>
     /// Lets the steps and sends return that were running when a failure was returned, because this call may undo them
-    /// . It must run as the call begins, which counts as busy until then.
+    /// . The call counts as busy until this runs.
     /// </summary>
     public async Task JoinCallsBeforeFailureAsync(FlowCall call)
     {
         if (_steps.WaitAtBarrier(call) is not { } passed) return;
         await JoinAsync(passed, () => _steps.SkipBarrier(call));
-        call.FailuresSeen = Journal.FailureCount;
+        call.FailuresSeen = Results.FailureCount;
     }
 
     /// <summary>Waits a limited time for calls to return, and then for the code to react to them .</summary>
     private async Task JoinAsync(Task returned, Action? atLimit)
     {
-        if (!returned.IsCompleted) await Engine.Clock.AtMost(Defaults.QueueWaitJoinMax, returned, Open);
+        if (!returned.IsCompleted) await ParkAsync(Engine.Clock.AtMost(Defaults.QueueWaitJoinMax, returned, Open));
         if (!returned.IsCompleted)
         {
             Job.Steps.Outlasted("queue_wait_join_max");
@@ -335,6 +356,7 @@ internal sealed class FlowScope
         FlowCall call, Func<CancellationToken, Task<T>> function, TimeSpan timeout)
     {
         CheckOpen();
+        call.HasBegun = true;
         var stop = new CancellationTokenSource(); // its callbacks are code of the program
         Task<T> run = Task.Run(() =>
         {
@@ -373,8 +395,8 @@ internal sealed class FlowScope
     {
         if (Job.Reservation.IsSuspended) _codeEnded.TrySetResult();
         if (_open.IsOver) return;
-        _reportsLateCode = Job.Reservation.IsSuspended && _wait is not { IsCancellable: true };
-        if (Job.Reservation.IsSuspended) End(null, StepWait.Suspension(Job, _wait?.Step ?? ""));
+        _reportsLateCode = Job.Reservation.IsSuspended && Wait is { IsCancellable: false };
+        if (Job.Reservation.IsSuspended) End(null, StepWait.Suspension(Job, Wait?.Step ?? ""));
         else if (Job.Working.IsCancellationRequested) End(null, new OperationCanceledException(Job.Working));
         else if (Job.HasOutcome) End(null, Reservation.Stale());
     }
@@ -386,8 +408,7 @@ internal sealed class FlowScope
         if (!_open.IsOver) End(step, error);
     }
 
-    /// <summary>Rejects a second scope, also after this scope has returned.</summary>
-    private Exception RejectSecondFlow()
+    Exception IFlowRun.RejectSecondFlow()
     {
         NoticeEnd();
         End(null, FlowCall.Rejection(null, Defaults.FlowOpenedTwiceMessage));
@@ -427,6 +448,7 @@ internal sealed class FlowScope
         foreach (FlowCall call in _calls) _context.Post(_ => call.Throw(error), null);
         _calls.Clear();
         _steps.DropFailures();
+        _journalWaits.Stop();
         _quiet.Stop();
         if (_inFlight == 0) return;
         _joinLimit = Engine.Clock.After(Defaults.QueueFailureJoinMax, () =>

@@ -12,6 +12,13 @@ public partial class QueueMessage
     /// </summary>
     /// <remarks>
     /// <para>
+    /// No function begins until a run has repeated every call of the earlier runs. A run that does not repeat them has
+    /// diverged: the flow ends with <c>config.invalid</c>, and the job is delayed without using an attempt. A rollback
+    /// continues it, and so does code that says what has changed, with <see cref="Flow.PatchedAsync"/>,
+    /// <see cref="StepOptions.Added"/> or <see cref="Flow.Removed"/>. A race of steps, or a timer around a step, has
+    /// the same winner in every run. Such a timer does not cancel the step's function; the step's timeout does.
+    /// </para>
+    /// <para>
     /// At a suspension the code stops for good: no <c>catch</c>, <c>finally</c> or <c>using</c> in it runs, and this
     /// method throws <see cref="OperationCanceledException"/>. Keep connections and locks outside the flow, or inside a
     /// step's function. An outage, a quota or a cancelled handler also ends the flow. Its calls then throw, no step
@@ -21,8 +28,8 @@ public partial class QueueMessage
     /// <para>
     /// The code runs in a <see cref="SynchronizationContext"/>, so it must not block on a task. Code that leaves the
     /// context, with <c>ConfigureAwait(false)</c> or <c>Task.Run</c>, has no fixed order: a name that it repeats is
-    /// rejected, its races can change their winner, and it can see the handler's token cancelled at a suspension. The
-    /// functions of steps run outside the context, and may do all of this.
+    /// rejected, and it can see the handler's token cancelled at a suspension. The functions of steps run outside the
+    /// context, and may do all of this.
     /// </para>
     /// <para>
     /// A handler opens one flow. After a receive this fails with <c>config.invalid</c>.

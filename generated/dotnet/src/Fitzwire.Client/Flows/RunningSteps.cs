@@ -6,10 +6,10 @@ namespace Fitzwire;
 
 /// <summary>
 /// The steps and sends of a flow that have not returned, and how they wait for each other. Each is busy, has a
-/// held failure, or waits at the barrier. A held failure waits for all busy steps, so that a catch knows the work that
-/// it must undo. A step at the barrier waits for those that began before the last failure was returned, so that an undo
-/// does not overtake them. The oldest step is never at the barrier, which rules out a deadlock. A change takes
-/// logarithmic time for each step that it affects. All of it runs on the loop.
+/// held failure, or waits for the journal or at the barrier. A held failure waits for all busy steps, so that a catch
+/// knows the work that it must undo. A step at the barrier waits for those that began before the last failure was
+/// returned, so that an undo does not overtake them. The oldest step is never at the barrier, which rules out a
+/// deadlock. A change takes logarithmic time for each step that it affects. All of it runs on the loop.
 /// </summary>
 /// <param name="warnings">Logs the warnings.</param>
 /// <param name="clock">Limits how long a failure is held.</param>
@@ -26,6 +26,7 @@ internal sealed class RunningSteps(StepState warnings, Clock clock, Action reach
     private readonly Queue<Entry> _held = new();
     private long _begun;
     private long _begunAtFailure;
+    private int _waitingForJournal;
 
     private sealed class Entry(FlowCall call, long number, long barrier)
     {
@@ -55,6 +56,9 @@ internal sealed class RunningSteps(StepState warnings, Clock clock, Action reach
     /// <summary>Whether a wait has no step to hold back for.</summary>
     public bool IsEmpty => _awaited.Count == 0 && _held.Count == 0;
 
+    /// <summary>Whether every step waits for the journal, and so perhaps for the result of a replayed wait.</summary>
+    public bool AllWaitForJournal => _awaited.Count == _waitingForJournal && _held.Count == 0;
+
     /// <summary>Adds a busy step, unless one with its name has not returned.</summary>
     public bool TryAdd(FlowCall call)
     {
@@ -82,6 +86,19 @@ internal sealed class RunningSteps(StepState warnings, Clock clock, Action reach
         _busy.Remove(entry);
         // These become busy in the same turn, or a held failure could be returned before their functions begin.
         while (_atBarrier.Min is { } next && !MustWait(next)) Pass(next);
+    }
+
+    /// <summary>Notes that a step is not busy until <see cref="LeaveJournal"/> (Q-231).</summary>
+    public void WaitForJournal(FlowCall call)
+    {
+        _busy.Remove(_byName[call.Name]);
+        _waitingForJournal++;
+    }
+
+    public void LeaveJournal(FlowCall call)
+    {
+        _busy.Add(_byName[call.Name]);
+        _waitingForJournal--;
     }
 
     // The barrier.

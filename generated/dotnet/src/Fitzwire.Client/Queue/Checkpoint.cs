@@ -7,7 +7,8 @@ namespace Fitzwire;
 /// <summary>The requests that read one step and store its result .</summary>
 /// <param name="job">The handler's run.</param>
 /// <param name="name">The step's name.</param>
-internal sealed class Checkpoint(Job job, string name)
+/// <param name="entry">The entry of the step's call, which each request gives to the journal .</param>
+internal sealed class Checkpoint(Job job, string name, Wire.QueueStepCall? entry = null)
 {
     private Reservation Held => job.Reservation;
 
@@ -34,9 +35,32 @@ internal sealed class Checkpoint(Job job, string name)
         job.Steps.ThrowIfRejected();
         if (job.HasOutcome) throw Reservation.Stale();
         var request = new QueueStepsRequest { Route = Held.Route, MessageId = Held.Id, Name = name };
-        QueueStepsReply reply = await Engine.ExchangeAsync(Operations.QueueSteps, request, cancellationToken);
+        QueueStepsReply reply = await RecordAsync(request, cancellationToken)
+            ?? await Engine.ExchangeAsync(Operations.QueueSteps, request, cancellationToken);
         if (job.HasOutcome) throw Reservation.Stale(); // a concurrent wait has suspended the job
         return reply.Steps is [var step] ? step : null;
+    }
+
+    /// <summary>Reads the step and stores its entry. Null: it has none, or the broker has no journals.</summary>
+    private async Task<QueueStepsReply?> RecordAsync(QueueStepsRequest read, CancellationToken cancellationToken)
+    {
+        if (entry is null || Engine.Current?.Capabilities.HasFlag(Capability.FlowJournal) is false) return null;
+        try
+        {
+            QueueStepsRequest request = read with { ScopeToken = Held.Token, Call = entry };
+            return await Engine.ExchangeAsync(Operations.QueueSteps, request, cancellationToken);
+        }
+        catch (FitzException error) when (error is { Code: ErrorCodes.ConnUnsupported, FromBroker: false })
+        {
+            return null; // the request has waited for a session, and got one with an older broker
+        }
+        catch (FitzException error) when (error.Code == ErrorCodes.QueueInflightExpired)
+        {
+            await Held.Committing; // which may have completed the job
+            await Held.Waiting; // which may have suspended it
+            if (!job.HasOutcome) job.EndLostDelivery();
+            throw Reservation.Stale();
+        }
     }
 
     /// <summary>Stores a failure as the step's result. False: the step has another result.</summary>
@@ -54,6 +78,7 @@ internal sealed class Checkpoint(Job job, string name)
                 Follows = follows,
                 Causes = traces?.Causes,
                 Trace = traces?.Trace,
+                Call = entry,
             };
             return (await WriteAsync(Operations.QueueFailStep, request, cancellationToken)).Stored;
         });
@@ -67,7 +92,14 @@ internal sealed class Checkpoint(Job job, string name)
 
     private async Task<byte[]> SendAsync(byte[] value, CancellationToken cancellationToken)
     {
-        var request = new QueueSetStepRequest { Route = Held.Route, MessageId = Held.Id, Name = name, Value = value };
+        var request = new QueueSetStepRequest
+        {
+            Route = Held.Route,
+            MessageId = Held.Id,
+            Name = name,
+            Value = value,
+            Call = entry,
+        };
         OfferedValue? large = LargeValues.IsLarge(value)
             ? new(Engine, Held.Route, value) { Name = $"step \"{name}\"", Handler = job.Uploading }
             : null;

@@ -31,6 +31,9 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
     /// <summary>The most bytes that a result's file or the mark dropped takes, with the start of their list.</summary>
     private const int LargeResultBytes = 41;
 
+    /// <summary>The most bytes that a divergence takes besides its two names, with the start of their list.</summary>
+    private const int DivergenceBytes = 24;
+
     /// <summary>The most bytes that a correlated SETTLE takes besides its route and its settlements.</summary>
     private const int RequestBytes = 37;
 
@@ -96,7 +99,11 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
         foreach (IGrouping<string, Entry> queue in ready.Where(_unanswered.Contains).GroupBy(entry => entry.Route))
         {
             int room = Math.Min(Bounds.RecordValueMax, session.FrameMax) - RequestBytes - Texts.Bytes(queue.Key);
-            foreach (Entry entry in queue) DropOversizedTraces(entry, room);
+            foreach (Entry entry in queue)
+            {
+                DropOversizedTraces(entry, room);
+                if (!session.Capabilities.HasFlag(Capability.FlowJournal)) DropDivergence(entry);
+            }
             foreach (List<Entry> batch in Batches(queue, room)) _ = SendAsync(session, queue.Key, batch);
         }
     }
@@ -106,6 +113,13 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
     {
         if (entry.Settlement.Trace is null || SizeOf(entry) <= room) return;
         entry.Settlement = entry.Settlement with { Causes = null, Trace = null };
+    }
+
+    /// <summary>Makes a plain snooze of a divergence, for a broker without journals.</summary>
+    private static void DropDivergence(Entry entry)
+    {
+        if (entry.Settlement.Divergence is null) return;
+        entry.Settlement = entry.Settlement with { Divergence = null, Reason = null };
     }
 
     private static int SizeOf(Entry entry)
@@ -119,6 +133,7 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
         if (settlement is { ResultFile: not null } or { ResultDropped: true }) size += LargeResultBytes;
         if (settlement.Trace is { } trace) size += TracesBytes + Texts.Bytes(trace);
         if (settlement.Causes is { } causes) size += Texts.Bytes(causes);
+        if (settlement.Divergence is { } steps) size += DivergenceBytes + Texts.Bytes(steps.Missing + steps.Called);
         return size;
     }
 

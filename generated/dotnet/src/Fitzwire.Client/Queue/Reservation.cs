@@ -159,6 +159,7 @@ internal sealed class Reservation(
         PauseQueue = Conversions.UnlessZero(verdict.PausesQueue),
         Causes = verdict.Traces?.Causes,
         Trace = verdict.Traces?.Trace,
+        Divergence = verdict.Divergence,
     };
 
     private static bool IsWithoutFile(Verdict verdict) =>

@@ -19,8 +19,11 @@ internal sealed class StepState(Job job, Reporter reporter)
     /// <summary>Whether that outcome is a dead letter, because a flow could not be replayed .</summary>
     public bool RejectsJob { get; private set; }
 
-    /// <summary>Set once a flow has opened. It rejects a second one, and returns the error.</summary>
-    public Func<Exception>? RejectSecondFlow { get; set; }
+    /// <summary>That outcome, if the flow has diverged from its journal .</summary>
+    public Verdict? Divergence { get; private set; }
+
+    /// <summary>The flow that the handler has opened, also after it has ended.</summary>
+    public IFlowRun? Flow { get; set; }
 
     /// <summary>Whether a request's error says nothing about its step, and a later delivery may not meet it.</summary>
     public static bool IsTransient(Exception error) =>
@@ -30,6 +33,12 @@ internal sealed class StepState(Job job, Reporter reporter)
     public void RejectJob(FitzException error)
     {
         if (Rejection is null) (Rejection, RejectsJob) = (error, true);
+    }
+
+    /// <summary>Makes a divergence the only outcome, unless a call was rejected or interrupted first.</summary>
+    public void Diverge(FitzException error, Verdict divergence)
+    {
+        if (Rejection is null) (Rejection, Divergence) = (error, divergence);
     }
 
     /// <summary>Makes a snooze the only outcome.</summary>
@@ -81,11 +90,6 @@ internal sealed class StepState(Job job, Reporter reporter)
             $"step \"{step}\" has outlasted queue_timeout_grace. {Defaults.FlowStillRunningMessage}"),
         "step still runs after its cancellation",
         key: nameof(StillRuns));
-
-    /// <summary>Warns of every flow that skips a stored step, because it may need a repair.</summary>
-    public void NotReached(string step) => reporter.Add(
-        EventOf(FitzTelemetry.QueueStepUnreachedEvent, $"step \"{step}\" {Defaults.FlowNotReachedMessage}"),
-        "flow has skipped a stored step");
 
     private void Warn(string name, string problem, string text, string? key = null) =>
         reporter.AddOnce(EventOf(name, problem), text, key);

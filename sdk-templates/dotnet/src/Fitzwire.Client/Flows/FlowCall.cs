@@ -15,7 +15,26 @@ internal sealed class FlowCall(string name, bool isOrdered, Task task, Action<Fl
 
     public bool IsOrdered => isOrdered;
 
+    public bool IsThreaded => !isOrdered;
+
     public Task Task => task;
+
+    /// <summary>Its name in the journal. For <c>first</c> it stays that of the race.</summary>
+    public CallKey Key { get; set; }
+
+    /// <summary>Its entry in the journal, as listed or new. An added step and <c>results</c> have none.</summary>
+    public Wire.QueueStepCall? Entry { get; set; }
+
+    public bool HasListedEntry { get; set; }
+
+    /// <summary>Whether the listing has both its entry and its result.</summary>
+    public bool IsReplayed { get; set; }
+
+    /// <summary>Whether the journal neither records nor holds it .</summary>
+    public bool IsAdded { get; set; }
+
+    /// <summary>Whether its function has begun, or its wait has asked the broker.</summary>
+    public bool HasBegun { get; set; }
 
     /// <summary>Whether the code awaits this wait with the handler's token, which a suspension cancels.</summary>
     public bool IsCancellable { get; set; }
@@ -63,7 +82,7 @@ internal enum FlowCallKind
     /// <summary>A step or a send.</summary>
     Function,
 
-    /// <summary>A step that an earlier run has cancelled .</summary>
+    /// <summary>A step whose stored failure says that an earlier run has cancelled it .</summary>
     Abandoned,
 
     /// <summary>A wait, a sleep or <c>first</c>.</summary>

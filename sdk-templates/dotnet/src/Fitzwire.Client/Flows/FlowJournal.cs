@@ -2,133 +2,123 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
+/// <summary>Names a call in the journal. A step can have one call that begins it, and one that waits for it.</summary>
+internal readonly record struct CallKey(string Step, bool IsWait);
+
 /// <summary>
-/// The results of a flow in the order that every run sees: the listed ones, and then new ones as they are stored or
-/// their failure is no longer held. All of it runs on the loop.
+/// The entries for the calls of earlier runs, and which of them this run has yet to reach. A replay
+/// takes constant time for each entry. All of it runs on the loop.
 /// </summary>
-internal sealed class FlowJournal(Job job)
+internal sealed class FlowJournal(Clock clock)
 {
-    private const long ChildrenRank = -1;
+    private readonly Dictionary<CallKey, Wire.QueueStepCall> _unreached = [];
+    private readonly List<CallKey> _listed = [];
+    private readonly Dictionary<CallKey, List<CallKey>> _followers = []; // of the results that were not returned yet
+    private readonly HashSet<CallKey> _due = []; // they are unreached, and follow a result that was returned
+    private readonly TimeSpan _began = clock.Now;
+    private CallKey _last = new("", IsWait: false); // the call whose result was returned last
+    private TimeSpan _lastAt;
+    private int _unthreaded; // among the unreached entries
+    private bool _excusesThreads;
 
-    private readonly Dictionary<string, (Wire.QueueStep Step, long Rank)> _listed = [];
-    private readonly PriorityQueue<FlowCall, (long Rank, long Arrival)> _ready = new();
-    private readonly List<(StepFailedException Error, string? Follows)> _failures = []; // new ones that were returned
-    private Task _lastWrite = Task.CompletedTask;
-    private string? _lastReturned;
-    private long _arrivals;
-    private int _failuresStored;
+    /// <summary>How long the run waits for an unreached entry without progress.</summary>
+    public TimeSpan Patience { get; private set; } = Defaults.FlowPatience;
 
-    /// <summary>How many results have been returned.</summary>
-    public int ResultCount { get; private set; }
+    /// <summary>The step of the first unreached entry in the listing, or null if all are reached.</summary>
+    public string? Missing => _unreached.Count == 0 ? null : _listed.First(_unreached.ContainsKey).Step;
 
-    /// <summary>How many new failures have been returned.</summary>
-    public int FailureCount => _failures.Count;
+    /// <summary>Whether an earlier run had made further calls before it got its next result.</summary>
+    public bool HoldsResults => _due.Count > 0;
 
-    /// <summary>Whether no call is queued.</summary>
-    public bool IsEmpty => _ready.Count == 0;
+    /// <summary>How long a timer may take to cause the calls that are due.</summary>
+    public TimeSpan Lateness => Units.Time(_due.Select(key => _unreached[key].Late).DefaultIfEmpty().Max(), 1);
 
-    /// <summary>Whether the call that returns next has failed.</summary>
-    public bool NextIsFailure => _ready.TryPeek(out FlowCall? call, out _) && call.Failure is not null;
-
-    private Reservation Held => job.Reservation;
-
-    /// <summary>Lists the job's steps.</summary>
-    public async Task LoadAsync()
+    /// <summary>Takes the entries of the listing, just before the flow's code begins.</summary>
+    public void Load(IEnumerable<Wire.QueueStep> steps, TimeSpan extraPatience)
     {
-        // The public listing cannot tell an empty value from none.
-        IAsyncEnumerable<Wire.QueueStep> steps = Pages.Walk(
-            Held.Session.Engine,
-            Operations.QueueSteps,
-            () => new QueueStepsRequest { Route = Held.Route, MessageId = Held.Id, ScopeToken = Held.Token },
-            items: page => page.Steps,
-            more: page => page.Next is not null,
-            resume: (request, page) => request with { After = page.Next },
-            cursor: request => request.After,
-            job.Working);
-        await foreach (Wire.QueueStep step in steps) _listed[step.Name] = (step, _listed.Count);
+        foreach (Wire.QueueStep step in steps)
+        {
+            if (step.Call is { } call) Add(new(step.Name, IsWait: false), call);
+            if (step.WaitCall is { } wait) Add(new(step.Name, IsWait: true), wait);
+        }
+        Patience += extraPatience;
+        Returned(_last);
     }
 
-    public Wire.QueueStep? Listed(string step) => _listed.GetValueOrDefault(step).Step;
+    private void Add(CallKey key, Wire.QueueStepCall entry)
+    {
+        _unreached.Add(key, entry);
+        _listed.Add(key);
+        if (!entry.Threaded) _unthreaded++;
+        var follows = new CallKey(entry.Follows, entry.FollowsWait);
+        if (_followers.TryGetValue(follows, out List<CallKey>? followers)) followers.Add(key);
+        else _followers[follows] = [key];
+    }
 
-    /// <summary>The steps that are closed or have timed out, in the order of the listing.</summary>
-    public IEnumerable<string> EndedSteps => _listed.Values
-        .Where(one => one.Step.Closed is true || one.Step.TimedOut)
-        .OrderBy(one => one.Rank)
-        .Select(one => one.Step.Name);
+    /// <summary>Whether an unreached entry holds a call. Threads have no order among themselves.</summary>
+    public bool Holds(bool isThreaded) => (isThreaded ? _unthreaded : _unreached.Count) > 0;
 
-    /// <summary>Queues a result that the listing has.</summary>
-    public void AddListed(FlowCall call) => Add(call, _listed[call.Step].Rank);
+    /// <summary>Notes a call, and returns its listed entry if it has one.</summary>
+    public Wire.QueueStepCall? Reach(CallKey key)
+    {
+        if (!_unreached.Remove(key, out Wire.QueueStepCall? entry)) return null;
+        _due.Remove(key);
+        if (!entry.Threaded) _unthreaded--;
+        return entry;
+    }
 
-    /// <summary>Queues a new result.</summary>
-    public void AddNew(FlowCall call) => Add(call, long.MaxValue);
+    /// <summary>Makes the entry of a call that begins now.</summary>
+    public Wire.QueueStepCall NewEntry(bool isThreaded)
+    {
+        TimeSpan now = clock.Now;
+        TimeSpan late = now - _lastAt > Defaults.FlowPromptTime ? now - _began : TimeSpan.Zero;
+        return new()
+        {
+            Follows = _last.Step,
+            FollowsWait = _last.IsWait,
+            Threaded = isThreaded,
+            Late = (ulong)Math.Min(Units.CeilingMs(late), Bounds.QueueRetryDelayMsMax),
+        };
+    }
+
+    /// <summary>Notes that the code gets the result of a call.</summary>
+    public void Returned(CallKey key)
+    {
+        (_last, _lastAt) = (key, clock.Now);
+        MakeFollowersDue(key);
+    }
+
+    /// <summary>Counts both calls of a step as reached, and their results as returned .</summary>
+    public void Remove(string step)
+    {
+        foreach (CallKey key in (CallKey[])[new(step, IsWait: false), new(step, IsWait: true)])
+        {
+            Reach(key);
+            MakeFollowersDue(key);
+        }
+    }
+
+    private void MakeFollowersDue(CallKey key)
+    {
+        if (!_followers.Remove(key, out List<CallKey>? followers)) return;
+        foreach (CallKey follower in followers)
+        {
+            if (!_unreached.TryGetValue(follower, out Wire.QueueStepCall? entry)) continue;
+            if (!(_excusesThreads && entry.Threaded)) _due.Add(follower);
+        }
+    }
 
     /// <summary>
-    /// Queues a call for the results of children before they are read. Every run must read them, so all other results
-    /// wait, or the speed of that request would decide the order.
+    /// Stops holding results for the calls that are due, because they have not come. Unchanged code meets that too, so
+    /// later races keep their order. A pool that starts in another order is excused as a whole, until
+    /// <see cref="NoteOrderedCall"/>, or each of its items would wait as long.
     /// </summary>
-    public void AddChildren(FlowCall call) => Add(call, ChildrenRank);
-
-    private void Add(FlowCall call, long rank)
+    public void ExcuseDueCalls()
     {
-        _arrivals++;
-        _ready.Enqueue(call, (rank, _arrivals));
+        _excusesThreads |= _due.Any(key => _unreached[key].Threaded);
+        _due.Clear();
     }
 
-    /// <summary>Removes the call that returns next, if it is ready.</summary>
-    public FlowCall? TakeNext()
-    {
-        if (!_ready.TryPeek(out FlowCall? call, out _) || call.Unfetched is not null) return null;
-        if (call.Kind == FlowCallKind.Results) return call.Children is null ? null : _ready.Dequeue();
-        if (call.Failure is { IsStored: false } failure) _failures.Add((failure, _lastReturned));
-        // A send may be listed before the results that were returned while it ran, and a failure must follow those.
-        if (call.SentAfter is null || call.SentAfter == ResultCount) _lastReturned = call.Step;
-        ResultCount++;
-        return _ready.Dequeue();
-    }
-
-    /// <summary>Makes a write after the earlier ones, so that values are listed in the order of return.</summary>
-    public async Task WriteAsync(Func<Task> write)
-    {
-        Task earlier = _lastWrite;
-        var ended = new Deferred();
-        _lastWrite = ended.Task;
-        try
-        {
-            await earlier;
-            await write();
-        }
-        finally
-        {
-            ended.SetResult();
-        }
-    }
-
-    /// <summary>Stores the first failures that were returned, because the handler is about to act on them.</summary>
-    /// <param name="count">How many it has seen.</param>
-    /// <param name="check">Throws if no more may be stored.</param>
-    public Task StoreFailuresAsync(int count, Action check) => _failuresStored >= count
-        ? Task.CompletedTask
-        : WriteAsync(async () =>
-        {
-            while (_failuresStored < count)
-            {
-                check();
-                (StepFailedException error, string? follows) = _failures[_failuresStored];
-                await StoreAsync(error, follows);
-                _failuresStored++;
-            }
-        });
-
-    private async Task StoreAsync(StepFailedException error, string? follows)
-    {
-        // Off the loop, because an exception's text is code of the program.
-        Traces? traces = error.Cause is { } cause ? await Task.Run(() => job.TracesOf(cause)) : null;
-        var checkpoint = new Checkpoint(job, error.Step);
-        error.IsStored = await checkpoint.FailAsync(error.Failure, traces, follows, job.Working);
-        if (error.IsStored) return;
-        FitzException overtaken = Failures.Of(
-            ErrorCodes.HandleStale, $"step \"{error.Step}\" has failed in this run, but has another result");
-        job.Steps.Interrupt(error.Step, overtaken);
-        throw overtaken;
-    }
+    /// <summary>Notes a call in the flow's own context, which follows the end of a pool.</summary>
+    public void NoteOrderedCall() => _excusesThreads = false;
 }

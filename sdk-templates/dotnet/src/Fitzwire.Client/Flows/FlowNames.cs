@@ -27,6 +27,9 @@ internal sealed class FlowNames
         public bool IsSent { get; set; }
 
         public bool IsAwaited { get; set; }
+
+        /// <summary>Whether <c>removed</c> has counted a step that would get the next signal with this name.</summary>
+        public bool LosesSignal { get; set; }
     }
 
     /// <summary>Counts a use.</summary>
@@ -81,6 +84,27 @@ internal sealed class FlowNames
     {
         Claim(name, isForSteps: false);
         return Sent(name) ?? Next(name, isOrdered);
+    }
+
+    /// <summary>Takes the step of a removed call, without claiming its name for a kind of call .</summary>
+    public string Remove(string name, bool isOrdered, Func<string, bool> isClosed)
+    {
+        Uses uses = Of(name);
+        if (uses is { IsSent: true, IsAwaited: false, Step: { } sent })
+        {
+            (uses.Step, uses.IsAwaited) = (null, true); // nothing has waited, so the children have no final results
+            return sent;
+        }
+        string step = Use(name, isOrdered);
+        uses.LosesSignal |= !isClosed(step);
+        return step;
+    }
+
+    /// <summary>Rejects a wait for a signal that the step of a removed call would get.</summary>
+    public void CheckGetsSignal(string name)
+    {
+        if (Of(name) is not { LosesSignal: true, IsSent: false }) return;
+        throw FlowCall.Rejection(name, Defaults.FlowWaitAfterRemovedMessage);
     }
 
     /// <summary>Returns the step that the name's last wait has taken.</summary>

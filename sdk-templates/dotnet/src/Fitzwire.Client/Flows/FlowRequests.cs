@@ -4,7 +4,7 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>
-/// Gets the result of each kind of call, from the listing or from the broker, and queues it in the journal. All of it
+/// Gets the result of each kind of call, from the listing or from the broker, and queues it for its return. All of it
 /// runs on the loop, and any error ends the scope.
 /// </summary>
 internal sealed class FlowRequests(FlowScope scope)
@@ -14,7 +14,7 @@ internal sealed class FlowRequests(FlowScope scope)
 
     private readonly FlowNames _names = scope.Names;
 
-    private FlowJournal Journal => scope.Journal;
+    private FlowResults Results => scope.Results;
 
     private Reservation Held => scope.Job.Reservation;
 
@@ -25,17 +25,19 @@ internal sealed class FlowRequests(FlowScope scope)
         scope.BeginFunction(call);
         call.Step = _names.Step(call.Name, call.IsOrdered);
         var tries = new StepTries(scope, call, function ?? throw NoFunction(call), options);
-        if (Journal.Listed(call.Step) is { Closed: true } listed)
+        call.IsAdded = options.Added;
+        scope.Reach(call);
+        if (Results.Listed(call.Step) is { Closed: true } listed)
         {
             await TakeResultAsync(call, listed);
-            Journal.AddListed(call);
+            Results.AddListed(call);
             await FetchAsync(call);
             return;
         }
         if (await ReadAsync(call) is { } stored && !IsUnused(stored))
         {
             await TakeResultAsync(call, stored);
-            Journal.AddNew(call);
+            Results.AddNew(call);
             await FetchAsync(call);
             return;
         }
@@ -45,20 +47,30 @@ internal sealed class FlowRequests(FlowScope scope)
             scope.HoldFailure(call);
             return;
         }
-        await Journal.WriteAsync(async () =>
+        await Results.WriteAsync(async () =>
         {
             call.Value = await CheckpointOf(call).StoreAsync(value, scope.Working);
-            Journal.AddNew(call);
+            Results.AddNew(call);
         });
+    }
+
+    /// <summary>Gets the job's first answer for a patch, whose step this call has as its name .</summary>
+    public Task PatchedAsync(FlowCall call, string? name)
+    {
+        Checkpoint.CheckName(name);
+        Wire.QueueStep? listed = Results.Listed(call.Name);
+        bool isPatched = listed is { Call: not null }
+            || !(scope.Journal.Holds(isThreaded: false) || Results.HasUntakenStep(_names));
+        byte[] answer = PatchCodec.Instance.Encode(isPatched);
+        return StepAsync(call, _ => Task.FromResult<Func<byte[]>>(() => answer), new() { Added = !isPatched });
     }
 
     private async Task TakeResultAsync(FlowCall call, Wire.QueueStep stored)
     {
         if (stored.Failure is { Abandoned: true } abandoned)
         {
-            scope.MarkAbandoned(call);
-            await OutlastFetchesAsync(Units.Time(abandoned.RanFor, 1) + Defaults.FlowAbandonedGrace);
-            throw FlowCall.Rejection(call.Step, Defaults.FlowNotAbandonedMessage);
+            TimeSpan limit = Units.Time(abandoned.RanFor, 1) + scope.Journal.Patience;
+            await scope.AbandonAsync(call, OutlastFetchesAsync(limit));
         }
         if (stored.Failure is { } failure) call.Failure = new(call.Step, failure) { IsStored = true };
         else if (stored.ValueFile is { } file) call.Unfetched = file;
@@ -99,18 +111,19 @@ internal sealed class FlowRequests(FlowScope scope)
         scope.BeginFunction(call);
         call.Step = _names.Send(call.Name, call.IsOrdered);
         if (function is null) throw NoFunction(call);
-        if (Journal.Listed(IncompleteMark(call)) is { Failure: not null })
+        scope.Reach(call);
+        if (Results.Listed(IncompleteMark(call)) is { Failure: not null })
         {
             throw FlowCall.Rejection(call.Step, Defaults.FlowSentInPartMessage);
         }
-        if (Journal.Listed(call.Step) is { } listed && (listed.Closed is true || listed.Jobs > 0))
+        if (Results.Listed(call.Step) is { } listed && (listed.Closed is true || listed.Jobs > 0))
         {
             if (!HasChildren(listed)) throw OtherKind(call);
-            Journal.AddListed(call);
+            Results.AddListed(call);
             return;
         }
         Wire.QueueStep? stored = await ReadAsync(call);
-        call.SentAfter = Journal.ResultCount;
+        call.SentAfter = Results.ResultCount;
         if (stored is null || IsUnused(stored))
         {
             (Task<bool> run, _) = await scope.RunFunctionAsync(call, SendChildrenAsync, TimeSpan.Zero);
@@ -130,7 +143,7 @@ internal sealed class FlowRequests(FlowScope scope)
         }
         if (stored is null || IsUnused(stored)) throw FlowCall.Rejection(call.Step, Defaults.FlowSentNothingMessage);
         if (!HasChildren(stored)) throw OtherKind(call);
-        Journal.AddNew(call);
+        Results.AddNew(call);
 
         async Task<bool> SendChildrenAsync(CancellationToken cancellationToken)
         {
@@ -161,17 +174,25 @@ internal sealed class FlowRequests(FlowScope scope)
         await new Checkpoint(scope.Job, IncompleteMark(call)).FailAsync(failure, null, null, scope.Working);
     }
 
-    public async Task WaitAsync(FlowCall call, TimeSpan? timeout)
+    public Task WaitAsync(FlowCall call, TimeSpan? timeout)
+    {
+        _names.CheckGetsSignal(call.Name);
+        return SleepAsync(call, timeout);
+    }
+
+    /// <summary>Is a wait that does not depend on a signal.</summary>
+    public async Task SleepAsync(FlowCall call, TimeSpan? timeout)
     {
         call.Step = _names.Wait(call.Name, call.IsOrdered);
         await scope.BeginWaitAsync(call);
         call.Value = await AwaitStepAsync(call, timeout);
-        Journal.AddNew(call);
+        Results.AddNew(call);
     }
 
     public async Task FirstAsync(FlowCall call, string[] names, TimeSpan? timeout)
     {
         if (names.Length == 0) throw FlowCall.Rejection(null, "first needs at least one name");
+        foreach (string name in names) _names.CheckGetsSignal(name);
         string[] steps = [.. names.Select(name => _names.Peek(name, call.IsOrdered))];
         if (steps.Distinct().Count() < steps.Length) throw FlowCall.Rejection(call.Name, Defaults.FlowNameTakenMessage);
         call.Step = _names.Use(call.Name, call.IsOrdered);
@@ -181,9 +202,10 @@ internal sealed class FlowRequests(FlowScope scope)
             int index = Array.IndexOf(steps, Encoding.UTF8.GetString(winner));
             call.Name = index >= 0 ? names[index] : throw OtherKind(call);
             call.Step = _names.Wait(call.Name, call.IsOrdered);
+            call.Entry = null; // the entry of the race stands for this wait too
             call.Value = await AwaitStepAsync(call, null);
         }
-        Journal.AddNew(call);
+        Results.AddNew(call);
     }
 
     /// <summary>Returns the name that a call of <c>first</c> uses.</summary>
@@ -191,9 +213,10 @@ internal sealed class FlowRequests(FlowScope scope)
 
     public async Task ResultsAsync(FlowCall call)
     {
+        scope.CheckNoWait(call);
         call.Step = _names.Awaited(call.Name);
         call.Kind = FlowCallKind.Results;
-        Journal.AddChildren(call);
+        Results.AddChildren(call);
         List<QueueStepJob> children = [];
         await foreach (QueueStepJob child in ValuesOf(call).JobsAsync(scope.Open)) children.Add(child);
         call.Children = children;
@@ -202,26 +225,31 @@ internal sealed class FlowRequests(FlowScope scope)
     /// <summary>Returns the step's value, or null after its timeout. It throws if the job is suspended.</summary>
     private async Task<byte[]?> AwaitStepAsync(FlowCall call, TimeSpan? timeout, string[]? any = null)
     {
-        if (Journal.Listed(call.Step) is { Closed: true } listed)
+        if (Results.Listed(call.Step) is { Closed: true } listed)
         {
             if (listed.Failure is not null) throw OtherKind(call);
             if (listed.ValueFile is { } file) return await ValuesOf(call).FetchAsync(file, scope.Open);
             return listed.TimedOut ? null : listed.Value ?? [];
         }
-        call.FailuresSeen = Journal.FailureCount; // also those that were returned while the wait held back
+        call.FailuresSeen = Results.FailureCount; // also those that were returned while the wait held back
         if (timeout is null && Awaiters.IsRacedOrTimed(call.Task))
         {
             throw FlowCall.Rejection(call.Step, Defaults.FlowTimerAroundWaitMessage);
         }
-        if (Journal.Listed(call.Step) is not { State: Wire.QueueStepState.Done }) scope.WarnOfUnreachedStep();
         call.IsCancellable = Awaiters.IsCancelledBy(call.Task, scope.Job.Working);
         await StoreFailuresAsync(call);
-        return await new StepWait(scope.Job, call.Step) { Any = any }.RunAsync(timeout);
+        while (Held.IsWaiting) await Held.Waiting; // a replay can overlap two waits that an earlier run has not
+        call.HasBegun = true;
+        return await new StepWait(scope.Job, call.Step) { Any = any, Entry = call.Entry }.RunAsync(timeout);
     }
 
-    /// <summary>Reads a step before its function runs, and after the work that this function may undo.</summary>
+    /// <summary>
+    /// Reads a step and stores its entry before its function runs. That follows the calls of earlier runs, and the work
+    /// that this function may undo.
+    /// </summary>
     private async Task<Wire.QueueStep?> ReadAsync(FlowCall call)
     {
+        if (!call.IsAdded) await scope.WaitForJournalAsync(call);
         await scope.JoinCallsBeforeFailureAsync(call);
         await StoreFailuresAsync(call);
         return await CheckpointOf(call).FindAsync(scope.Working);
@@ -229,11 +257,11 @@ internal sealed class FlowRequests(FlowScope scope)
 
     private async Task StoreFailuresAsync(FlowCall call)
     {
-        await Journal.StoreFailuresAsync(call.FailuresSeen, scope.CheckOpen);
+        await Results.StoreFailuresAsync(call.FailuresSeen, scope.CheckOpen);
         scope.CheckOpen();
     }
 
-    private Checkpoint CheckpointOf(FlowCall call) => new(scope.Job, call.Step);
+    private Checkpoint CheckpointOf(FlowCall call) => new(scope.Job, call.Step, call.Entry);
 
     private StepValues ValuesOf(FlowCall call) => new(Held, scope.Job, call.Step);
 

@@ -3,7 +3,7 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>
-/// Delays failures in a flow whose code also runs outside its context, as <c>Parallel.ForEachAsync</c> does.
+/// Delays new failures in a flow whose code also runs outside its context, as in <c>Parallel.ForEachAsync</c> (Q-172).
 /// Nothing shows when such code has reacted to a result, and a failure that overtakes it stops the loop at another item
 /// in each run. All of it runs on the loop.
 /// </summary>
@@ -18,7 +18,7 @@ internal sealed class QuietPause(Clock clock, Action passed)
     private bool _isNeeded;
     private int _failures;
 
-    /// <summary>Whether a failure may be returned.</summary>
+    /// <summary>Whether a new failure may be returned.</summary>
     public bool HasPassed => _timer is null;
 
     /// <summary>Begins the pause again, because a call has begun or returned.</summary>
@@ -26,7 +26,7 @@ internal sealed class QuietPause(Clock clock, Action passed)
     {
         _isNeeded |= !call.IsOrdered;
         if (!_isNeeded) return;
-        if (call.Failure is not null) _failures++;
+        if (call.Failure is { IsStored: false }) _failures++;
         Stop();
         _timer = clock.After(Defaults.FlowReactionPause * FullPauses / Math.Max(FullPauses, _failures), () =>
         {

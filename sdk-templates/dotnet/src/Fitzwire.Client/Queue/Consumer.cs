@@ -375,7 +375,7 @@ internal sealed class Consumer
     public void Resume()
     {
         Outcomes.Flush();
-        foreach (Job job in _running) _ = job.KeepAsync();
+        foreach (Job job in _running) job.Resume();
         _changed.Ring();
     }
 

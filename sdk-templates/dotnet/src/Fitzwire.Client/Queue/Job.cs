@@ -49,9 +49,9 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 
     /// <summary>
     /// Whether the outcome is a snooze. A timeout still uses an attempt, or a job that always times out would run
-    /// forever.
+    /// forever. A divergence never does.
     /// </summary>
-    private bool IsPostponed => Rejection is not null && !_exceededTimeout;
+    private bool IsPostponed => Rejection is not null && (!_exceededTimeout || Steps.Divergence is not null);
 
     private Engine Engine => consumer.Engine;
 
@@ -148,6 +148,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         Telemetry.EndHandler(handling, reservation.IsSuspended ? null : failure);
         Engine.Loop.Post(() =>
         {
+            if (finish == Succeeded) _steps?.Flow?.BeforeCompletion();
             if (_steps?.RejectsJob is true) finish = RejectFlow;
             else if (IsPostponed) finish = Postpone;
             else if (Rejection is not null && finish != Unconfirmed) finish = () => Interrupted(thrown ?? Rejection);
@@ -214,10 +215,15 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         Settle(isFinal ? Verdict.Reject(reason) : Verdict.Retry(reason));
     }
 
-    /// <summary>Ends a delivery after an interrupted step. The job has not failed, so it uses no attempt.</summary>
+    /// <summary>Ends a delivery after an interrupted step or a divergence, neither of which uses an attempt.</summary>
     private void Postpone()
     {
         Snooze();
+        if (Steps.Divergence is not null)
+        {
+            Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, Rejection!);
+            return;
+        }
         consumer.Reporter.Add(
             new(FitzTelemetry.QueueRequestFailedEvent, reservation.Route, Error: Rejection!.InnerException),
             $"queue request failed: message {reservation.Id}: {Rejection.Text}");
@@ -233,7 +239,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 
     private void Snooze()
     {
-        if (!_settled) Settle(Verdict.Snooze(Defaults.QueueStepPause));
+        if (!_settled) Settle(Steps.Divergence ?? Verdict.Snooze(Defaults.QueueStepPause));
     }
 
     private void Failed(Exception error, string reason)
@@ -326,6 +332,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private void CheckUndecided(Verdict verdict, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        if (verdict.Outcome == QueueOutcome.Complete) _steps?.Flow?.BeforeCompletion();
         if (Rejection is { } rejection) throw rejection;
         if (verdict.Outcome == QueueOutcome.Complete ? _decided : _settled) throw Reservation.Stale();
         if (reservation.IsWaiting) throw Reservation.Stale();
@@ -361,7 +368,13 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 
     /// <summary>Commits with the completion of the message, after which the handler's result settles nothing.</summary>
     public Task<IReadOnlyList<ulong>> CommitAsync(Commit commit, CancellationToken cancellationToken) =>
-        reservation.CommitAsync(commit, this, () => _decided || Rejection is not null, Committed, cancellationToken);
+        reservation.CommitAsync(commit, this, RejectsCommit, Committed, cancellationToken);
+
+    private bool RejectsCommit()
+    {
+        _steps?.Flow?.BeforeCompletion();
+        return _decided || Rejection is not null;
+    }
 
     private void Committed()
     {
@@ -372,9 +385,18 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>Cancels the handler of a suspended job, and leaves nothing to send or report .</summary>
     public void Suspend()
     {
+        reservation.IsSuspended = true;
         _settled = _decided = true;
         _timedOut = false;
         Lost(null);
+    }
+
+    /// <summary>Ends a delivery like a suspension, because a request of its flow has found it ended .</summary>
+    public void EndLostDelivery()
+    {
+        // A lost or cancelled job keeps its group and its slot until its worker releases it.
+        reservation.Abandon();
+        Suspend();
     }
 
     /// <summary>Ends a delivery whose wait has no answer. The job may be suspended, so nothing completes it.</summary>
@@ -425,6 +447,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>Cancels the handler. Renewals continue during the grace period.</summary>
     private void TimeOut()
     {
+        _steps?.Flow?.BeforeTimeout();
         _timedOut = _exceededTimeout = true;
         _retryReason = string.Create(CultureInfo.InvariantCulture, $"handler timed out after {Timeout.TotalSeconds}s");
         _ = _working.CancelAsync();
@@ -460,6 +483,13 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     {
         if (!_watched) StartTimers();
         return _renewal?.RenewAsync() ?? Task.CompletedTask;
+    }
+
+    /// <summary>Continues in a new session, whose broker may have lost what was not durable.</summary>
+    public void Resume()
+    {
+        _ = KeepAsync();
+        if (_held) _steps?.Flow?.ResendEntries();
     }
 
     /// <summary>Cancels the handler if its reservation has ended with a session.</summary>

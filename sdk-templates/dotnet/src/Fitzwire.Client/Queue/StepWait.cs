@@ -14,6 +14,9 @@ internal sealed class StepWait(Job job, string name)
     /// <summary>The steps of which it waits for one .</summary>
     public IReadOnlyList<string>? Any { get; init; }
 
+    /// <summary>The wait's entry in the journal .</summary>
+    public Wire.QueueStepCall? Entry { get; init; }
+
     /// <summary>
     /// Returns the step's value, or null after its timeout. It throws if the job is suspended. Only the handler's token
     /// cancels it, because the answer decides whether the delivery still needs an outcome.
@@ -49,6 +52,7 @@ internal sealed class StepWait(Job job, string name)
             Timeout = timeout is { } time ? Verdict.Milliseconds(NotBeforeNow(time), "time to wait") : null,
             Any = Any,
             ResetAttempts = true,
+            Call = Entry,
         };
         job.Steps.ThrowIfRejected();
         if (job.HasOutcome) throw Reservation.Stale();
@@ -83,15 +87,14 @@ internal sealed class StepWait(Job job, string name)
         }
         catch (FitzException error) when (error.Code is ErrorCodes.QueueInflightExpired or ErrorCodes.QueueMessageNotFound)
         {
-            // A lost or cancelled job keeps its group and its slot until its worker releases it.
-            Held.Abandon();
+            job.EndLostDelivery();
+            return null;
         }
         catch (Exception error) when (error is not FitzException { Outcome: Outcome.Rejected })
         {
             job.Abandon(error);
             throw;
         }
-        Held.IsSuspended = true;
         job.Suspend();
         return null;
     }

@@ -27,6 +27,9 @@ internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = n
     /// <summary>The upload of a completion's large result. Without it, such a result is dropped .</summary>
     public QueueValueFile? ResultFile { get; init; }
 
+    /// <summary>How the flow of a snoozed job differs from its journal .</summary>
+    public QueueDivergence? Divergence { get; private init; }
+
     public static Verdict Complete => new(QueueOutcome.Complete);
 
     public static Verdict Release => new(QueueOutcome.Release);
@@ -40,6 +43,14 @@ internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = n
     public static Verdict Reject(string? reason) => new(QueueOutcome.Reject, Reason: Fitted(reason));
 
     public static Verdict Snooze(TimeSpan delay) => new(QueueOutcome.Snooze, Milliseconds(delay));
+
+    /// <summary>The outcome of a flow that has diverged. Only a broker without journals uses its delay.</summary>
+    public static Verdict Diverged(string missing, string called, string? reason) =>
+        Snooze(Defaults.QueueStepPause) with
+        {
+            Divergence = new() { Missing = missing, Called = called },
+            Reason = reason is null ? null : Fitted(reason),
+        };
 
     public static Verdict Pause(TimeSpan duration, bool wholeQueue)
     {

@@ -34,6 +34,7 @@ public sealed class FlowRunner
     private readonly CancellationToken _cancellationToken;
     private readonly List<string> _seen = []; // the jobs of the latest look
     private readonly SortedSet<string> _awaited = new(StringComparer.Ordinal); // the names for which a job has waited
+    private readonly HashSet<(string Route, ulong Id)> _known = []; // the jobs of all looks
     private bool _unanswered; // whether a wait has got no signal
 
     private FlowRunner(
@@ -43,12 +44,13 @@ public sealed class FlowRunner
     /// <summary>
     /// Drives a job until it has finished or is a dead letter, and returns its record. It skips the delays, backoffs
     /// and sleeps of the job and of the children that it waits for. A wait gets the next of the given signals, or else
-    /// times out at once. The pauses between the tries of a step are not skipped.
+    /// times out at once. The pauses between the tries of a step are not skipped. A job that had already diverged
+    /// from its earlier runs is run once more.
     /// </summary>
     /// <exception cref="TimeoutException">The time is over. The message says what each job waits for.</exception>
     /// <exception cref="InvalidOperationException">
-    /// The job has ended without waiting for one of the given names, while a wait or sleep got no signal: that name is
-    /// probably misspelled.
+    /// A job has diverged, and the message has its error. Or the job has ended without waiting for one of the given
+    /// names, while a wait or sleep got no signal: that name is probably misspelled.
     /// </exception>
     [RequiresUnreferencedCode("The values of signals are encoded with reflection.")]
     [RequiresDynamicCode("The values of signals are encoded with reflection.")]
@@ -134,7 +136,11 @@ public sealed class FlowRunner
         {
             QueueJobRecord job = await _queue.GetAsync(route, id, null, _cancellationToken);
             _seen.Add(Describe(route, id, job));
-            if (job.State == QueueJobState.Delayed && IsWorthSkipping(job.ReadyAt))
+            bool isDelayed = job.State == QueueJobState.Delayed;
+            bool hasDiverged = isDelayed && job.Waits.Any(one => one.Cause == "diverged");
+            bool isFirstLook = _known.Add((route, id));
+            if (hasDiverged && !isFirstLook) throw new InvalidOperationException(Describe(route, id, job));
+            if (hasDiverged || (isDelayed && IsWorthSkipping(job.ReadyAt)))
             {
                 await _queue.RescheduleAsync(route, id, null, _cancellationToken);
             }
