@@ -103,7 +103,7 @@ export async function shop(t: TestContext) {
 
 export type Site = Awaited<ReturnType<typeof shop>>;
 
-/** Returns a function that passes on a call's promise, and a promise that resolves when that call has had time to run. */
+/** Returns a function that passes on a call's promise, and a promise that resolves once that call had time to run. */
 export function afterCall({ catchUp }: Site): [note: <T>(call: T) => T, later: Promise<void>] {
   const called = new Deferred<void>();
   const note = <T>(call: T): T => {

@@ -38,6 +38,7 @@ export class FlowJournal {
   #patienceMs: number = flowPatienceMs;
   #progressAt = 0;
   #working = 0; // functions, requests and fetches in flight
+  #listsAbandoned = false;
   #closed = false;
 
   /** `diverge` is called when the run's patience is over. */
@@ -53,7 +54,8 @@ export class FlowJournal {
   open(steps: Iterable<QueueStep>, extraPatienceMs: number): void {
     this.#patienceMs += extraPatienceMs;
     this.#last = { ...this.#last, at: this.#clock.now() };
-    for (const { name, call, waitCall } of steps) {
+    for (const { name, call, waitCall, failure } of steps) {
+      if (failure?.abandoned) this.#listsAbandoned = true;
       if (call !== undefined) this.#expect(name, 'call', call);
       if (waitCall !== undefined) this.#expect(name, 'wait', waitCall);
     }
@@ -169,8 +171,12 @@ export class FlowJournal {
     this.#noteProgress();
   }
 
-  /** Settles as `work` does. The run makes progress until then. */
-  async during<T>(work: Promise<T>): Promise<T> {
+  /** Settles as `work` does. The run makes progress until then, which matters only while it can still diverge. */
+  during<T>(work: Promise<T>): Promise<T> {
+    return this.#unreached.size > 0 || this.#listsAbandoned ? this.#track(work) : work;
+  }
+
+  async #track<T>(work: Promise<T>): Promise<T> {
     this.#working++;
     try {
       return await work;

@@ -98,7 +98,7 @@ export class FlowCalls {
     return this.#awaited.size > this.#parked.size;
   }
 
-  /** Lets a step or send wait for the journal. It delays no failure and no wait meanwhile, which may precede an entry. */
+  /** Lets a step or send wait for the journal. It delays no failure or wait, which may precede an entry. */
   async park(call: Call, released: Promise<void>): Promise<void> {
     if (this.#awaited.has(call)) this.#parked.add(call);
     this.#markIdle(call);
@@ -135,7 +135,7 @@ export class FlowCalls {
     await Promise.race([quiet, this.#watcher.stopped]);
   }
 
-  /** Waits for the end of some calls. Those that outlast queue_wait_join_max become overdue, unless they have failed. */
+  /** Waits for some calls to end. Those that outlast queue_wait_join_max become overdue, unless they have failed. */
   async #awaitCalls(ended: Promise<unknown>, isAmongThem: (call: Call) => boolean): Promise<void> {
     let inTime = false;
     const over = Promise.race([ended, this.#watcher.stopped]).then(() => {

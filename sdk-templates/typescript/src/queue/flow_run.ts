@@ -214,7 +214,7 @@ export class FlowRun {
     for (const error of this.failures.unseenErrors()) this.#report(error);
   }
 
-  /** Follows the handler's return, which may complete the job. If the flow still runs, it rejects it and returns true. */
+  /** Checks the journal when the handler returns. If the flow still runs, it rejects the job and returns true. */
   noteHandlerReturned(): boolean {
     this.#handlerReturned = true;
     const { divergence } = this.journal;
@@ -351,7 +351,7 @@ export class FlowRun {
     this.check();
   }
 
-  /** Throws when the scope or its code has ended, which is all that can end a step that an earlier run has abandoned. */
+  /** Holds a step that an earlier run has abandoned, and throws when the scope or its code has ended. */
   async awaitAbandoned(call: Call, step: string, ranForMs: number): Promise<never> {
     this.calls.end(call);
     this.journal.noteAbandoned(step, ranForMs);
