@@ -47,7 +47,7 @@ var patternExamples = []struct {
 // continuedGuides show further blocks of the programs in patternExamples.
 var continuedGuides = []string{
 	"docs/guides/job-status.md", "docs/guides/job-rates.md", "docs/guides/job-changes.md", "docs/guides/job-callbacks.md",
-	"docs/guides/flow-handlers.md", "docs/guides/testing-flows.md", observerGuide,
+	"docs/guides/flow-handlers.md", "docs/guides/flow-changes.md", "docs/guides/testing-flows.md", observerGuide,
 }
 
 // goPatternExamples are the Go programs for the patterns that a guide describes without a block, with what they print.
