@@ -6,7 +6,7 @@ import { Commit } from 'sdk/commit.js';
 import { queue } from 'sdk/queue.js';
 import { eventually, expectAccessibleTwice, figure, launch, rows, text } from './harness.js';
 import { change, mail, press, startOpen, unlock } from './operator.js';
-import { suspend } from './worker.js';
+import { diverge, suspend } from './worker.js';
 
 const browser = await launch();
 after(() => browser.close());
@@ -126,4 +126,27 @@ test('a flow shows the failure of a step, and the signals of which it waits for 
   await eventually(async () => winner, { name: 'refund', value: 12 });
   await worker.drain();
   assert.equal(world.changes.splice(0).length, 1);
+});
+
+test('a diverged job names its steps as text, and says what to do', async (t) => {
+  const world = await startOpen(t);
+  const client = await world.client();
+  const jobs = queue(client);
+  await jobs.send(mail, 'order');
+  await suspend(client, mail, (flow) => flow.wait('<b>approval'));
+  await jobs.signal(mail, 1n, '<b>approval', 'yes');
+  await diverge(client, mail);
+  await jobs.reschedule(mail, 1n, { delayMs: 3_600_000 }); // so that it stays delayed on a slow machine
+
+  const why = /an earlier run called step "<b>approval", and this run ended without calling it\. Roll back/;
+  const page = await world.open(browser);
+  await eventually(text(page, '#overview'), why);
+  await page.evaluate((hash) => location.assign(hash), `#/jobs?route=${mail}`);
+  await unlock(page);
+  await eventually(() => rows(page, '#jobs', 'id', 'job-state'), ['1 diverged']);
+  await eventually(text(page, '.job-waits'), /^code that repeats its flow's earlier calls/);
+  await eventually(text(page, '#jobs .inspector'), why);
+  await follow(page, 'Show the flow');
+  await eventually(text(page, '.breakage p'), /^diverged job 1 in .*"<b>approval"/);
+  await eventually(text(page, '#flow .inspector'), /--forget-journal/);
 });

@@ -25,3 +25,18 @@ export async function suspend(
   for (const run of runs) await assert.rejects(run, { code: 'job.suspended' });
   await worker.drain();
 }
+
+/** Runs a flow without calls for the next job, which has made some before, and so diverges. */
+export async function diverge(client: Client, route: string): Promise<void> {
+  let started = (_: { run: Promise<unknown> }): void => {};
+  const first = new Promise<{ run: Promise<unknown> }>((resolve) => {
+    started = resolve;
+  });
+  const worker = await queue(client).consume(route, async (job) => {
+    const run = job.flow(async () => {});
+    started({ run });
+    await run;
+  });
+  await assert.rejects((await first).run, { code: 'config.invalid' });
+  await worker.drain();
+}
