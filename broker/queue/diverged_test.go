@@ -8,6 +8,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/storetest"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -182,6 +183,20 @@ func TestReplacedJobThatDivergesGivesWayToItsSuccessor(t *testing.T) {
 	s.settle(diverging(d))
 	s.countsDiverged(0)
 	equal(t, s.drain(), "newer")
+}
+
+//
+func TestPictureShowsADivergedJobAlsoWithoutStepsOrAtAChosenTime(t *testing.T) {
+	s, id := divergedOnce(t, plain("order")[0])
+	isShown := func() {
+		t.Helper()
+		flow := must(s.w.Queue().Admin().QueueFlow(t.Context(), &admindispatch.QueueFlow{Family: 1, Route: routeOf(jobs), ID: id}))
+		equal(t, flow.Failing == 1 && flow.Jobs[0].Diverged && flow.Jobs[0].LastError == s.record(id).LastError, true)
+	}
+	isShown()
+	s.set(id, "charge", "ok")
+	equal(t, s.reschedule(id, time.Hour), 0)
+	isShown()
 }
 
 //

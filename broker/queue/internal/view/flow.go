@@ -82,7 +82,8 @@ func (v *View[F]) loneJob(number uint32, r pattern.Route, id uint64) (adminapi.F
 	case adminapi.QueueJobStateDead:
 		picture.Dead, picture.Jobs[0].LastError = 1, job.LastError
 	case adminapi.QueueJobStateDelayed:
-		if slices.ContainsFunc(job.Waits, func(w adminapi.JobWait) bool { return w.Cause == "backoff" }) {
+		picture.Jobs[0].Diverged = slices.ContainsFunc(job.Waits, func(w adminapi.JobWait) bool { return w.Cause == "diverged" })
+		if picture.Jobs[0].Diverged || slices.ContainsFunc(job.Waits, func(w adminapi.JobWait) bool { return w.Cause == "backoff" }) {
 			picture.Failing, picture.Jobs[0].Failing, picture.Jobs[0].LastError = 1, true, job.LastError
 		}
 	}
@@ -129,8 +130,8 @@ func (x flowSource) Job(ref flowmap.Ref) (job adminapi.FlowJob, namedBy []flowma
 	}
 	job.State = n.State().String()
 	if j := n.Job; j != nil {
-		job.Attempts, job.AwaitedStep, job.Failing = j.Attempts, j.Awaits(), j.Failing()
 		job.Diverged = j.Diverged() && j.State() == backlog.Delayed
+		job.Attempts, job.AwaitedStep, job.Failing = j.Attempts, j.Awaits(), j.Failing() || job.Diverged
 		if j.ReasonBytes > 0 || j.Cause != 0 {
 			x.failed[job.ID] = j.Record()
 		}
