@@ -70,8 +70,6 @@ defaults:
   queue_failure_join_max: {value: 30, unit: s, clause: Q-157}     # how long the outcome of a failed handler does
   flow_step_attempts: {value: 3, unit: attempts, clause: Q-171}   # how often a step's function is tried, unless the job has fewer attempts
   flow_step_backoff: {first: 500, cap: 30000, factor: 2, unit: ms, jitter: equal, clause: Q-171}   # the pauses between those tries
-  flow_abandoned_grace: {value: 30, unit: s, clause: Q-173}       # how much later than before a handler may cancel an abandoned step
-  flow_race_time: {value: 250, unit: ms, clause: Q-173}           # in which a replay decides a race of listed steps
   flow_reaction_pause: {value: 50, unit: ms, clause: Q-172}       # in which another thread normally reacts to a result
   flow_patience: {value: 4, unit: s, clause: Q-231}               # how long a new call waits for a call of an earlier run, without progress
   flow_prompt_time: {value: 250, unit: ms, clause: Q-230}         # a call that follows the last result by more may have been caused by a timer
@@ -94,7 +92,6 @@ messages:                           # what a flow's errors say after `step "NAME
   flow_wait_in_thread: "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout"
   flow_timer_around_wait: "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several"
   flow_stray_branch: "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
-  flow_not_reached: "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps"
   flow_running_twice: "is already running. Put the item's ID into the names of concurrent steps"
   flow_unordered_repeat: "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
   flow_inside_step: "is called inside the function of a step. Call it from the flow's own code"
@@ -105,7 +102,6 @@ messages:                           # what a flow's errors say after `step "NAME
   flow_waited_twice: "waits again for children that it has already waited for. Keep the first result, or send new children first"
   flow_results_too_early: "has no final results before its wait. Wait for it first"
   flow_other_kind: "has the name of another kind of call, as when a step and a wait share one. Give this call another name"
-  flow_not_abandoned: "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
   flow_opened_twice: "a handler opens one flow. Put all steps into that flow"
   flow_diverged: "was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step"
   flow_wait_after_removed: "has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name"
@@ -244,6 +240,5 @@ telemetry:                          # what traces, metrics and events are called
     queue_stuck: {name: fitz.queue.stuck, doc: Overdue handlers hold every slot of a consumer; the count is how many.}
     queue_consumer_failed: {name: fitz.queue.consumer_failed, doc: A consumer stopped with an error.}
     queue_step_overdue: {name: fitz.queue.step_overdue, doc: "A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again."}
-    queue_step_unreached: {name: fitz.queue.step_unreached, doc: "A flow has returned or waits without having reached a stored step, so its handler has changed or is not deterministic."}
     outbox_resent: {name: fitz.outbox.resent, doc: An outbox resends messages that may already be stored; the count is how many.}
     outbox_abandoned: {name: fitz.outbox.abandoned, doc: An outbox abandoned messages that may not be stored; the count is how many.}

@@ -61,8 +61,6 @@ const (
 	DefaultQueueWaitJoinMax            = 3600 * time.Second
 	DefaultQueueFailureJoinMax         = 30 * time.Second
 	DefaultFlowStepAttempts            = 3                       // attempts, Q-171
-	DefaultFlowAbandonedGrace          = 30 * time.Second
-	DefaultFlowRaceTime                = 250 * time.Millisecond
 	DefaultFlowReactionPause           = 50 * time.Millisecond
 	DefaultFlowPatience                = 4 * time.Second
 	DefaultFlowPromptTime              = 250 * time.Millisecond

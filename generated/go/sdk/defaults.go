@@ -60,8 +60,6 @@ const (
 	DefaultQueueWaitJoinMax            = 3600 * time.Second
 	DefaultQueueFailureJoinMax         = 30 * time.Second
 	DefaultFlowStepAttempts            = 3                       // attempts, Q-171
-	DefaultFlowAbandonedGrace          = 30 * time.Second
-	DefaultFlowRaceTime                = 250 * time.Millisecond
 	DefaultFlowReactionPause           = 50 * time.Millisecond
 	DefaultFlowPatience                = 4 * time.Second
 	DefaultFlowPromptTime              = 250 * time.Millisecond
@@ -132,7 +130,6 @@ const (
 	MessageFlowWaitInThread     = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout"
 	MessageFlowTimerAroundWait  = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several"
 	MessageFlowStrayBranch      = "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
-	MessageFlowNotReached       = "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps"
 	MessageFlowRunningTwice     = "is already running. Put the item's ID into the names of concurrent steps"
 	MessageFlowUnorderedRepeat  = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
 	MessageFlowInsideStep       = "is called inside the function of a step. Call it from the flow's own code"
@@ -143,7 +140,6 @@ const (
 	MessageFlowWaitedTwice      = "waits again for children that it has already waited for. Keep the first result, or send new children first"
 	MessageFlowResultsTooEarly  = "has no final results before its wait. Wait for it first"
 	MessageFlowOtherKind        = "has the name of another kind of call, as when a step and a wait share one. Give this call another name"
-	MessageFlowNotAbandoned     = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
 	MessageFlowOpenedTwice      = "a handler opens one flow. Put all steps into that flow"
 	MessageFlowDiverged         = "was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step"
 	MessageFlowWaitAfterRemoved = "has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name"

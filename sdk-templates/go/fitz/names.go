@@ -442,7 +442,6 @@ const (
 	EventQueueStuck              = "fitz.queue.stuck"               // Overdue handlers hold every slot of a consumer; the count is how many.
 	EventQueueConsumerFailed     = "fitz.queue.consumer_failed"     // A consumer stopped with an error.
 	EventQueueStepOverdue        = "fitz.queue.step_overdue"        // A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again.
-	EventQueueStepUnreached      = "fitz.queue.step_unreached"      // A flow has returned or waits without having reached a stored step, so its handler has changed or is not deterministic.
 	EventOutboxResent            = "fitz.outbox.resent"             // An outbox resends messages that may already be stored; the count is how many.
 	EventOutboxAbandoned         = "fitz.outbox.abandoned"          // An outbox abandoned messages that may not be stored; the count is how many.
 )

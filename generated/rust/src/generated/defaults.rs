@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.6.0";
-pub const SPEC_FINGERPRINT: u64 = 0x44e90ed72ef751fa;
+pub const SPEC_FINGERPRINT: u64 = 0x081e3c215678d6f3;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -73,8 +73,6 @@ pub const QUEUE_WAIT_JOIN_MAX: Duration = Duration::from_millis(3600000); // Q-1
 pub const QUEUE_FAILURE_JOIN_MAX: Duration = Duration::from_millis(30000); // Q-157
 pub const FLOW_STEP_ATTEMPTS: u32 = 3; // Q-171
 pub const FLOW_STEP_BACKOFF: Backoff = Backoff { first: Duration::from_millis(500), cap: Duration::from_millis(30000), factor: 2 }; // Q-171
-pub const FLOW_ABANDONED_GRACE: Duration = Duration::from_millis(30000); // Q-173
-pub const FLOW_RACE_TIME: Duration = Duration::from_millis(250); // Q-173
 pub const FLOW_REACTION_PAUSE: Duration = Duration::from_millis(50); // Q-172
 pub const FLOW_PATIENCE: Duration = Duration::from_millis(4000); // Q-231
 pub const FLOW_PROMPT_TIME: Duration = Duration::from_millis(250); // Q-230
@@ -95,7 +93,6 @@ pub const FLOW_BACKGROUND_WAIT_MESSAGE: &str = "has suspended the job while the 
 pub const FLOW_WAIT_IN_THREAD_MESSAGE: &str = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout";
 pub const FLOW_TIMER_AROUND_WAIT_MESSAGE: &str = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several";
 pub const FLOW_STRAY_BRANCH_MESSAGE: &str = "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup";
-pub const FLOW_NOT_REACHED_MESSAGE: &str = "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps";
 pub const FLOW_RUNNING_TWICE_MESSAGE: &str = "is already running. Put the item's ID into the names of concurrent steps";
 pub const FLOW_UNORDERED_REPEAT_MESSAGE: &str = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name";
 pub const FLOW_INSIDE_STEP_MESSAGE: &str = "is called inside the function of a step. Call it from the flow's own code";
@@ -106,7 +103,6 @@ pub const FLOW_SENT_IN_PART_MESSAGE: &str = "has only the children of its functi
 pub const FLOW_WAITED_TWICE_MESSAGE: &str = "waits again for children that it has already waited for. Keep the first result, or send new children first";
 pub const FLOW_RESULTS_TOO_EARLY_MESSAGE: &str = "has no final results before its wait. Wait for it first";
 pub const FLOW_OTHER_KIND_MESSAGE: &str = "has the name of another kind of call, as when a step and a wait share one. Give this call another name";
-pub const FLOW_NOT_ABANDONED_MESSAGE: &str = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it";
 pub const FLOW_OPENED_TWICE_MESSAGE: &str = "a handler opens one flow. Put all steps into that flow";
 pub const FLOW_DIVERGED_MESSAGE: &str = "was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step";
 pub const FLOW_WAIT_AFTER_REMOVED_MESSAGE: &str = "has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name";

@@ -334,9 +334,6 @@ pub mod event {
     pub const QUEUE_CONSUMER_FAILED: &str = "fitz.queue.consumer_failed";
     /// A running step delays the failure of another, or its handler has stopped waiting for it, so it may run again.
     pub const QUEUE_STEP_OVERDUE: &str = "fitz.queue.step_overdue";
-    /// A flow has returned or waits without having reached a stored step, so its handler has changed or is not
-    /// deterministic.
-    pub const QUEUE_STEP_UNREACHED: &str = "fitz.queue.step_unreached";
     /// An outbox resends messages that may already be stored; the count is how many.
     pub const OUTBOX_RESENT: &str = "fitz.outbox.resent";
     /// An outbox abandoned messages that may not be stored; the count is how many.

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x44e90ed72ef751fan;
+export const specFingerprint = 0x081e3c215678d6f3n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -70,8 +70,6 @@ export const queueWaitJoinMaxMs = 3600000; // Q-157
 export const queueFailureJoinMaxMs = 30000; // Q-157
 export const flowStepAttempts = 3; // Q-171
 export const flowStepBackoff: Backoff = { firstMs: 500, capMs: 30000, factor: 2 }; // Q-171
-export const flowAbandonedGraceMs = 30000; // Q-173
-export const flowRaceTimeMs = 250; // Q-173
 export const flowReactionPauseMs = 50; // Q-172
 export const flowPatienceMs = 4000; // Q-231
 export const flowPromptTimeMs = 250; // Q-230
@@ -92,7 +90,6 @@ export const flowBackgroundWaitMessage = 'has suspended the job while the flow\'
 export const flowWaitInThreadMessage = 'has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow\'s own goroutine or thread, and use the wait\'s timeout';
 export const flowTimerAroundWaitMessage = 'is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several';
 export const flowStrayBranchMessage = 'has had its effect after the flow\'s code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup';
-export const flowNotReachedMessage = 'is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps';
 export const flowRunningTwiceMessage = 'is already running. Put the item\'s ID into the names of concurrent steps';
 export const flowUnorderedRepeatMessage = 'is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item\'s ID into the name';
 export const flowInsideStepMessage = 'is called inside the function of a step. Call it from the flow\'s own code';
@@ -103,7 +100,6 @@ export const flowSentInPartMessage = 'has only the children of its function\'s f
 export const flowWaitedTwiceMessage = 'waits again for children that it has already waited for. Keep the first result, or send new children first';
 export const flowResultsTooEarlyMessage = 'has no final results before its wait. Wait for it first';
 export const flowOtherKindMessage = 'has the name of another kind of call, as when a step and a wait share one. Give this call another name';
-export const flowNotAbandonedMessage = 'was cancelled in an earlier run, and not in this one. Use the step\'s timeout instead of cancelling it';
 export const flowOpenedTwiceMessage = 'a handler opens one flow. Put all steps into that flow';
 export const flowDivergedMessage = 'was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step';
 export const flowWaitAfterRemovedMessage = 'has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name';

@@ -189,6 +189,5 @@ export type EventName =
   | 'fitz.queue.stuck'
   | 'fitz.queue.consumer_failed'
   | 'fitz.queue.step_overdue'
-  | 'fitz.queue.step_unreached'
   | 'fitz.outbox.resent'
   | 'fitz.outbox.abandoned';

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x44e90ed72ef751fa;
+    public const ulong SpecFingerprint = 0x081e3c215678d6f3;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -84,8 +84,6 @@ internal static class Defaults
     public const int FlowStepAttempts = 3;
     public static readonly Backoff FlowStepBackoff =
         new(TimeSpan.FromMilliseconds(500), TimeSpan.FromMilliseconds(30000), 2);
-    public static readonly TimeSpan FlowAbandonedGrace = TimeSpan.FromMilliseconds(30000);
-    public static readonly TimeSpan FlowRaceTime = TimeSpan.FromMilliseconds(250);
     public static readonly TimeSpan FlowReactionPause = TimeSpan.FromMilliseconds(50);
     public static readonly TimeSpan FlowPatience = TimeSpan.FromMilliseconds(4000);
     public static readonly TimeSpan FlowPromptTime = TimeSpan.FromMilliseconds(250);
@@ -106,7 +104,6 @@ internal static class Defaults
     public const string FlowWaitInThreadMessage = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout";
     public const string FlowTimerAroundWaitMessage = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several";
     public const string FlowStrayBranchMessage = "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup";
-    public const string FlowNotReachedMessage = "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps";
     public const string FlowRunningTwiceMessage = "is already running. Put the item's ID into the names of concurrent steps";
     public const string FlowUnorderedRepeatMessage = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name";
     public const string FlowInsideStepMessage = "is called inside the function of a step. Call it from the flow's own code";
@@ -117,7 +114,6 @@ internal static class Defaults
     public const string FlowWaitedTwiceMessage = "waits again for children that it has already waited for. Keep the first result, or send new children first";
     public const string FlowResultsTooEarlyMessage = "has no final results before its wait. Wait for it first";
     public const string FlowOtherKindMessage = "has the name of another kind of call, as when a step and a wait share one. Give this call another name";
-    public const string FlowNotAbandonedMessage = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it";
     public const string FlowOpenedTwiceMessage = "a handler opens one flow. Put all steps into that flow";
     public const string FlowDivergedMessage = "was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step";
     public const string FlowWaitAfterRemovedMessage = "has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name";

@@ -477,12 +477,6 @@ public static class FitzTelemetry
     /// </summary>
     public const string QueueStepOverdueEvent = "fitz.queue.step_overdue";
 
-    /// <summary>
-    /// A flow has returned or waits without having reached a stored step, so its handler has changed or is not
-    /// deterministic.
-    /// </summary>
-    public const string QueueStepUnreachedEvent = "fitz.queue.step_unreached";
-
     /// <summary>An outbox resends messages that may already be stored; the count is how many.</summary>
     public const string OutboxResentEvent = "fitz.outbox.resent";
 

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.6.0"
-SPEC_FINGERPRINT: Final = 0x44E90ED72EF751FA
+SPEC_FINGERPRINT: Final = 0x081E3C215678D6F3
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -74,8 +74,6 @@ QUEUE_WAIT_JOIN_MAX: Final = 3600.0  # Q-157
 QUEUE_FAILURE_JOIN_MAX: Final = 30.0  # Q-157
 FLOW_STEP_ATTEMPTS: Final = 3  # Q-171
 FLOW_STEP_BACKOFF: Final = Backoff(first=0.5, cap=30.0, factor=2)  # Q-171
-FLOW_ABANDONED_GRACE: Final = 30.0  # Q-173
-FLOW_RACE_TIME: Final = 0.25  # Q-173
 FLOW_REACTION_PAUSE: Final = 0.05  # Q-172
 FLOW_PATIENCE: Final = 4.0  # Q-231
 FLOW_PROMPT_TIME: Final = 0.25  # Q-230
@@ -96,7 +94,6 @@ FLOW_BACKGROUND_WAIT_MESSAGE: Final = "has suspended the job while the flow's co
 FLOW_WAIT_IN_THREAD_MESSAGE: Final = "has suspended the job from another goroutine or thread than the one that opened the flow. Nothing runs until that wait is done, not even a timer. Wait in the flow's own goroutine or thread, and use the wait's timeout"
 FLOW_TIMER_AROUND_WAIT_MESSAGE: Final = "is a wait under a timer or in a race. Neither can end it, because no code runs while the job is suspended. Give the wait a timeout instead, or use first for one of several"
 FLOW_STRAY_BRANCH_MESSAGE: Final = "has had its effect after the flow's code had continued without it, as after a failed Promise.all or gather. An undo may have missed it. Let all branches end first, with Promise.allSettled or asyncio.TaskGroup"
-FLOW_NOT_REACHED_MESSAGE: Final = "is stored, but this run has not reached it. Unless the handler was changed or set_step has stored it, runs have taken different paths, and may have repeated or missed an effect. Put the time, random values, pauses and races with timers into steps"
 FLOW_RUNNING_TWICE_MESSAGE: Final = "is already running. Put the item's ID into the names of concurrent steps"
 FLOW_UNORDERED_REPEAT_MESSAGE: Final = "is used again outside the goroutine or thread that opened the flow, so its uses have no fixed order. Put the item's ID into the name"
 FLOW_INSIDE_STEP_MESSAGE: Final = "is called inside the function of a step. Call it from the flow's own code"
@@ -107,7 +104,6 @@ FLOW_SENT_IN_PART_MESSAGE: Final = "has only the children of its function's firs
 FLOW_WAITED_TWICE_MESSAGE: Final = "waits again for children that it has already waited for. Keep the first result, or send new children first"
 FLOW_RESULTS_TOO_EARLY_MESSAGE: Final = "has no final results before its wait. Wait for it first"
 FLOW_OTHER_KIND_MESSAGE: Final = "has the name of another kind of call, as when a step and a wait share one. Give this call another name"
-FLOW_NOT_ABANDONED_MESSAGE: Final = "was cancelled in an earlier run, and not in this one. Use the step's timeout instead of cancelling it"
 FLOW_OPENED_TWICE_MESSAGE: Final = "a handler opens one flow. Put all steps into that flow"
 FLOW_DIVERGED_MESSAGE: Final = "was called in an earlier run, and not in this one, so the job is delayed. Roll back the change, or say what it means with patched, added or removed. Put whatever can differ between runs into a step"
 FLOW_WAIT_AFTER_REMOVED_MESSAGE: Final = "has the name of a removed call, which would get its signal. Keep that call, or give this wait and its signals another name"

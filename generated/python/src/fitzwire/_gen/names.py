@@ -191,7 +191,6 @@ EventName: TypeAlias = Literal[
     "fitz.queue.stuck",
     "fitz.queue.consumer_failed",
     "fitz.queue.step_overdue",
-    "fitz.queue.step_unreached",
     "fitz.outbox.resent",
     "fitz.outbox.abandoned",
 ]
