@@ -72,3 +72,9 @@
 
 - step: "Rust's `Client::close` and `drain` return a `Result`"
   rust: [Client.close, Client.drain]
+
+- step: "A flow stops as `diverged`"
+  go: [DefaultFlowAbandonedGrace, DefaultFlowRaceTime, EventQueueStepUnreached]
+  typescript: [EventName.fitz.queue.step_unreached, browser.EventName.fitz.queue.step_unreached]
+  python: [EventName.fitz.queue.step_unreached]
+  dotnet: [FitzTelemetry.QueueStepUnreachedEvent]
