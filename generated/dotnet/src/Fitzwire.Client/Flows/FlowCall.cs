@@ -29,9 +29,6 @@ internal sealed class FlowCall(string name, bool isOrdered, Task task, Action<Fl
 
     public bool HasListedEntry { get; set; }
 
-    /// <summary>Whether the listing has both its entry and its result.</summary>
-    public bool IsReplayed { get; set; }
-
     /// <summary>Whether the journal neither records nor holds it .</summary>
     public bool IsAdded { get; set; }
 

@@ -29,9 +29,12 @@ internal sealed class FlowResults(Job job, FlowJournal journal)
     /// <summary>Whether no call is queued.</summary>
     public bool IsEmpty => _ready.Count + _added.Count == 0;
 
-    /// <summary>The next call if its listed result waits for the calls that preceded it, or null.</summary>
+    /// <summary>
+    /// The next call if its result waits for the calls that preceded it, or null. That includes a new result of
+    /// a listed call: a thread's step can run again while the timer that has beaten it has yet to fire.
+    /// </summary>
     public FlowCall? HeldByJournal =>
-        journal.HoldsResults && _ready.TryPeek(out FlowCall? call, out _) && call.IsReplayed ? call : null;
+        journal.HoldsResults && _ready.TryPeek(out FlowCall? call, out _) && call.HasListedEntry ? call : null;
 
     private Reservation Held => job.Reservation;
 
@@ -80,11 +83,7 @@ internal sealed class FlowResults(Job job, FlowJournal journal)
     }
 
     /// <summary>Queues a result that the listing has.</summary>
-    public void AddListed(FlowCall call)
-    {
-        call.IsReplayed = call.HasListedEntry;
-        Add(call, _listed[call.Step].Rank);
-    }
+    public void AddListed(FlowCall call) => Add(call, _listed[call.Step].Rank);
 
     /// <summary>Queues a new result.</summary>
     public void AddNew(FlowCall call) => Add(call, long.MaxValue);

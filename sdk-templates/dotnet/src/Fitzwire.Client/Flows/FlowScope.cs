@@ -305,9 +305,8 @@ internal sealed partial class FlowScope : IFlowRun
         Reach(call);
         _waits.Add(call);
         Wire.QueueStep? listed = Results.Listed(call.Step);
-        call.IsReplayed = call.HasListedEntry && listed is { State: Wire.QueueStepState.Done };
         // Such a wait cannot suspend the job, and the unreached calls may follow its result.
-        bool isDone = call.IsReplayed || listed is { Closed: true };
+        bool isDone = listed is { Closed: true } or { State: Wire.QueueStepState.Done, WaitCall: not null };
         if (!isDone) await WaitForJournalAsync(call);
         await JoinAsync(UntilReturnedAsync(), atLimit: null);
 
