@@ -157,6 +157,9 @@ func TestEveryRemovalNamesItsFamily(t *testing.T) {
 			continue
 		}
 		asking++
+		if u.command == "queue run-now" { // which otherwise removes nothing
+			u.args += " --forget-journal"
+		}
 		question := strings.Replace(u.line(), " --yes", "", 1)
 		for line, want := range map[string]string{question + " --json": `"family":2`, question: "in tenant 2"} {
 			if out := shell.ok(line, "") + shell.ok(line+" --yes", ""); strings.Count(out, want) != 2 {

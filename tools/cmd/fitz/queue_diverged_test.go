@@ -56,11 +56,12 @@ func TestDivergedJobIsShownWithItsRemedy(t *testing.T) {
 
 func TestForgetJournalWarnsAndNeedsConfirmationForAQueue(t *testing.T) {
 	t.Parallel()
+	const journals = "the journal of every flow that is not running in queue://r/a/k in tenant 1, so that " + mayRepeat
 	for _, c := range []step{
-		{line: onQueue("run-now 1 --forget-journal"), message: "job 1 has no journal now; " + mayRepeat},
+		{line: onQueue("run-now 1 --forget-journal"), message: "job 1 in tenant 1 has no journal now; " + mayRepeat},
 		{
-			line: onQueue("run-now --all --forget-journal --yes"), out: "ended the backoff of 0 jobs in queue://r/a/k\n",
-			message: "deleted the journal of every flow in queue://r/a/k that is not running; " + mayRepeat,
+			line: onQueue("run-now --all --forget-journal --yes"),
+			out:  "deleted " + journals + "\nended the backoff of 0 jobs in queue://r/a/k\n",
 		},
 	} {
 		s := withDivergedJob(t)
@@ -68,8 +69,7 @@ func TestForgetJournalWarnsAndNeedsConfirmationForAQueue(t *testing.T) {
 			step{line: onQueue("run-now 1 --yes"), code: exitUsage, message: "--yes is only for --all with --forget-journal"},
 			step{
 				line: onQueue("run-now --all --forget-journal"), message: "queue://r/a/k has 1 diverged job",
-				out: "would delete the journal of every flow in queue://r/a/k that is not running, so that " + mayRepeat +
-					"; add --yes to confirm\n",
+				out: "would delete " + journals + "; add --yes to confirm\n",
 			},
 		)
 		s.prints(onQueue("info --json"), `"diverged":1,`)

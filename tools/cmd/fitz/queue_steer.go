@@ -83,13 +83,22 @@ func (c *runNowCmd) Run(a *app) error {
 	if err := cmp.Or(checkRoute(&route.Queue, c.Route), choiceErr, err); err != nil {
 		return err
 	}
-	switch {
-	case !c.All:
-		return a.change(func(ctx context.Context, client *fitz.Client) error { return c.runOne(ctx, a, client.Queue()) })
-	case c.ForgetJournal && !c.Yes:
-		return a.read(func(ctx context.Context, client *fitz.Client) error { return c.preview(ctx, a, client.Queue(), group) })
+	run := func(ctx context.Context, client *fitz.Client) error {
+		switch {
+		case !c.All:
+			return c.runOne(ctx, a, client.Queue())
+		case c.ForgetJournal && !c.Yes:
+			return c.preview(ctx, a, client.Queue(), group)
+		}
+		return c.runAll(ctx, a, client.Queue(), group)
 	}
-	return a.change(func(ctx context.Context, client *fitz.Client) error { return c.runAll(ctx, a, client.Queue(), group) })
+	switch {
+	case !c.ForgetJournal:
+		return a.change(run)
+	case c.All && !c.Yes:
+		return a.read(a.removing(run))
+	}
+	return a.change(a.removing(run))
 }
 
 func (c *runNowCmd) runOne(ctx context.Context, a *app, queue *fitz.QueueClient) error {
@@ -102,8 +111,8 @@ func (c *runNowCmd) runOne(ctx context.Context, a *app, queue *fitz.QueueClient)
 	}
 	object := messageObject(c.Route, *c.ID)
 	if c.ForgetJournal {
-		object["forgotten"] = true
-		a.note("job %d has no journal now; %s", *c.ID, mayRepeat)
+		a.withFamily(object)["forgotten"] = true
+		a.note("job %d %s has no journal now; %s", *c.ID, a.inFamily(), mayRepeat)
 	}
 	return a.done(withWaits(object, a.noteJobWaits(ctx, queue, waitingJob{c.Route, *c.ID})))
 }
@@ -115,36 +124,37 @@ func (c *runNowCmd) runAll(ctx context.Context, a *app, queue *fitz.QueueClient,
 	}
 	object := groupObject(c.Route, group)
 	object["count"] = count
+	text := "ended the backoff of " + counted(count, "job") + " in " + display.Text(c.Route)
 	if c.ForgetJournal {
-		object["forgotten"] = true
-		a.note("deleted %s; %s", c.journals(group), mayRepeat)
+		a.withFamily(object)["forgotten"] = true
+		text = "deleted " + c.journals(a, group) + ", so that " + mayRepeat + "\n" + text
 	}
 	a.notePauses(ctx, queue, c.Route)
 	a.noteLimits(ctx, queue, c.Route)
-	return a.printEither(object, "ended the backoff of "+counted(count, "job")+" in "+display.Text(c.Route))
+	return a.printEither(object, text)
 }
 
 // mayRepeat is the risk of --forget-journal.
 const mayRepeat = "changed code continues unchecked, and may repeat an effect"
 
 // journals describes what --all --forget-journal deletes.
-func (c *runNowCmd) journals(group string) string {
+func (c *runNowCmd) journals(a *app, group string) string {
 	where := display.Text(c.Route)
 	if group != "" {
 		where = "the group " + display.Text(group) + " of " + where
 	}
-	return "the journal of every flow in " + where + " that is not running"
+	return "the journal of every flow that is not running in " + where + " " + a.inFamily()
 }
 
 // preview prints what --all --forget-journal would do.
 func (c *runNowCmd) preview(ctx context.Context, a *app, queue *fitz.QueueClient, group string) error {
-	object := groupObject(c.Route, group)
+	object := a.withFamily(groupObject(c.Route, group))
 	object["forgotten"] = false
 	if info, err := queue.Info(ctx, c.Route, nil); err == nil { // the command does not need read permission
 		object["diverged"] = orZero(info.Diverged)
 		a.note("%s has %s", c.Route, counted(orZero(info.Diverged), "diverged job"))
 	}
-	return a.printEither(object, "would delete "+c.journals(group)+", so that "+mayRepeat+"; add --yes to confirm")
+	return a.printEither(object, "would delete "+c.journals(a, group)+", so that "+mayRepeat+"; add --yes to confirm")
 }
 
 type rescheduleCmd struct {
