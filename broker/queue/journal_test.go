@@ -10,6 +10,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/storetest"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -255,4 +256,28 @@ func TestMarksOfSignalsAreStored(t *testing.T) {
 	s.settle(outcome(d, complete, ""))
 	s.hasNoSteps()
 	equal(t, strings.Contains(log.String(), "id=1 step=untaken count=1\n"), true)
+}
+
+// the handler may take another path after a corrected value, and must take the same one before it.
+func TestReplacedValueEndsTheJournalAtItsStep(t *testing.T) {
+	w, s, d := startJournal(t, nil)
+	id, follows := d.MessageID, ""
+	s.signal(id, "early", "x", "", "early false")
+	for _, name := range []string{"charge", "check", "alert"} {
+		s.call(d, name, follows)
+		s.set(id, name, "1")
+		follows = name
+	}
+	s.awaitAs(d, "review", "alert", wire.QueueAwaitStateSuspended)
+	replace := func(step string) {
+		must(w.Queue().Admin().QueueSignal(t.Context(), &admindispatch.QueueSignal{
+			Family: 1, Route: routeOf(jobs), ID: id, Step: step, Replace: true, Body: []byte("2"),
+		}))
+	}
+	replace("early") // no run has seen that signal
+	s.hasJournal(d, "early:done, charge:done call(), check:done call(charge), alert:done call(check), review:open wait(alert)")
+	replace("check")
+	w.Check()
+	s = s.restart().w.journaler()
+	s.hasJournal(d, "early:done, charge:done call(), check:done call(charge), alert:done, review:open")
 }

@@ -75,6 +75,9 @@ func (f *family) setValue(
 		return c, done, rejection
 	}
 	f.skipOccurrence(j)
+	if replace {
+		f.Flows.ForgetEntriesAfter(&c.batch, j, name)
+	}
 	step := f.Flows.SetValue(&c.batch, j, name, value)
 	c.publish = func() { f.Flows.Publish(step) }
 	return c, nil, nil

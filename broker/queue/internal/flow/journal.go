@@ -113,7 +113,25 @@ func (x *Index) addNote(batch *store.Batch, j *backlog.Job, n rows.Note) {
 }
 
 // ForgetEntries deletes a job's entries and keeps its marks.
-func (x *Index) ForgetEntries(batch *store.Batch, j *backlog.Job) {
+func (x *Index) ForgetEntries(batch *store.Batch, j *backlog.Job) { x.keepEntries(batch, j, 0) }
+
+// ForgetEntriesAfter deletes the entries that were written after a handler had asked for a step. Those calls may
+// depend on its result, which an operator replaces.
+func (x *Index) ForgetEntriesAfter(batch *store.Batch, j *backlog.Job, step string) {
+	notes, kept, untaken := 0, 0, false
+	for n := range x.journals[j.ID].notes {
+		notes++
+		if string(n.Step) == step {
+			kept, untaken = notes, n.Kind == rows.Untaken
+		}
+	}
+	if !untaken {
+		x.keepEntries(batch, j, kept)
+	}
+}
+
+// keepEntries deletes a job's entries, apart from those among its first notes.
+func (x *Index) keepEntries(batch *store.Batch, j *backlog.Job, notes int) {
 	l := x.journals[j.ID]
 	if l == nil {
 		return
@@ -121,7 +139,7 @@ func (x *Index) ForgetEntries(batch *store.Batch, j *backlog.Job) {
 	for _, p := range slices.Clone(l.pages) {
 		row := rows.JournalPage{Path: j.Queue.Route.Path(), ID: j.ID, Number: p.number}
 		for n := range p.notes.All() {
-			if !n.Kind.IsEntry() {
+			if notes--; notes >= 0 || !n.Kind.IsEntry() {
 				row.Notes = row.Notes.With(n)
 			}
 		}
