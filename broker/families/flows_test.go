@@ -103,6 +103,7 @@ func TestFlowMovesWithItsFamily(t *testing.T) {
 	var cancellation store.Batch
 	cancellation.Delete(store.QueueMessages.At(1, "acme/app/jobs", id))
 	cancellation.Delete(store.QueueBodies.At(1, "", id))
+	cancellation.Delete(append(store.QueueJournals.At(1, "acme/app/jobs", id), 0, 0, 0, 0)) // its only page
 	must(engine.Apply([]store.Batch{cancellation}, true))
 	must(engine.Close())
 	if summary := source.check(); !strings.Contains(summary, "queue: 1 messages, 2 steps, 1 outcomes\n") {

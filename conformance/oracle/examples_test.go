@@ -64,8 +64,8 @@ func TestOnlyCapabilitiesOfLaterFieldsGetExamples(t *testing.T) {
 	if !slices.Equal(names, []string{"jobs", "workers"}) || !slices.Contains(high, "job_starts") {
 		t.Errorf("got %v and %v, want jobs and workers, and job_starts among the high bits", names, high)
 	}
-	if required := trial(t).laterCapabilities(); len(required) > 0 {
-		t.Errorf("required capabilities have examples: %.200v", required)
+	if later := trial(t).laterCapabilities(); len(later) != 1 || later[0].(map[string]any)["name"] != "flow_journal" {
+		t.Errorf("want examples only for the optional capability flow_journal, and got %.200v", later)
 	}
 }
 

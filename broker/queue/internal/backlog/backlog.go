@@ -63,8 +63,8 @@ type Backlog struct {
 	Env Env
 	// OnSuspend is called when a job has become suspended, unless it is nil. It must not move a job.
 	OnSuspend func(*Job)
-	// OnErase adds to the batch that removes a job, unless it is nil.
-	OnErase func(*store.Batch, *Job)
+	// OnErase appends to the batch that removes a job, unless it is nil. A pointer would move every batch to the heap.
+	OnErase func(store.Batch, *Job) store.Batch
 	// OnSilence is called when a watched job has become silent, but only once a minute while its queue has such jobs.
 	OnSilence func(*Job)
 	// Sent and Removed are the sums of all Stats so far, including those of queues that are gone.

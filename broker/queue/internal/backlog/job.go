@@ -128,7 +128,7 @@ func (j *Job) Bequeath(batch *store.Batch, keepReason bool) rows.Owned {
 func (j *Job) markErased(batch *store.Batch) {
 	j.erased = true
 	if onErase := j.Queue.backlog.OnErase; onErase != nil {
-		onErase(batch, j)
+		*batch = onErase(*batch, j)
 	}
 }
 

@@ -157,7 +157,7 @@ func (x *Index) keepEntries(batch *store.Batch, j *backlog.Job, notes int) {
 }
 
 // eraseJournal adds the deletion of a job's journal to the batch that removes the job.
-func (x *Index) eraseJournal(batch *store.Batch, j *backlog.Job) {
+func (x *Index) eraseJournal(batch store.Batch, j *backlog.Job) store.Batch {
 	for l := x.journals[j.ID]; l != nil && len(l.pages) > 0; {
 		last := l.pages[len(l.pages)-1]
 		row := rows.JournalPage{Path: l.queue.path, ID: j.ID, Number: last.number}
@@ -166,6 +166,7 @@ func (x *Index) eraseJournal(batch *store.Batch, j *backlog.Job) {
 		}
 		x.ForgetPage(&row)
 	}
+	return batch
 }
 
 // LoadPage adds or replaces a page of a journal.
