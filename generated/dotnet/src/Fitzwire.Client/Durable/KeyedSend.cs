@@ -46,8 +46,17 @@ internal static class KeyedSend
         };
     }
 
+    public static Task<TReply> ExchangeAsync<TRequest, TReply>(
+        Engine engine, Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
+        ExchangeAsync(engine, operation, request, ofFlow: false, cancellationToken);
+
+    /// <summary>Exchanges a request. That of a flow loses its entry where a program's own would fail.</summary>
     public static async Task<TReply> ExchangeAsync<TRequest, TReply>(
-        Engine engine, Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken)
+        Engine engine,
+        Operation<TRequest, TReply> operation,
+        TRequest request,
+        bool ofFlow,
+        CancellationToken cancellationToken)
     {
         Clock clock = engine.Clock;
         TimeSpan timeout = clock.Now + engine.Options.RequestTimeout;
@@ -60,7 +69,7 @@ internal static class KeyedSend
             {
                 int bytes = engine.WaitingSize(operation, request);
                 Session session = await engine.ReadyAsync(cancellationToken, bytes, until: notAfter);
-                TRequest fitted = Fitted(engine, operation, Supported(session, request));
+                TRequest fitted = Fitted(engine, operation, ofFlow ? Supported(session, request) : request);
                 call = session.Submit(operation, fitted, cancellationToken, one => one with { NotAfter = notAfter });
                 using IDisposable? late = lost is null ? null : clock.After(timeout - clock.Now, () =>
                     session.GiveUp(call, Failures.Of(ErrorCodes.RequestTimeout, "no reply in time")));

@@ -118,7 +118,7 @@ internal sealed class Checkpoint(Job job, string name, Wire.QueueStepCall? entry
     {
         try
         {
-            return await KeyedSend.ExchangeAsync(Engine, operation, request, cancellationToken);
+            return await KeyedSend.ExchangeAsync(Engine, operation, request, ofFlow: true, cancellationToken);
         }
         catch (FitzException error) when (IsUnanswered(error))
         {
@@ -143,7 +143,7 @@ internal sealed class Checkpoint(Job job, string name, Wire.QueueStepCall? entry
             try
             {
                 await Engine.PauseAsync(Defaults.RetryBackoff, attempt, stop.Token);
-                return await KeyedSend.ExchangeAsync(Engine, operation, request, stop.Token);
+                return await KeyedSend.ExchangeAsync(Engine, operation, request, ofFlow: true, stop.Token);
             }
             catch (FitzException error) when (IsUnanswered(error))
             {

@@ -84,7 +84,7 @@ internal sealed class StepWait(Job job, string name)
         try
         {
             QueueAwaitStepReply reply =
-                await KeyedSend.ExchangeAsync(Engine, Operations.QueueAwaitStep, request, job.Working);
+                await KeyedSend.ExchangeAsync(Engine, Operations.QueueAwaitStep, request, ofFlow: true, job.Working);
             if (reply.State != Wire.QueueAwaitState.Suspended) return reply;
         }
         catch (FitzException error) when (error.Code is ErrorCodes.QueueInflightExpired or ErrorCodes.QueueMessageNotFound)
