@@ -283,7 +283,7 @@ func refused(records []oracle.Record, v vectors.Vector) bool {
 
 // unusableOptions matches the causes for which a well-formed queue request or WRITE gets 4006 or
 // 1007: rules that relate several fields or forbid an empty one, which a layout cannot express
-// (Q-40, Q-42, Q-43, Q-60, Q-65, Q-68, Q-100 to Q-135, K-41, K-64), and the size of a key in a list (K-52). A call gets 6010 too if it names a payload that it
+// (Q-40, Q-42, Q-43, Q-60, Q-65, Q-68, Q-100 to Q-135, Q-226, Q-227, K-41, K-64), and the size of a key in a list (K-52). A call gets 6010 too if it names a payload that it
 // cannot have, and no vector names one that exists.
 var unusableOptions = regexp.MustCompile(`^(entry \d+: )?(a header name is empty|the header name .* occurs twice|` +
 	`expires_after must be longer than the delay|the key is empty|a (sequence|key lifetime) needs a key|the batch is empty|` +
@@ -292,6 +292,7 @@ var unusableOptions = regexp.MustCompile(`^(entry \d+: )?(a header name is empty
 	`replace needs a unique key|rate_period and burst need a rate|longest_backoff must be at least first_backoff|` +
 	`allow_failure needs parent|(key|unique) cannot be combined with parent.*|parent: .*|the job has no step .*|` +
 	`(group|unique|name) must not be empty|group_(rate_period|burst) needs a group_rate|endings must name one stream, .*|` +
+	`call needs name and scope_token, .*|divergence needs the outcome snooze, .*|` +
 	`until cannot be combined with a duration|until must be ahead by .*|` +
 	`the key has \d+ bytes, and kv_key_bytes_max is \d+|an insert takes no version|a delete takes no value and no time to live|invalid payload: .*)$`)
 
