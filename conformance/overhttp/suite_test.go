@@ -32,6 +32,9 @@ const rejectedTrace = "HISTORY-FAILURES"
 // retriedResult is a scenario that expects a retry for a completion with an unknown file, which HTTP rejects.
 const retriedResult = "VALUES-LARGE"
 
+// journaled lists the scenarios that read a flow's journal, which the steps of HTTP do not show.
+var journaled = []string{"FLOW-DIVERGED", "FLOW-JOURNAL"}
+
 // staysInSession reports whether a request depends on its session, or comes from a peer that plays an older
 // client. HTTP always has every capability.
 func staysInSession(r engine.PeerRequest) bool {
@@ -39,7 +42,9 @@ func staysInSession(r engine.PeerRequest) bool {
 	isNewer := func(s scenario.Step) bool { return len(s.List("capabilities")) > len(r.Peer.Options().Want) }
 	isOlder := r.Peer.Options().Name == "old" || anyStep(r.Scenario.Steps, isNewer)
 	isRetried := r.Scenario.ID == retriedResult && r.Message == "queue.settle"
-	return isOlder || isRetried || reserves && (slices.Contains(unkept, r.Scenario.ID) || r.Scenario.ID == rejectedTrace)
+	readsJournal := r.Message == "queue.steps" && slices.Contains(journaled, r.Scenario.ID)
+	return isOlder || isRetried || readsJournal ||
+		reserves && (slices.Contains(unkept, r.Scenario.ID) || r.Scenario.ID == rejectedTrace)
 }
 
 func anyStep(steps []scenario.Step, is func(scenario.Step) bool) bool {
