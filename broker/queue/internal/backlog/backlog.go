@@ -91,11 +91,9 @@ type Backlog struct {
 	watches     map[*Job]*watch
 	silences    map[*Queue]*silence
 	unconfirmed map[*Job]unconfirmedRetries
-	room        *roomLines             // nil while no job waits for room
-	replaced    Jobs                   // that have had a successor since they took their unique key
-	superseding Jobs                   // the dead letters with the mark supersedes_older
-	endingFlows Jobs                   // those with the mark ends_descendants
-	dyingRoots  map[*Job]*rows.Details // the details that settling jobs with a unique key get as dead letters
+	room        *roomLines // nil while no job waits for room
+
+	corrections
 
 	urgent, deferred []*limiter                        // whose rows may be out of date
 	loaded           btree.Map[string, *rows.Throttle] // by key, until StartLimiters

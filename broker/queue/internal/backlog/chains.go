@@ -131,7 +131,7 @@ func (b *Backlog) moveInChains(j *Job, to State, d *rows.Details) {
 	t := q.ownChains()
 	t.noteFlow(j)
 	if j.state == Settling && to != Settling {
-		d = b.endDying(j, to, d)
+		d = b.corrections.endDying(j, to, d)
 	}
 	group, unique := chainOf(t.groups, x.Group), chainOf(t.unique, x.Unique)
 	if group.place(j, to, d) && group.held != nil && b.vacating == nil { // a replacement is no progress
@@ -265,12 +265,7 @@ func (q *Queue) takeUniqueKey(j *Job) {
 		c := chainOf(q.ownChains().unique, name)
 		c.owners = append(c.owners, j)
 		slices.SortFunc(c.owners, func(a, b *Job) int { return cmp.Compare(a.ID, b.ID) })
-		for _, older := range c.owners[:len(c.owners)-1] {
-			q.backlog.replaced.Set(older.ID, older)
-		}
-		if j.Replaced() {
-			q.backlog.replaced.Set(j.ID, j)
-		}
+		q.backlog.corrections.addOwner(j, c.owners)
 	}
 }
 
@@ -279,6 +274,6 @@ func (j *Job) ReleaseUniqueKey() {
 	if name := j.Extras().Unique; name != "" {
 		c := j.Queue.chains.unique[name]
 		c.owners = slices.DeleteFunc(c.owners, func(owner *Job) bool { return owner == j })
-		j.Queue.backlog.replaced.Delete(j.ID)
+		j.Queue.backlog.corrections.removeOwner(j)
 	}
 }

@@ -18,9 +18,10 @@ func (b *Backlog) CorrectFlow(batch *store.Batch, dead *Job, hasSteps bool) bool
 	switch {
 	case hasSteps && dead.markable():
 		b.markDead(batch, dead, mark)
-	case hasSteps && b.dyingRoots[dead] != nil:
-		b.dyingRoots[dead] = b.dyingRoots[dead].Marked(mark)
-		dead.Save(batch, Dead, b.dyingRoots[dead])
+	case hasSteps:
+		if d := b.corrections.markDying(dead, mark); d != nil {
+			dead.Save(batch, Dead, d)
+		}
 	}
 	return hasSteps || dead.Extras().Stored().CorrectionID == dead.ID
 }
@@ -49,50 +50,13 @@ func (j *Job) ReplacedBy() *Job {
 	return next
 }
 
-// NoteDying remembers the details with which a job of a flow is about to settle as a dead letter, so that a replacement
-// can mark it before that is durable.
-func (b *Backlog) NoteDying(j *Job, d *rows.Details) {
-	if j.Extras().Unique == "" {
-		return
-	}
-	if b.dyingRoots == nil {
-		b.dyingRoots = map[*Job]*rows.Details{}
-	}
-	b.dyingRoots[j] = d
-}
-
-// endDying undoes NoteDying for a job that has settled, and returns its details d with the marks that it has gained.
-func (b *Backlog) endDying(j *Job, to State, d *rows.Details) *rows.Details {
-	if noted := b.dyingRoots[j]; noted != nil && to == Dead {
-		d = noted
-	}
-	delete(b.dyingRoots, j)
-	return d
-}
-
-// EndsFlows reports whether TakeEndingFlow may be called.
-func (b *Backlog) EndsFlows() bool { return b.endingFlows.Len() > 0 }
-
-// EndsDescendants reports whether the job is a root whose unfinished descendants that chore has yet to cancel.
+// EndsDescendants reports whether the job is a root whose unfinished descendants have yet to be cancelled.
 func (j *Job) EndsDescendants() bool { return j.markable() && j.Extras().Stored().EndsDescendants }
 
-// TakeEndingFlow returns a root with the mark ends_descendants. FinishEndingFlow or ContinueEndingFlow must follow.
-func (b *Backlog) TakeEndingFlow() *Job {
-	_, root, _ := b.endingFlows.PopMin()
-	return root
-}
-
-// FinishEndingFlow removes that mark, and adds this to the batch that has changed the last descendants.
+// FinishEndingFlow removes a root's mark ends_descendants, in the batch that has changed its last descendants.
 func (b *Backlog) FinishEndingFlow(batch *store.Batch, root *Job) {
 	if root.markable() {
 		b.markDead(batch, root, func(s *wire.QueueStoredJob) { s.EndsDescendants = false })
-	}
-}
-
-// ContinueEndingFlow asks for another slice of that chore, unless the root has lost its mark.
-func (b *Backlog) ContinueEndingFlow(root *Job) {
-	if root.EndsDescendants() {
-		b.endingFlows.Set(root.ID, root)
 	}
 }
 

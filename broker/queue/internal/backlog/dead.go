@@ -67,21 +67,15 @@ func (t *chains) trackDead(j *Job, to State, d *rows.Details) (holdChanged bool)
 	if t.deadInGroups == nil {
 		t.deadInGroups, t.deadWithKeys = newDeadIndex(), newDeadIndex()
 	}
-	group, superseding := j.Extras().Group, &j.Queue.backlog.superseding
+	group := j.Extras().Group
 	before := t.firstDead(group)
 	if leaves {
 		t.changeDead(j, j.Details, (*btree.BTreeG[deadLetter]).Delete)
-		superseding.Delete(j.ID)
-		j.Queue.backlog.endingFlows.Delete(j.ID)
+		j.Queue.backlog.corrections.removeDead(j)
 	}
 	if to == Dead {
 		t.changeDead(j, d, (*btree.BTreeG[deadLetter]).Set)
-		if d.Extras().Stored().SupersedesOlder {
-			superseding.Set(j.ID, j)
-		}
-		if d.Extras().Stored().EndsDescendants {
-			j.Queue.backlog.endingFlows.Set(j.ID, j)
-		}
+		j.Queue.backlog.corrections.addDead(j, d)
 	}
 	return group != "" && (t.firstDead(group) != before || t.unevenHolds() || j.ChosenTime() || d.ChosenTime())
 }

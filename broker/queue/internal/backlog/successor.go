@@ -53,18 +53,6 @@ func (q *Queue) Original(uniqueKey string) *Job {
 	return nil
 }
 
-// ReplacedWaiting returns at most limit jobs that wait although they have a successor. Only a start or a
-// takeover leaves such jobs, because a reservation that was not kept ends there without a write.
-func (b *Backlog) ReplacedWaiting(limit int) (jobs []*Job) {
-	b.replaced.Scan(func(_ uint64, j *Job) bool {
-		if j.state.Waits() && j.HasSuccessor() {
-			jobs = append(jobs, j)
-		}
-		return len(jobs) < limit
-	})
-	return jobs
-}
-
 // noteStart records for Overtaken how far the group of a job that has just been reserved has come.
 func (j *Job) noteStart() {
 	if name := j.Extras().Group; name != "" {

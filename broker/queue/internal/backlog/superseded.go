@@ -20,12 +20,9 @@ func (b *Backlog) Supersede(batch *store.Batch, completed *Job) {
 	}
 }
 
-// Superseding reports whether SupersedeSlice has work.
-func (b *Backlog) Superseding() bool { return b.superseding.Len() > 0 }
-
 // SupersedeSlice adds the next marks of that chore to a batch, and returns how many dead letters it has changed.
 func (b *Backlog) SupersedeSlice(batch *store.Batch) (changed int) {
-	_, j, _ := b.superseding.PopMin()
+	j := b.corrections.takeSuperseding()
 	changed = b.supersedeBefore(batch, j, j.Extras().Stored().CompletedGroup, bounds.StorageSliceMax)
 	if j.markable() {
 		b.markDead(batch, j, func(s *wire.QueueStoredJob) { s.SupersedesOlder = false })
