@@ -196,17 +196,24 @@ func TestUploadNeedsNoMoreThanAMajority(t *testing.T) {
 }
 
 func TestFileStaysOutOfAFollowersReserve(t *testing.T) {
-	inCluster(t, func(w *world) {
-		full := w.others(w.awaitLeader())[0]
-		full.disk.set(func(d *disk) { d.free = bounds.StorageReserveBytes - 1 })
-		f := w.putFile("key", block)
-		pass(5 * time.Second)
-		if full.has(f) || full.missingFiles() != 1 {
-			w.Fatalf("the full node has the file, or reports %d missing", full.missingFiles())
-		}
-		w.heal()
-		w.await("the file", func() bool { return full.has(f) && full.missingFiles() == 0 })
-	})
+	for name, free := range map[string]uint64{
+		"the reserve is in use": bounds.StorageReserveBytes - 1,
+		"the file does not fit": bounds.StorageReserveBytes + block/2,
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(w *world) {
+				full := w.others(w.awaitLeader())[0]
+				full.disk.set(func(d *disk) { d.free = free })
+				f := w.putFile("key", block)
+				pass(5 * time.Second)
+				if full.has(f) || full.missingFiles() != 1 {
+					w.Fatalf("the full node has the file, or reports %d missing", full.missingFiles())
+				}
+				w.heal()
+				w.await("the file", func() bool { return full.has(f) && full.missingFiles() == 0 })
+			})
+		})
+	}
 }
 
 func (n *node) missingFiles() uint64 {

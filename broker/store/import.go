@@ -148,8 +148,7 @@ func (m *importer) awaitRoom() error {
 // NoRoomFor returns why the free space above the reserve cannot take an import of that many bytes, or the empty string.
 func (s *Store) NoRoomFor(bytes uint64) string {
 	s.measure()
-	free := s.free.Load()
-	if spare := free - min(free, s.reserve.Load()); spare < bytes {
+	if spare := uint64(max(s.aboveReserve(), 0)); spare < bytes {
 		return fmt.Sprintf("storage full: the import has %d bytes, and %d are free above storage_reserve_bytes", bytes, spare)
 	}
 	return ""

@@ -79,6 +79,7 @@ type Store struct {
 	closed               atomic.Pointer[string] // why nothing is accepted; nil while it serves
 	pending              atomic.Int64           // bytes
 	free, reserve, total atomic.Uint64
+	fileCeiling          atomic.Int64 // the value of files.Taken at which the measured free space is used up
 	measured             atomic.Int64 // clock.Instant
 	spaceProbe           Probe        // runs measure for sessions and scrapes
 	flusher              sync.WaitGroup
@@ -242,10 +243,18 @@ func (s *Store) full() bool {
 }
 
 // belowReserve is full without a new measurement.
-func (s *Store) belowReserve() bool { return s.free.Load() < s.reserve.Load()+uint64(s.pending.Load()) }
+func (s *Store) belowReserve() bool { return s.aboveReserve() < s.pending.Load() }
+
+// aboveReserve returns the free space above the reserve, less what files have taken or booked since it was measured.
+// It is negative if the reserve is in use.
+func (s *Store) aboveReserve() int64 {
+	return s.fileCeiling.Load() - s.files.Taken() - int64(s.reserve.Load())
+}
 
 func (s *Store) measure() {
+	written := s.files.Written() // first, so that a write that completes meanwhile is not missed
 	free, total := s.engine.Space()
+	s.fileCeiling.Store(written + int64(min(free, plenty)))
 	s.free.Store(free)
 	s.total.Store(total)
 	s.reserve.Store(Reserve(s.limits, total))

@@ -31,6 +31,7 @@ type tenants struct {
 // room lets Recheck and HasFiles follow a family without asking the engine.
 type room struct {
 	added       atomic.Int64  // bytes that the family has set since the start
+	appending   atomic.Int64  // bytes of the blocks that uploads are writing, which the usage of its files lacks
 	quota, disk atomic.Int64  // the values of added that use up the quota and the share of the disk, as Full last found them
 	addedRows   atomic.Int64  // the part of added that is not in files
 	rowQuota    atomic.Int64  // the value of addedRows that would use up the quota without any files, as Full last found it
@@ -279,8 +280,7 @@ func (s *Store) divide() *division {
 	t := &s.tenants
 	d := &division{measured: s.measured.Load(), until: t.written.Load()}
 	s.spaceProbe.Run(s.measure)
-	free, reserve := s.free.Load(), s.reserve.Load()
-	spare := int64(min(free-min(free, reserve), plenty))
+	spare := max(s.aboveReserve(), 0)
 	if uint64(spare) > s.engine.Stats().Bytes+uint64(s.files.Total().Bytes) { // more than half is free, and the shares are a quarter
 		d.until += spare / divisionsPerShare
 		return d

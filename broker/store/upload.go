@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/fitzwire/fitz/broker/store/filestore"
@@ -77,17 +78,26 @@ func (t Tenant) beyondFamilyBytes(bytes int64) string {
 // for other nodes. No error ends the process (T-15).
 func (u *Upload) Append(ctx context.Context, block filestore.Block) (wire.Code, string) {
 	t, bytes := u.tenant, int64(len(block.Data()))
-	if code, text := t.fileRoom(bytes, u.isValue); code != 0 {
+	appending := &t.tenants.roomOf(t.family).appending
+	withOthers := appending.Add(bytes) // the family's concurrent uploads must not count on the same room
+	if code, text := t.fileRoom(withOthers, u.isValue); code != 0 {
+		appending.Add(-bytes)
 		return code, text
 	}
-	err := u.write(ctx, block)
-	t.accountFile(bytes)
+	err := u.writer.AppendWithin(block, t.fileCeiling.Load()-int64(t.reserve.Load())-t.pending.Load())
+	appending.Add(-bytes)
+	if err == nil {
+		t.accountFile(bytes)
+		err = u.replicate(ctx, block)
+	}
 	if err == nil && block.Last() {
 		err = u.finish(ctx)
 	}
 	switch {
 	case err == nil:
 		return 0, ""
+	case errors.Is(err, filestore.ErrReserve):
+		return wire.CodeAttachmentFull, textReserve
 	case filestore.IsFull(err):
 		return wire.CodeAttachmentFull, "storage full: there is no space for the file"
 	case ctx.Err() == nil:
@@ -96,9 +106,9 @@ func (u *Upload) Append(ctx context.Context, block filestore.Block) (wire.Code, 
 	return wire.CodeAttachmentBackendError, "the file cannot be stored; the broker's log has the cause"
 }
 
-func (u *Upload) write(ctx context.Context, block filestore.Block) error {
-	if err := u.writer.Append(block); err != nil || u.tenant.replicator == nil {
-		return err
+func (u *Upload) replicate(ctx context.Context, block filestore.Block) error {
+	if u.tenant.replicator == nil {
+		return nil
 	}
 	if u.blocks == 0 {
 		u.replication = u.tenant.replicator.Replicate(u.name)
@@ -110,6 +120,9 @@ func (u *Upload) write(ctx context.Context, block filestore.Block) error {
 func (u *Upload) finish(ctx context.Context) error {
 	if err := u.writer.Finish(); err != nil {
 		return err
+	}
+	if u.tenant.aboveReserve() < spaceBytes { // the last measurement may have counted the file and also its booking
+		u.tenant.measure()
 	}
 	if u.replication != nil {
 		if err := u.replication.Finish(ctx); err != nil {
@@ -136,7 +149,7 @@ func (u *Upload) Abort() {
 func (t Tenant) accountFile(bytes int64) {
 	t.tenants.written.Add(bytes)
 	t.tenants.roomOf(t.family).added.Add(bytes)
-	if t.unmeasuredFiles.Add(bytes) >= spaceBytes || t.free.Load() < t.reserve.Load()+spaceBytes {
+	if t.unmeasuredFiles.Add(bytes) >= spaceBytes || t.aboveReserve() < spaceBytes {
 		t.unmeasuredFiles.Store(0)
 		t.measure()
 	}

@@ -2,7 +2,6 @@ package filesync
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/filestore"
@@ -19,6 +18,7 @@ type incoming struct {
 	writer  *filestore.Writer // nil unless the file is unfinished
 	next    uint32
 	problem error // why the holder's blocks are discarded
+	ceiling int64 // of filestore.Store.Taken, above which the holder's blocks would use the reserve
 	retired bool  // it is not in Sync.incoming
 }
 
@@ -38,7 +38,7 @@ func (s *Sync) claim(ctx context.Context, name filestore.Name) (*incoming, error
 			return nil, ctx.Err()
 		}
 		if !in.retired {
-			in.problem = s.lackOfSpace()
+			in.ceiling, in.problem = s.measureSpace()
 			return in, nil
 		}
 		<-in.busy
@@ -59,12 +59,16 @@ func (s *Sync) release(in *incoming) {
 	<-in.busy
 }
 
-// lackOfSpace keeps files out of the reserve, which the log needs.
-func (s *Sync) lackOfSpace() error {
-	if free, total := s.Engine.Space(); free < store.Reserve(s.Limits, total) {
-		return fmt.Errorf("%w: less than storage_reserve_bytes is free", filestore.ErrFull)
+// measureSpace returns the ceiling that keeps files out of the reserve, which the log needs.
+func (s *Sync) measureSpace() (ceiling int64, err error) {
+	const most = 1 << 62         // so that the sum does not overflow
+	written := s.Files.Written() // first, so that a write that completes meanwhile is not missed
+	free, total := s.Engine.Space()
+	reserve := store.Reserve(s.Limits, total)
+	if free < reserve {
+		return 0, filestore.ErrReserve
 	}
-	return nil
+	return written + int64(min(free-reserve, most)), nil
 }
 
 // add appends a block if it is the next one, and syncs the file after the last.
@@ -83,7 +87,7 @@ func (in *incoming) append(block filestore.Block) (err error) {
 			return err
 		}
 	}
-	if err := in.writer.Append(block); err != nil {
+	if err := in.writer.AppendWithin(block, in.ceiling); err != nil {
 		return err
 	}
 	in.next++

@@ -11,6 +11,7 @@
 //	directory.go   what holds the files, and their layout
 //	memory.go      a directory in memory
 //	writer.go      writing a file
+//	booking.go     the space that writers have yet to use
 //	read.go        reading one
 //	handles.go     the limit on open files
 //	usage.go       what counts for a family
@@ -53,6 +54,7 @@ type Store struct {
 	total       Usage
 	handles     int       // open, or being opened
 	unused      list.List // of *file: open handles without a user, the least recently used first
+	bookings    bookings
 	ownership
 	packing
 }

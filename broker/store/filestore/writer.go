@@ -3,6 +3,7 @@ package filestore
 import (
 	"cmp"
 	"errors"
+	"math"
 	"sync"
 )
 
@@ -15,6 +16,7 @@ type Writer struct {
 	store   *Store
 	file    *file // nil after Finish or Abort
 	blocks  int64
+	booked  int64      // bytes that it has yet to write
 	ended   bool       // the last block is written
 	syncing chan error // of the sync in the background, if there is one
 }
@@ -39,7 +41,10 @@ func (s *Store) Create(name Name) (*Writer, error) {
 }
 
 // Append writes the next block, whose checksum the caller has checked. It waits for the disk.
-func (w *Writer) Append(block Block) error {
+func (w *Writer) Append(block Block) error { return w.AppendWithin(block, math.MaxInt64) }
+
+// AppendWithin is Append that fails with ErrReserve if the block would raise Store.Taken above the ceiling.
+func (w *Writer) AppendWithin(block Block, ceiling int64) error {
 	if w.ended || w.file == nil {
 		return errors.New("a block follows the end of the file")
 	}
@@ -52,11 +57,24 @@ func (w *Writer) Append(block Block) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	size := f.size + uint64(len(block.Data()))
-	if !f.created && s.buffered+BlockBytes <= s.limits.AttachmentBufferBytesMax && s.takesRecord(size) {
+	mayPack := s.takesRecord(size)
+	inMemory := mayPack && !f.created && s.buffered+BlockBytes <= s.limits.AttachmentBufferBytesMax
+	var toFile, toPack int64 // a payload that waits in its own file needs both
+	if !inMemory {
+		toFile = int64(len(f.blocks)*BlockBytes + len(block))
+	}
+	if mayPack {
+		toPack = w.blocks*BlockBytes + int64(len(block))
+	}
+	if err := w.book(toFile+toPack, ceiling); err != nil {
+		return err
+	}
+	if inMemory {
 		w.buffer(block)
 	} else if err := w.write(block); err != nil {
 		return err
 	}
+	w.noteWritten(toFile)
 	w.blocks++
 	w.ended = block.Last()
 	s.move(f, writing, size)
@@ -151,6 +169,7 @@ func (w *Writer) Finish() error {
 		return err
 	}
 	w.file = nil
+	w.noteWritten(w.booked)
 	s.schedule()
 	return nil
 }
@@ -213,6 +232,7 @@ func (w *Writer) Abort() error {
 	w.file = nil
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	w.cancelBooking()
 	return s.remove(f)
 }
 
