@@ -573,7 +573,7 @@ clauses:
   # queue-history.md
   Q-200: {proof: [{scenario: queue/HISTORY-FAILURES}, {test: broker/queue TestJobKeepsItsFirstAndLatestFailures}, {test: broker/queue TestLossIsAFailureOfItsWorker}]}
   Q-201: {proof: [{scenario: queue/HISTORY-FAILURES}, {test: broker/queue TestJobKeepsItsFirstAndLatestFailures}]}
-  Q-202: {proof: [{scenario: queue/HISTORY-LIMIT}, {test: broker/queue TestOutageStaysWithinTheLimitOfFailures}, {test: broker/queue TestOutageLeavesTheFailuresOfOtherQueues}]}
+  Q-202: {proof: [{scenario: queue/HISTORY-LIMIT}, {test: broker/queue TestOutageStaysWithinTheLimitOfFailures}, {test: broker/queue TestOutageLeavesTheFailuresOfOtherQueues}, {test: broker/queue TestOutageInManyQueuesKeepsTheNewestFailures}]}
   Q-203: {proof: [{scenario: queue/HISTORY-SDK-FAILURES}, {test: sdk-templates/go/package/tests TestCausesAndTraceOfAHandlersError}, {test: sdk-templates/go/package/tests TestManyLargeTracesAreAllSettled}]}
   Q-204: {proof: [{scenario: queue/HISTORY-STEP-FAILURE}, {test: broker/queue TestCaughtStepFailureKeepsItsTrace}]}
   Q-205: {proof: [{scenario: queue/HISTORY-KEPT}, {test: broker/queue TestRecordKeepsItsJobsHistory}, {test: broker/queue TestNoRowOutlivesItsRecord}, {test: broker/queue TestKeepHistoryAloneKeepsADay}]}

@@ -228,6 +228,17 @@ func (s session) failAll(count int) (first uint64) {
 	return first
 }
 
+// failIn sends a job to a queue that has no ready job, rejects it with a trace, and returns its ID.
+func (s session) failIn(route, trace string) (id uint64) {
+	id = s.enqueue(route, "a")
+	var taken wire.QueueTakeReply
+	equal(s.w.t, s.Call(wire.TypeQueueTake, &wire.QueueTakeRequest{Selector: route, Reservation: 9, Batch: 1}, &taken), 0)
+	x := traced(taken.Deliveries[0], reject, "down")
+	x.Trace = trace
+	equal(s.w.t, s.Call(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: route, Settlements: []settlement{x}}, nil), 0)
+	return id
+}
+
 // noise returns a text that compresses badly.
 func noise(seed uint64, size int) string {
 	text := make([]byte, size)
@@ -270,16 +281,60 @@ func TestOutageLeavesTheFailuresOfOtherQueues(t *testing.T) {
 	const payments = "queue://r/a/payments"
 	w := newWorld(t, func(l *bounds.Limits) { l.QueueFailureBytesMax = 128 << 10 })
 	s := w.worker("mailer")
-	id := s.enqueue(payments, "pay")
-	var taken wire.QueueTakeReply
-	equal(t, s.Call(wire.TypeQueueTake, &wire.QueueTakeRequest{Selector: payments, Reservation: 9, Batch: 1}, &taken), 0)
-	declined := []settlement{traced(taken.Deliveries[0], reject, "declined")}
-	equal(t, s.Call(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: payments, Settlements: declined}, nil), 0)
+	id := s.failIn(payments, "at pay")
 
 	w.hasFailed(s.failAll(100))
 	var reply wire.QueueFailuresReply
 	equal(t, s.Call(wire.TypeQueueFailures, &wire.QueueFailuresRequest{Route: payments, MessageID: id}, &reply), 0)
 	equal(t, len(reply.Failures), 1)
+}
+
+//
+func TestOutageInManyQueuesKeepsTheNewestFailures(t *testing.T) {
+	const limit = 256 << 10 // which is about 30 failures
+	for name, queues := range map[string]int{"less than one failure fits a queue's share": 40, "less than two fit": 14} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, func(l *bounds.Limits) { l.QueueFailureBytesMax = limit })
+			s := w.worker("mailer")
+			var asked []*wire.QueueFailuresRequest
+			for w.Metric("fitz_queue_failures_dropped_total") == 0 && len(asked) < 100 {
+				route := fmt.Sprintf("queue://r/a/%02d", len(asked)*3%queues) // so that the order of names is not that of ages
+				id := s.failIn(route, noise(1, bounds.QueueTraceBytesMax))
+				asked = append(asked, &wire.QueueFailuresRequest{Route: route, MessageID: id})
+				w.Advance(time.Millisecond)
+			}
+			stored, bytes := w.storedFailures()
+			if bytes > limit/4*3 || bytes < limit/4*3-2*bounds.QueueTraceBytesMax {
+				t.Fatalf("%d of %d failures are left, with %d bytes of %d", stored, len(asked), bytes, limit)
+			}
+			equal(t, int(w.Metric("fitz_queue_failures_dropped_total")), len(asked)-stored)
+			for i, request := range asked {
+				var reply wire.QueueFailuresReply
+				equal(t, s.Call(wire.TypeQueueFailures, request, &reply), 0)
+				equal(t, len(reply.Failures) == 1, i >= len(asked)-stored)
+			}
+			w.Check()
+		})
+	}
+}
+
+//
+func TestLoweredLimitOfFailuresAppliesToMoreQueuesThanOneSlice(t *testing.T) {
+	const queues, limit = bounds.StorageSliceMax + 50, 4 << 10
+	w := newWorld(t, nil)
+	s := w.worker("mailer")
+	for i := range queues {
+		s.failIn(fmt.Sprint("queue://r/a/", i), "at ship")
+	}
+	w.Limits.QueueFailureBytesMax = limit
+	w.Restart(0)
+	id := w.worker("mailer").failIn(jobs, "at ship")
+	w.Advance(time.Millisecond)
+	stored, bytes := w.storedFailures()
+	if stored < 10 || bytes > limit/4*3 {
+		t.Fatalf("%d failures are left, with %d bytes of %d", stored, bytes, limit)
+	}
+	w.hasFailed(id, "1 mailer: down")
 }
 
 //

@@ -76,11 +76,11 @@ func (w *Writer) Expire() {
 		w.reportDropped(len(s.doomed), textLimit)
 		f.Submit(s.doomed, store.Buffered, w.proceed)
 		s.doomed = nil
-	case s.done:
-		w.sweep, w.measured, w.bytes = nil, true, w.bytes-s.before+s.total()
+	case s.phase == done:
+		w.sweep, w.measured, w.bytes = nil, true, w.bytes-s.before+s.total
 	default:
 		f.Then(func() {
-			if err := s.readSlice(f); err != nil {
+			if err := s.advance(f); err != nil {
 				f.Do(w.giveUp)
 			} else {
 				f.Do(w.proceed)
