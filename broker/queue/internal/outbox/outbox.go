@@ -40,6 +40,9 @@ type Outbox struct {
 	gaps    map[string]rows.Gaps
 	pending int64
 	room    roomWait
+	// dropping is how many pending endings the relays are about to drop because of queue_pending_endings_max. Many relays
+	// read their pages at once, so without it each would drop the family's whole excess.
+	dropping int64
 	// unused is above the number of every row. A new relay starts there, and so reads past no deleted rows.
 	unused uint64
 	warnAt clock.Instant // from when the next gap is logged

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -435,6 +436,32 @@ func TestFullStoreCostsTheLargestQueueOnlyTheExcess(t *testing.T) {
 	x.expectStream(stream, 5, 6, 7)
 	x.expectStream(otherStream, 1, 2)
 	x.expectIdle()
+}
+
+//
+func TestFullStoreCostsManyQueuesOnlyTheExcess(t *testing.T) {
+	const queues = 20
+	for _, each := range []int{1, 3} { // with one, an equal share of the limit is less than an ending
+		x := newFixture(t)
+		limit := int64(queues*each - 4)
+		x.limits.QueuePendingEndingsMax = limit
+		x.fill(storeBytes - 1<<20)
+		for i := range queues * each {
+			x.complete(path+strconv.Itoa(i%queues), stream, uint64(i+1))
+		}
+		x.run(0)
+		x.run(time.Second)
+		x.run(time.Second)
+		if x.Len() != limit || x.gapsTotal.total != 4 {
+			t.Errorf("%d endings are pending and %d are gaps, want %d and 4", x.Len(), x.gapsTotal.total, limit)
+		}
+		x.fill(0)
+		x.run(time.Second)
+		if got := len(x.records[stream]); int64(got) != limit {
+			t.Errorf("the stream has %d endings, want %d", got, limit)
+		}
+		x.expectIdle()
+	}
 }
 
 func TestWaitForRoomDoesNotCountAsABusyStream(t *testing.T) {

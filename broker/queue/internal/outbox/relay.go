@@ -78,7 +78,7 @@ func (r *relay) excess() int64 {
 	o := r.outbox
 	limit := o.env.Family.Limits.QueuePendingEndingsMax
 	if o.room.full {
-		return min(o.pending-limit, r.pending-limit/int64(len(o.relays)))
+		return min(o.pending-o.dropping-limit, r.pending-limit/int64(len(o.relays)))
 	}
 	return r.pending - limit
 }
@@ -92,7 +92,8 @@ func (r *relay) movePage() {
 	} else if r.lackedRoom || r.givesUp != clock.Never && r.mayWait() {
 		most = 1 // which is enough to find out whether the obstacle remains
 	}
-	from, to := r.first, r.readable
+	from, to, dropping := r.first, r.readable, min(max(excess, 0), most)
+	r.outbox.dropping += dropping
 	f.Then(func() {
 		p := r.read(from, to, int(most))
 		if excess > 0 {
@@ -100,7 +101,10 @@ func (r *relay) movePage() {
 		} else if p.failure == nil {
 			p.failure = r.append(p)
 		}
-		f.Do(func() { r.finish(p) })
+		f.Do(func() {
+			r.outbox.dropping -= dropping
+			r.finish(p)
+		})
 	})
 }
 
