@@ -39,7 +39,8 @@ func startGuarded(t *testing.T, families string, args ...string) *broker.Broker 
 	environment := map[string]string{
 		"FITZ_JWT_HMAC_SECRET": tokenSecret, "FITZ_ROUTE_FAMILY_MAP": families, "FITZ_FAMILIES": fmt.Sprint(strings.Count(families, "=")),
 		"FITZ_ADMIN_OPEN_READS": "true"}
-	c, _, err := config.Load(append([]string{"--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--auth", "token"}, args...),
+	c, _, err := config.Load(append([]string{"--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--auth", "token",
+		"--limit", "session_idle_ms=1h"}, args...), // a raw client sends no PING, and may be silent for most of a slow test
 		func(name string) string { return environment[name] }, io.Discard)
 	if err != nil {
 		t.Fatal(err)
