@@ -144,6 +144,13 @@ var journalRules = []rule{
 		j.signal("go", "yes")
 		j.completes("charge scan end", "charge=charge1, scan=scan1, go=yes")
 	}},
+	{"a removed pool stops the threads behind its wait", nil, func(t *testing.T, x *site) {
+		testRemovedPool(t, x, nil, "go", func(j *job) { j.signal("go", "") })
+	}},
+	{"a removed pool stops them too if it came after the send of that wait", nil, func(t *testing.T, x *site) {
+		packing, open := gate(t)
+		testRemovedPool(t, x, []Op{send("pack", x.child(packing))}, "pack", func(*job) { open() })
+	}},
 	{"a timer that has beaten a step does so in every run", nil, func(t *testing.T, x *site) {
 		ship, open := gate(t)
 		timed := race(step("ship"), pause(3*time.Second)).then(step("confirm"), step("refund"))
@@ -177,6 +184,23 @@ var journalRules = []rule{
 		j.endsWithBoth()
 	}},
 	{"a killed worker's calls count although they have no value", nil, testKilledCalls},
+}
+
+// testRemovedPool removes a pool between some ops and a wait, while the job waits. Another pool follows the wait.
+func testRemovedPool(t *testing.T, x *site, before []Op, awaited string, wake func(*job)) {
+	rest := []Op{wait(awaited), all(step("c"), step("d"))}
+	old := slices.Concat(before, []Op{all(step("a"), step("b"))}, rest)
+	j := x.start(t, nil, old...)
+	j.waitsFor(awaited)
+	j.deploy(slices.Concat(before, rest)...)
+	wake(j)
+	j.diverges()
+	equal(t, j.callsOf("c")+j.callsOf("d"), 0)
+
+	j.deploy(old...)
+	j.runNow(nil)
+	equal(t, j.end().State, fitz.QueueJobStateCompleted)
+	equal(t, j.callsOf("c")+j.callsOf("d"), 2)
 }
 
 // endsWithBoth checks that a job completes with the first value of the step a, and a value of b.

@@ -111,10 +111,8 @@ func sendUnchanged(a *author) *randomFlow {
 	return (&randomFlow{author: a}).send(nap("nap"))
 }
 
-// sendSuspended puts a plain step behind the wait. A threaded entry does not hold a threaded call, so threads
-// that began there could have their effects although the change has removed an earlier pool.
 func sendSuspended(a *author) *randomFlow {
-	return (&randomFlow{author: a, suspended: true}).send(wait("deploy"), a.sure())
+	return (&randomFlow{author: a, suspended: true}).send(wait("deploy"))
 }
 
 func sendInterrupted(a *author) *randomFlow {
@@ -129,12 +127,12 @@ func sendInterrupted(a *author) *randomFlow {
 	return f.send(step("deploy"))
 }
 
-// send writes a handler around some ops, and sends its job.
-func (f *randomFlow) send(middle ...Op) *randomFlow {
+// send writes a handler around an op, and sends its job.
+func (f *randomFlow) send(middle Op) *randomFlow {
 	a := f.author
 	f.sent = make(chan struct{})
 	f.passed = append([]statement{{a.sure()}}, a.statements(2)...)
-	f.rest = slices.Concat([]statement{middle}, a.statements(1), []statement{{nap("last"), step("end")}})
+	f.rest = slices.Concat([]statement{{middle}}, a.statements(1), []statement{{nap("last"), step("end")}})
 	f.job = a.site.send(a.t, 0, a.script.answer, f.program())
 	close(f.sent)
 	return f

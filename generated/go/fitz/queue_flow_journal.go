@@ -23,6 +23,7 @@ type journalEntry struct {
 	call    wire.QueueStepCall
 	reached bool // this run has made the call
 	due     bool // the handler has got the result that the call follows
+	skipped bool // it is threaded, and the run has reached a later wait first
 }
 
 // entryCount counts entries, and those among them that the flow's own goroutine has made.
@@ -55,6 +56,11 @@ type flowJournal struct {
 	unreached entryCount
 	due       entryCount // among the unreached ones
 
+	pooled        []*journalEntry // the threaded steps and sends, in the listing's order
+	pooledThrough map[string]int  // how many of them are listed up to each step
+	pooledPassed  int             // how many of them precede a reached wait
+	skipped       int             // how many of those are unreached
+
 	openedAt  time.Duration
 	last      callKey       // the result that the handler got last
 	lastAt    time.Duration // when it got that result, or else the listing
@@ -70,11 +76,15 @@ func (j *flowJournal) load(step *wire.QueueStep) {
 	if step.HasWaitCall {
 		j.add(&journalEntry{key: callKey{step.Name, true}, call: step.WaitCall})
 	}
+	if len(j.pooled) > 0 {
+		j.pooledThrough[step.Name] = len(j.pooled)
+	}
 }
 
 func (j *flowJournal) add(e *journalEntry) {
 	if j.entries == nil {
 		j.entries, j.followers = map[callKey]*journalEntry{}, map[callKey][]*journalEntry{}
+		j.pooledThrough = map[string]int{}
 	}
 	if j.entries[e.key] != nil { // a step that has moved in the listing can be on two pages
 		return
@@ -84,6 +94,9 @@ func (j *flowJournal) add(e *journalEntry) {
 	j.remaining = append(j.remaining, e)
 	j.followers[follows] = append(j.followers[follows], e)
 	j.unreached.add(e, 1)
+	if e.call.Threaded && !e.key.wait {
+		j.pooled = append(j.pooled, e)
+	}
 }
 
 // open begins the run, after the listing.
@@ -116,10 +129,28 @@ func (j *flowJournal) reach(key callKey) *journalEntry {
 	if e.due {
 		j.due.add(e, -1)
 	}
+	if e.skipped {
+		j.skipped--
+	}
+	if key.wait && !e.call.Threaded {
+		j.passPools(e)
+	}
 	for len(j.remaining) > 0 && j.remaining[0].reached {
 		j.remaining = j.remaining[1:]
 	}
 	return e
+}
+
+// passPools notes the threaded calls that had ended before a wait, and that this run has not made. A signal or
+// a send can have listed the wait's step early, so the result that the wait follows counts too.
+func (j *flowJournal) passPools(wait *journalEntry) {
+	end := max(j.pooledThrough[wait.key.step], j.pooledThrough[wait.call.Follows])
+	for ; j.pooledPassed < end; j.pooledPassed++ {
+		if e := j.pooled[j.pooledPassed]; !e.reached {
+			e.skipped = true
+			j.skipped++
+		}
+	}
 }
 
 // noteResult makes later calls follow a result.
@@ -141,7 +172,7 @@ func (j *flowJournal) markFollowersDue(result callKey) {
 
 // forbids reports whether an unreached entry forbids a call to have an effect.
 func (j *flowJournal) forbids(c *journaledCall) bool {
-	return j.unreached.unthreaded > 0 || j.unreached.all > 0 && !c.threaded
+	return j.unreached.unthreaded > 0 || j.skipped > 0 || j.unreached.all > 0 && !c.threaded
 }
 
 // missing returns the step of the first unreached entry. There must be one.

@@ -21,8 +21,8 @@ type heldCall struct {
 	ranFor    time.Duration
 }
 
-// delays reports whether a call must wait before it has an effect. A threaded entry does not forbid a threaded call
-// to have one. The call still lets the replay continue first, because that may cancel it as an earlier run did.
+// delays reports whether a call must wait before it has an effect. A threaded call that no entry forbids to have
+// one still lets the replay continue first, because that may cancel it as an earlier run did.
 func (o *flowOrder) delays(c *journaledCall) bool {
 	j := &o.flow.journal
 	if c.added || j.unreached.all == 0 {

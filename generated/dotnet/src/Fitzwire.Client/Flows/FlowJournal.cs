@@ -17,10 +17,14 @@ internal sealed class FlowJournal(Clock clock)
     private readonly List<CallKey> _listed = [];
     private readonly Dictionary<CallKey, List<CallKey>> _followers = []; // of the results that were not returned yet
     private readonly HashSet<CallKey> _due = []; // they are unreached, and follow a result that was returned
+    private readonly List<CallKey> _pooled = []; // the threaded steps and sends, in the listing's order
+    private readonly Dictionary<string, int> _pooledThrough = []; // how many of them are listed up to each step
+    private readonly HashSet<CallKey> _skipped = []; // those that are unreached, and precede a reached wait
     private readonly TimeSpan _began = clock.Now;
     private CallKey _last = new("", IsWait: false); // the call whose result was returned last
     private TimeSpan _lastAt;
     private int _unthreaded; // among the unreached entries
+    private int _pooledPassed; // how many pooled calls precede a reached wait
     private bool _excusesThreads;
 
     /// <summary>How long the run waits for an unreached entry without progress.</summary>
@@ -28,6 +32,9 @@ internal sealed class FlowJournal(Clock clock)
 
     /// <summary>The step of the first unreached entry in the listing, or null if all are reached.</summary>
     public string? Missing => _unreached.Count == 0 ? null : _listed.First(_unreached.ContainsKey).Step;
+
+    /// <summary>Whether an entry of the flow's own context is unreached.</summary>
+    public bool MissesUnthreaded => _unthreaded > 0;
 
     /// <summary>Whether an earlier run had made further calls before it got its next result.</summary>
     public bool HoldsResults => _due.Count > 0;
@@ -42,6 +49,7 @@ internal sealed class FlowJournal(Clock clock)
         {
             if (step.Call is { } call) Add(new(step.Name, IsWait: false), call);
             if (step.WaitCall is { } wait) Add(new(step.Name, IsWait: true), wait);
+            if (_pooled.Count > 0) _pooledThrough[step.Name] = _pooled.Count;
         }
         Patience += extraPatience;
         Returned(_last);
@@ -52,21 +60,37 @@ internal sealed class FlowJournal(Clock clock)
         _unreached.Add(key, entry);
         _listed.Add(key);
         if (!entry.Threaded) _unthreaded++;
+        else if (!key.IsWait) _pooled.Add(key);
         var follows = new CallKey(entry.Follows, entry.FollowsWait);
         if (_followers.TryGetValue(follows, out List<CallKey>? followers)) followers.Add(key);
         else _followers[follows] = [key];
     }
 
     /// <summary>Whether an unreached entry holds a call. Threads have no order among themselves.</summary>
-    public bool Holds(bool isThreaded) => (isThreaded ? _unthreaded : _unreached.Count) > 0;
+    public bool Holds(bool isThreaded) => (isThreaded ? _unthreaded + _skipped.Count : _unreached.Count) > 0;
 
     /// <summary>Notes a call, and returns its listed entry if it has one.</summary>
     public Wire.QueueStepCall? Reach(CallKey key)
     {
         if (!_unreached.Remove(key, out Wire.QueueStepCall? entry)) return null;
         _due.Remove(key);
+        _skipped.Remove(key);
         if (!entry.Threaded) _unthreaded--;
+        if (!entry.Threaded && key.IsWait) PassPools(key.Step, entry.Follows);
         return entry;
+    }
+
+    /// <summary>
+    /// Notes the threaded calls that had ended before a wait, and that this run has not made. A signal or a
+    /// send can have listed the wait's step early, so the result that the wait follows counts too.
+    /// </summary>
+    private void PassPools(string wait, string follows)
+    {
+        int end = Math.Max(_pooledThrough.GetValueOrDefault(wait), _pooledThrough.GetValueOrDefault(follows));
+        for (; _pooledPassed < end; _pooledPassed++)
+        {
+            if (_unreached.ContainsKey(_pooled[_pooledPassed])) _skipped.Add(_pooled[_pooledPassed]);
+        }
     }
 
     /// <summary>Makes the entry of a call that begins now.</summary>

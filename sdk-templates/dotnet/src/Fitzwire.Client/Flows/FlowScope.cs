@@ -148,7 +148,7 @@ internal sealed partial class FlowScope : IFlowRun
             // Code that settles its job as its last act has not been cut short.
             if (Job.Working.IsCancellationRequested) NoticeEnd();
             // A failure can stop a pool of threads at another item in each run.
-            if (Journal.Holds(isThreaded: error is not null)) DivergeIfUnreached(error, reason);
+            if (error is null || Journal.MissesUnthreaded) DivergeIfUnreached(error, reason);
             if (error is null && Wait is { } wait)
             {
                 Fail(wait.Step, FlowCall.Rejection(wait.Step, Defaults.FlowUnfinishedWaitMessage));

@@ -44,6 +44,10 @@ class Journal:
         self._listed: dict[Call, QueueStepCall] = {}
         self._unreached: dict[Call, QueueStepCall] = {}  # in the order of the listing
         self._unthreaded = 0  # how many of the unreached entries
+        self._pooled: list[Call] = []  # the threaded steps and sends, in the order of the listing
+        self._pooled_through: dict[str, int] = {}  # how many of them are listed up to each step
+        self._pooled_passed = 0  # how many of them precede a reached wait
+        self._skipped = set[Call]()  # those among them that are unreached
         self._followers: dict[Call, list[Call]] = {}  # the entries that are not due, by the result that they follow
         self._due: dict[Call, QueueStepCall] = {}  # and unreached
         self._awaited = set[Call]()  # the due entries for which results still wait
@@ -60,8 +64,12 @@ class Journal:
         for step in steps:
             if step.call is not None:
                 self._listed[Call(step.name, False)] = step.call
+                if step.call.threaded:
+                    self._pooled.append(Call(step.name, False))
             if step.wait_call is not None:
                 self._listed[Call(step.name, True)] = step.wait_call
+            if self._pooled:
+                self._pooled_through[step.name] = len(self._pooled)
         for call, entry in self._listed.items():
             self._followers.setdefault(Call(entry.follows, entry.follows_wait), []).append(call)
             self._unthreaded += not entry.threaded
@@ -98,12 +106,25 @@ class Journal:
             return
         self.progress.note()
         self._unthreaded -= not entry.threaded
-        if not self._unreached or not (entry.threaded or self._unthreaded):
+        was_skipped = call in self._skipped
+        self._skipped.discard(call)
+        if call.is_wait and not entry.threaded:
+            self._pass_pools(call.step, entry.follows)
+        if not self._unreached or ((was_skipped or not entry.threaded) and not self.holds_call(threaded=True)):
             self._calls_freed.ring()
         self._due.pop(call, None)
         self._awaited.discard(call)
         if not self._awaited:
             self._free_results()
+
+    def _pass_pools(self, wait: str, follows: str) -> None:
+        """Notes the threaded calls that had ended before a wait, and that this run has not made (Q-231).
+
+        A signal or a send can have listed the wait's step early, so the result that the wait follows counts too.
+        """
+        end = max(self._pooled_passed, self._pooled_through.get(wait, 0), self._pooled_through.get(follows, 0))
+        self._skipped.update(call for call in self._pooled[self._pooled_passed : end] if call in self._unreached)
+        self._pooled_passed = end
 
     def note_returned(self, call: Call) -> None:
         self._last, self._has_cancelled, self._returned_at = call, False, self.progress.note()
@@ -129,7 +150,7 @@ class Journal:
 
     def holds_call(self, threaded: bool) -> bool:
         """Whether a function or a request for a wait must not begin yet. A pool of threads has no order."""
-        return self._unthreaded > 0 if threaded else bool(self._unreached)
+        return bool(self._unthreaded or self._skipped) if threaded else bool(self._unreached)
 
     async def admit(self, step: str, threaded: bool, cancelled: asyncio.Future[Any]) -> None:
         """Returns when `holds_call` is false. Raises Stopped if the call is cancelled or the scope winds down first."""
