@@ -43,7 +43,7 @@ bounds:
   inbound_total_bytes_max:
     {default: 268435456, unit: "receive buffer bytes", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop reading the sessions with the largest partial messages until usage drops",
-     because: "per-session limits alone do not protect the broker's memory"}
+     because: "Per-session limits alone do not protect the broker's memory. Unless it is set, fitzd lowers it on a machine with little memory (Q-25)."}
   records_per_frame_max:
     {default: 256, unit: "records", scope: "transport message", chosen_by: peer, reaction: close,
      beyond: "close `bad frame`",
@@ -749,7 +749,7 @@ bounds:
   storage_pending_bytes_max:
     {default: 268435456, unit: "bytes accepted and not written", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "changes are not accepted",
-     because: "A slow disk must not fill the memory."}
+     because: "A slow disk must not fill the memory. Unless it is set, fitzd lowers it on a machine with little memory (Q-25)."}
   storage_waiting_max:
     {default: 65536, unit: "requests that wait for the store", scope: "tenant and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "the broker is overloaded and did not execute the request",
@@ -1186,7 +1186,7 @@ bounds:
   attachment_buffer_bytes_max:
     {default: 67108864, unit: "bytes of unfinished files that may be packed", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "their blocks wait on the disk, which is slower",
-     because: "An upload can stall."}
+     because: "An upload can stall. Unless it is set, fitzd lowers it on a machine with little memory (Q-25)."}
   attachment_window_max:
     {default: 64, unit: "unanswered blocks", scope: "transfer", chosen_by: peer, reaction: refuse, codes: [ATTACHMENT_BAD_REQUEST],
      beyond: "10001",

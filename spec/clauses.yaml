@@ -677,7 +677,7 @@ clauses:
   Q-16: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestReservationsOfASessionAreBounded}, {test: broker/queue TestRefusedEnqueueCreatesNoQueue}, {scenario: queue/QUEUE-BOUNDS}]}
   Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
   Q-24: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {test: broker/queue TestChargesOfJobsMatchTheHeap}, {test: broker/queue TestOneQueueLeavesRoomForTheOthers}, {test: broker/queue TestDataBeyondTheIndexLimitOpensAndDrains}, {scenario: queue/QUEUE-INDEX}]}
-  Q-25: {proof: [{test: broker/queue TestFamiliesShareTheBudgetOfTheIndex}, {test: broker/config TestDefaultLimitsFollowTheMachine}, {test: broker/config TestLimitsThatAreSetKeepTheirMeaning}, {test: broker/cluster/agreement TestIndexBudgetIsTheLeastOfTheVotersThatHaveOne}]}
+  Q-25: {proof: [{test: broker/queue TestFamiliesShareTheBudgetOfTheIndex}, {test: broker/config TestDefaultLimitsFollowTheMachine}, {test: broker/config TestBuffersFollowTheMachine}, {test: broker/config TestLimitsThatAreSetKeepTheirMeaning}, {test: broker/cluster/agreement TestIndexBudgetIsTheLeastOfTheVotersThatHaveOne}]}
   # routes.md
   R-01: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}, {test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: sdk-templates/go/runtime/pattern TestErrorOffsets}, {scenario: listing/LIST-REFUSES}]}
   R-02: {proof: [{test: sdk-templates/go/runtime/pattern TestRoutesAreComparedByteByByte}, {scenario: lease/LEASE-GRANT}]}

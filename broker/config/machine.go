@@ -18,6 +18,8 @@ const (
 	cacheShare, diskShare = 8, 4
 	// leastMemory is assumed on a smaller machine, so that no derived limit becomes useless.
 	leastMemory = 64 << 20
+	// inboundFrames is how many of the largest frames still fit into the receive buffers of a small machine.
+	inboundFrames = 8
 )
 
 // FitTo derives the limits that are not set from the machine's memory and disk. It adds them to Derived, and to
@@ -27,7 +29,9 @@ func (c *Config) FitTo(m Machine) {
 		return
 	}
 	l, memory := &c.Limits, max(m.Memory, leastMemory)
-	c.shrinkCaches(memory / cacheShare)
+	divisor := divisorFor(memory / cacheShare)
+	c.shrinkCaches(divisor)
+	c.shrinkBuffers(divisor)
 
 	// The other half is for the garbage collector and for sessions. Started flows may exceed the budget by a quarter.
 	fitting := max(memory/2-cacheBytes(l), memory/cacheShare) / 5 * 4
@@ -56,15 +60,30 @@ func cacheBytes(l *bounds.Limits) int64 {
 	return l.StorageCacheBytes + l.KVCacheBytes + memtables*l.StorageMemtableBytes
 }
 
-// shrinkCaches halves the default caches until they would fit into so many bytes.
-func (c *Config) shrinkCaches(room int64) {
+// divisorFor returns the least power of two that makes the default caches fit into so many bytes.
+func divisorFor(room int64) int64 {
 	defaults, divisor := bounds.Default(), int64(1)
 	for cacheBytes(&defaults)/divisor > room {
 		divisor *= 2
 	}
-	c.derive("storage_cache_bytes", &c.Limits.StorageCacheBytes, defaults.StorageCacheBytes/divisor)
-	c.derive("kv_cache_bytes", &c.Limits.KVCacheBytes, defaults.KVCacheBytes/divisor)
-	c.derive("storage_memtable_bytes", &c.Limits.StorageMemtableBytes, defaults.StorageMemtableBytes/divisor)
+	return divisor
+}
+
+func (c *Config) shrinkCaches(divisor int64) {
+	l := &c.Limits
+	c.derive("storage_cache_bytes", &l.StorageCacheBytes, bounds.StorageCacheBytes/divisor)
+	c.derive("kv_cache_bytes", &l.KVCacheBytes, bounds.KVCacheBytes/divisor)
+	c.derive("storage_memtable_bytes", &l.StorageMemtableBytes, bounds.StorageMemtableBytes/divisor)
+}
+
+// shrinkBuffers divides the buffers between the network and the disk. Any burst of writes fills them, and a full one
+// only makes clients wait or retry.
+func (c *Config) shrinkBuffers(divisor int64) {
+	l := &c.Limits
+	c.derive("attachment_buffer_bytes_max", &l.AttachmentBufferBytesMax, bounds.AttachmentBufferBytesMax/divisor)
+	c.derive("storage_pending_bytes_max", &l.StoragePendingBytesMax, bounds.StoragePendingBytesMax/divisor)
+	inbound := max(bounds.InboundTotalBytesMax/divisor, min(inboundFrames*l.FrameRecvMax, bounds.InboundTotalBytesMax))
+	c.derive("inbound_total_bytes_max", &l.InboundTotalBytesMax, inbound)
 }
 
 // derive changes a limit, unless the operator has set it.

@@ -42,6 +42,32 @@ func TestDefaultLimitsFollowTheMachine(t *testing.T) {
 }
 
 //
+func TestBuffersFollowTheMachine(t *testing.T) {
+	for _, c := range []struct {
+		memory      int64
+		limit, want string
+	}{
+		{memory: 1, want: "uploads 2, pending 8, inbound 8"},
+		{memory: 128 * mib, want: "uploads 4, pending 16, inbound 16"},
+		{memory: 2 * gib, want: "uploads 64, pending 256, inbound 256"},
+		{128 * mib, "attachment_buffer_bytes_max=64MiB", "uploads 64, pending 16, inbound 16"},
+		{128 * mib, "frame_recv_max=16MiB", "uploads 4, pending 16, inbound 128"},
+		{128 * mib, "frame_recv_max=64MiB", "uploads 4, pending 16, inbound 256"},
+	} {
+		var args []string
+		if c.limit != "" {
+			args = []string{"--limit", c.limit}
+		}
+		l := fitted(t, config.Machine{Memory: c.memory}, args...).Limits
+		got := fmt.Sprintf("uploads %d, pending %d, inbound %d", l.AttachmentBufferBytesMax/mib,
+			l.StoragePendingBytesMax/mib, l.InboundTotalBytesMax/mib)
+		if got != c.want {
+			t.Errorf("%d bytes of memory and the limit %q: %s, want %s", c.memory, c.limit, got, c.want)
+		}
+	}
+}
+
+//
 func TestLimitsThatAreSetKeepTheirMeaning(t *testing.T) {
 	set := fmt.Sprintf("queue_index_bytes_max=1GiB,queue_depth_max=%d,kv_cache_bytes=64MiB", bounds.QueueDepthMax)
 	for memory, warnings := range map[int64]int{512 * mib: 1, 64 * gib: 0} {
