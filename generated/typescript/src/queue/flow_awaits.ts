@@ -17,13 +17,21 @@ interface Frame {
 /** How many frames are read. A deeper trace is taken to end in an unknown place. */
 const framesMax = 64;
 
+const keepFrames = (_: unknown, frames: Frame[]): Frame[] => frames;
+
+/** Does nothing if `Error` is frozen. */
+function setTraceHooks(limit: unknown, prepare: unknown): void {
+  Reflect.set(Error, 'stackTraceLimit', limit);
+  Reflect.set(Error, 'prepareStackTrace', prepare);
+}
+
 /** Returns the caller's frames, followed by the async functions that await it, as far as each has only one awaiter. */
 function framesOfCaller(): Frame[] {
-  const hooks = { stackTraceLimit: framesMax, prepareStackTrace: (_: unknown, frames: Frame[]): Frame[] => frames };
-  const saved = Object.keys(hooks).map((name) => [name, Reflect.get(Error, name) as unknown] as const);
-  for (const [name, value] of Object.entries(hooks)) Reflect.set(Error, name, value); // Error may be frozen
+  const limit: unknown = Reflect.get(Error, 'stackTraceLimit');
+  const prepare: unknown = Reflect.get(Error, 'prepareStackTrace');
+  setTraceHooks(framesMax, keepFrames);
   const stack: unknown = new Error().stack;
-  for (const [name, value] of saved) Reflect.set(Error, name, value);
+  setTraceHooks(limit, prepare);
   return Array.isArray(stack) ? (stack as Frame[]) : [];
 }
 
@@ -100,8 +108,9 @@ export class StrayBranches {
     if (own.visibly && isByCode) this.#continuedAt = Math.max(this.#continuedAt, own.began);
     const isLeftOnPurpose = this.#returned && follows === undefined && !inAll;
     return () => {
+      if (!own.inBranch()) return false; // a trace is costly, and sequential code needs none here
       const last = framesOfCaller();
-      if (last.length === 0 || last.length >= framesMax || reachesCode(last) || !own.inBranch()) return false;
+      if (last.length === 0 || last.length >= framesMax || reachesCode(last)) return false;
       const hasContinued = this.#continuedAt > since || (this.#returned && !isLeftOnPurpose);
       return hasContinued || (own.visibly && last.at(-1)?.isPromiseAll?.() === true);
     };
