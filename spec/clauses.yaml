@@ -585,8 +585,8 @@ clauses:
   Q-211: {proof: [{scenario: queue/HISTORY-KEPT}, {scenario: queue/HISTORY-SDK-KEPT}, {test: broker/queue TestRerunSendsACopy}, {test: broker/queue TestRerunNeedsAHistory}]}
   Q-212: {proof: [{test: broker/queue TestCheckAndSalvageOfHistories}]}
   Q-213: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestLargeValuesAreFilesOfTheirRows}, {test: broker/queue TestInvalidFileOfAValueIsRejected}, {test: broker/queue TestLargeValuesDoNotCountForTheQueuesBytes}]}
-  Q-214: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestCompletionWithAnUnknownFileIsARetry}, {test: broker/queue TestDroppedResultIsNeverAnEmptyOne}, {test: broker/queue TestLateCompletionKeepsALargeResult}, {test: broker/queue TestWaitHasALargeResultWithoutARecord}]}
-  Q-215: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestValuesMayExceedTheQuota}, {test: broker/queue TestBacklogOfLargeValuesDrainsWithoutRepeatingAStep}, {test: broker/queue TestUploadOfAResultStopsCountingAtTheCompletion}]}
+  Q-214: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestCompletionWithAnUnknownFileIsARetry}, {test: broker/cluster TestLargeResultSurvivesAHandoverBeforeItsCompletion}, {test: broker/queue TestResultThatWasUploadedBeforeARestartNeedsNoRoom}, {test: broker/queue TestDroppedResultIsNeverAnEmptyOne}, {test: broker/queue TestLateCompletionKeepsALargeResult}, {test: broker/queue TestWaitHasALargeResultWithoutARecord}]}
+  Q-215: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestValuesMayExceedTheQuota}, {test: broker/queue TestBacklogOfLargeValuesDrainsWithoutRepeatingAStep}, {test: broker/queue TestUploadOfAResultStopsCountingAtTheCompletion}, {test: broker/queue TestUploadOfAValueWithoutRoomIsToBeRepeated}]}
   Q-216: {proof: [{scenario: queue/VALUES-LARGE}, {test: broker/queue TestOlderClientNeverSeesAnEmptyValue}, {test: broker/queue TestOperatorSeesTheStartOfALargeValue}]}
   Q-217: {proof: [{test: broker/queue TestSalvageOfLargeValues}]}
   Q-218: {proof: [{scenario: queue/VALUES-SDK}]}
@@ -616,6 +616,7 @@ clauses:
   Q-48: {proof: [{test: broker/queue TestFirstSuccessWins}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-SETTLE}, {scenario: queue/QUEUE-KEEP}]}
   Q-18: {proof: [{test: broker/queue TestAttemptsAreCountedWithoutALimit}, {test: broker/queue TestDeadLettersAreLoggedAndCounted}, {test: broker/queue TestDeadLetters}, {test: broker/queue TestEndOfTheBrokerIsNoAttempt}, {test: broker/internal/e2e TestOperatorChangesAQueue}, {scenario: queue/QUEUE-DEAD}]}
   Q-90: {proof: [{scenario: queue/CONTROL-UNDECODABLE}, {scenario: queue/CONTROL-SDK-UNDECODABLE}, {test: broker/queue TestUndecodableJobHasAnHourAcrossRestarts}, {test: broker/queue TestDecodingResetsTheHour}]}
+  Q-240: {proof: [{test: broker/queue TestRejectedCompletionKeepsItsReservationAndItsFile}, {test: broker/queue TestResultsOfStepsWaitForAFullDiskInTheirOrder}, {test: broker/queue TestNextRunSeesTheValueThatWaitedForAFullDisk}, {test: broker/queue TestValuesThatWaitForAFullDiskAreLimited}]}
   Q-49: {proof: [{test: broker/queue TestOldClientsGainTheBackoff}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LOSSES}]}
   Q-50: {proof: [{test: broker/queue TestPoisonUsesOnlyItsOwnAttempts}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LOSSES}]}
   Q-56: {proof: [{test: broker/queue TestLastAttemptStartsWithItsKeep}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LAST-KEEP}, {scenario: queue/JOBS-SDK-LAST-ATTEMPT}, {scenario: queue/JOBS-SDK-LAST-ATTEMPT-LEAVING}]}

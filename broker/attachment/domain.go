@@ -182,7 +182,7 @@ func (d *Domain) Create(s peer.Session, call peer.Call, req wire.AttachmentCreat
 		f = d.start(s, name, &req)
 	}
 	if f.code != 0 {
-		d.answer(request{s, call}, f)
+		d.answer(request{s, call}, f.forFile(req.Value))
 		return
 	}
 	reply.ID = name.ID
@@ -227,6 +227,15 @@ func authorize(s peer.Session, req *wire.AttachmentCreateRequestView, beyondBoun
 		return failure{wire.CodeAttachmentUnauthorized, wire.TextPermissionDenied}
 	}
 	return failure{}
+}
+
+// forFile returns a failure as the writer of a file gets it. For a large value a lack of room is "busy", because a worker
+// repeats the upload after that, whereas after "full" it completes its job without the result.
+func (f failure) forFile(isValue bool) failure {
+	if isValue && f.code == wire.CodeAttachmentFull {
+		f.code = wire.CodeAttachmentBusy
+	}
+	return f
 }
 
 // checkRoom returns why a family cannot begin a file.

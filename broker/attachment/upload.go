@@ -153,7 +153,7 @@ func (u *upload) storeFirst() {
 	code, text := u.file.Append(u.ctx, block)
 	u.mu.Lock()
 	if code != 0 {
-		u.end(failure{code, text})
+		u.end(failure{code, text}.forFile(u.isValue))
 		return
 	}
 	u.stored++

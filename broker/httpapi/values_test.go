@@ -230,16 +230,18 @@ func TestWorkerStoresLargeValuesWithOnlyConsume(t *testing.T) {
 	}
 }
 
-// Q-218
-func TestResultWithoutRoomIsDropped(t *testing.T) {
-	small := start(t, "--limit", "attachment_family_bytes_max=100000", "--limit", "queue_value_excess_bytes_max=100000")
+// Q-215
+func TestResultWithoutRoomLeavesItsJobReserved(t *testing.T) {
+	small := start(t, "--limit", "attachments_per_family_max=1")
 	c, large := small.dial(), filler("v", 500_000)
 	job := c.newJob()
 	reserved := c.reserve()
-	c.rejected(429, "queue.set_step", job+`,"name":"a",`+text("value", large), "attachment.full")
-	c.rejected(429, "commit.apply", `"parts":[{"complete":{`+reserved+","+text("result", large)+`}}]`, "attachment.full")
-	c.call("queue.complete", reserved+","+text("result", large))
-	c.rejected(410, "queue.get", job, "queue.result_dropped")
+	c.valueFile(filler("o", 2<<20))
+	c.rejected(503, "queue.set_step", job+`,"name":"a",`+text("value", large), "attachment.busy")
+	c.rejected(503, "commit.apply", `"parts":[{"complete":{`+reserved+","+text("result", large)+`}}]`, "attachment.busy")
+	c.rejected(503, "queue.complete", reserved+","+text("result", large), "attachment.busy")
+	c.call("queue.complete", reserved+","+text("result", "small"))
+	c.call("queue.get", job, text("result", "small"))
 
 	job = c.newJob()
 	c.call("queue.complete", c.reserve()+`,"result_dropped":true`)

@@ -14,49 +14,67 @@ import (
 // FailStep stores the failure of a running job's step, unless that has a result, and replies once the result is
 // durable.
 func (d *Domain) FailStep(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueFailStepRequestView) {
-	name, follows := string(req.Name), string(req.Follows)
+	name := string(req.Name)
 	if d.rejectsEmpty(s, call, "name", name) {
 		return
 	}
 	failure := domain.Encode(new(req.Failure.Owned()))
 	measureStorage(d, s.Family())
-	d.Execute(s, call, store.Removing, len(req.Route)+len(name)+len(failure)+len(req.Causes)+len(req.Trace), func(f *family, now clock.Instant) {
+	bytes := len(req.Route) + len(name) + len(failure) + len(req.Causes) + len(req.Trace)
+	d.Execute(s, call, store.Reading, bytes, func(f *family, now clock.Instant) {
 		f.Serve(now)
-		j := f.present(s, call, r, req.MessageID)
-		if j == nil {
+		if !f.unstored.mustWait() {
+			f.failStep(s, call, r, &req, name, failure, now)
 			return
 		}
-		if !j.HeldBy(j.Holder(), req.Token, now) {
-			f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
-			return
-		}
-		var c change
-		noteCall := func() {
-			if req.HasCall {
-				f.noteEntry(&c.batch, j, name, rows.Call, req.Call)
-			}
-		}
-		if step := f.Flows.Node(j.ID).Step(name); step != nil && (step.HasValue || step.Closed || step.HasJobs()) {
-			noteCall()
-			f.submitNotes(c.batch)
-			reply := domain.Encode(&wire.QueueFailStepReply{Stored: step.Failed})
-			f.whenDurable(s, call, step.Writing(), func(call peer.Call) { s.Reply(call, reply) })
-			return
-		}
-		if rejection := f.checkFailure(j, name, follows, len(failure)); rejection != nil {
-			f.ReplyError(s, call, rejection.Code, rejection.Text)
-			return
-		}
-		f.skipOccurrence(j)
-		step := f.Flows.SetFailure(&c.batch, j, name, follows, failure)
-		noteCall()
-		if !req.Failure.Abandoned {
-			f.storeStepFailure(&c.batch, j, s, &req)
-		}
-		c.publish = func() { f.Flows.Publish(step) }
-		request := f.Hold(s, call)
-		f.submit(c, func() { request.Reply(domain.Encode(&wire.QueueFailStepReply{Stored: true})) })
+		var kept wire.QueueFailStepRequestView
+		decodeCopy(&kept, new(req.Owned()))
+		route := r.Clone()
+		f.unstored.add(s, call, f.Jobs.Find(r, req.MessageID), name, unstoredResult{
+			bytes: bytes, execute: func(call peer.Call, now clock.Instant) { f.failStep(s, call, route, &kept, name, failure, now) },
+		})
 	})
+}
+
+// failStep executes a FAIL_STEP whose write the store accepts. failure is the request's, encoded.
+func (f *family) failStep(
+	s peer.Session, call peer.Call, r pattern.Route, req *wire.QueueFailStepRequestView, name string, failure []byte, now clock.Instant,
+) {
+	follows := string(req.Follows)
+	j := f.present(s, call, r, req.MessageID)
+	if j == nil {
+		return
+	}
+	if !j.HeldBy(j.Holder(), req.Token, now) {
+		f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
+		return
+	}
+	var c change
+	noteCall := func() {
+		if req.HasCall {
+			f.noteEntry(&c.batch, j, name, rows.Call, req.Call)
+		}
+	}
+	if step := f.Flows.Node(j.ID).Step(name); step != nil && (step.HasValue || step.Closed || step.HasJobs()) {
+		noteCall()
+		f.submitNotes(c.batch)
+		reply := domain.Encode(&wire.QueueFailStepReply{Stored: step.Failed})
+		f.whenDurable(s, call, step.Writing(), func(call peer.Call) { s.Reply(call, reply) })
+		return
+	}
+	if rejection := f.checkFailure(j, name, follows, len(failure)); rejection != nil {
+		f.ReplyError(s, call, rejection.Code, rejection.Text)
+		return
+	}
+	f.skipOccurrence(j)
+	step := f.Flows.SetFailure(&c.batch, j, name, follows, failure)
+	noteCall()
+	if !req.Failure.Abandoned {
+		f.storeStepFailure(&c.batch, j, s, req)
+	}
+	c.publish = func() { f.Flows.Publish(step) }
+	request := f.Hold(s, call)
+	f.submit(c, func() { request.Reply(domain.Encode(&wire.QueueFailStepReply{Stored: true})) })
 }
 
 // checkFailure returns why a step without a result cannot get a failure of some bytes.

@@ -34,6 +34,7 @@ type family struct {
 	failures *failures.Writer
 	attempts attempts
 	waiters  waiters
+	unstored unstoredResults
 
 	finishing finishing
 	pilots    pilots
@@ -64,6 +65,7 @@ func (f *family) Init() {
 	f.copying = map[*flow.Node][]*flow.Step{}
 	f.Budget, f.roomTimer.family, f.patrol.family = f.domain.Budget, f, f
 	f.waiters = waiters{family: f, byJob: map[*backlog.Job]*list.List{}, bySession: map[uint64][]*waiter{}}
+	f.unstored.family, f.unstored.byStep = f, map[sessionStep]*unstoredResult{}
 	f.Matcher = matching.New(matching.Env{
 		Limits: f.Limits, Clock: f.Clock,
 		ReplyError: f.ReplyError, Abandon: f.attempts.abandon, Announce: f.announce,
@@ -126,6 +128,7 @@ func (f *family) Due() clock.Instant {
 // Serve is part of domain.DurableFamily. Every operation begins with it. While the family is
 // paused nothing expires, so that deadlines cannot pile up more events than commands can.
 func (f *family) Serve(now clock.Instant) {
+	f.unstored.start(now) // first, so that no later run of a job misses a step's result
 	if f.Due() > now || f.Paused() {
 		return
 	}

@@ -25,35 +25,52 @@ func (d *Domain) SetStep(s peer.Session, call peer.Call, r pattern.Route, req wi
 		return
 	}
 	measureStorage(d, s.Family())
-	d.Execute(s, call, store.Removing, len(req.Route)+len(name)+len(req.Value), func(f *family, now clock.Instant) {
+	bytes := len(req.Route) + len(name) + len(req.Value)
+	d.Execute(s, call, store.Reading, bytes, func(f *family, now clock.Instant) {
 		f.Serve(now)
-		j := f.present(s, call, r, req.MessageID)
-		if j == nil {
+		if !f.unstored.mustWait() {
+			f.setStep(s, call, r, &req, name, value)
 			return
 		}
-		hold, unknown := f.holdValue(value)
-		defer hold.Release()
-		if unknown != nil && !f.Flows.Node(j.ID).Step(name).Decided() {
-			f.ReplyError(s, call, unknown.Code, unknown.Text)
-			return
-		}
-		c, done, rejection := f.setValue(j, name, value, false)
-		if rejection == nil && req.HasCall {
-			f.noteEntry(&c.batch, j, name, rows.Call, req.Call)
-		}
-		switch {
-		case rejection != nil:
-			f.ReplyError(s, call, rejection.Code, rejection.Text)
-		case done != nil:
-			f.submitNotes(c.batch)
-			f.answerWithValue(s, call, done, func(first rows.Value) domain.Message {
-				return setStepReply(first, true, done.TimedOut)
-			})
-		default:
-			request, reply := f.Hold(s, call), domain.Encode(setStepReply(value, false, false))
-			f.submit(c, func() { request.Reply(reply) })
-		}
+		var kept wire.QueueSetStepRequestView
+		decodeCopy(&kept, new(req.Owned()))
+		route, keptValue := r.Clone(), rows.Value{Inline: kept.Value, File: value.File}
+		f.unstored.add(s, call, f.Jobs.Find(r, req.MessageID), name, unstoredResult{
+			bytes: bytes, execute: func(call peer.Call, _ clock.Instant) { f.setStep(s, call, route, &kept, name, keptValue) },
+		})
 	})
+}
+
+// setStep executes a SET_STEP whose write the store accepts.
+func (f *family) setStep(
+	s peer.Session, call peer.Call, r pattern.Route, req *wire.QueueSetStepRequestView, name string, value rows.Value,
+) {
+	j := f.present(s, call, r, req.MessageID)
+	if j == nil {
+		return
+	}
+	hold, unknown := f.holdValue(value)
+	defer hold.Release()
+	if unknown != nil && !f.Flows.Node(j.ID).Step(name).Decided() {
+		f.ReplyError(s, call, unknown.Code, unknown.Text)
+		return
+	}
+	c, done, rejection := f.setValue(j, name, value, false)
+	if rejection == nil && req.HasCall {
+		f.noteEntry(&c.batch, j, name, rows.Call, req.Call)
+	}
+	switch {
+	case rejection != nil:
+		f.ReplyError(s, call, rejection.Code, rejection.Text)
+	case done != nil:
+		f.submitNotes(c.batch)
+		f.answerWithValue(s, call, done, func(first rows.Value) domain.Message {
+			return setStepReply(first, true, done.TimedOut)
+		})
+	default:
+		request, reply := f.Hold(s, call), domain.Encode(setStepReply(value, false, false))
+		f.submit(c, func() { request.Reply(reply) })
+	}
 }
 
 func setStepReply(value rows.Value, duplicate, timedOut bool) domain.Message {

@@ -1,6 +1,8 @@
 package queue
 
 import (
+	"cmp"
+
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -43,6 +45,11 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 		}
 		bytes += len(x.Divergence.Missing) + len(x.Divergence.Called)
 	}
+	copies, refusal := d.copyInheritedResults(s.Family(), &req)
+	if refusal = cmp.Or(refusal, d.Store.For(s.Family()).Refusal(store.Removing)); refusal != "" {
+		d.rejectSettlements(s, call, r, &req, refusal)
+		return
+	}
 	changes := &settlements{batch: make(store.Batch, 0, 2*n), removed: make([]removal, 0, n)}
 	changes.measureRoom(d, s.Family())
 	unconfirmed := map[uint64]bool{}
@@ -50,7 +57,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 		unconfirmed[token] = true
 	}
 	var counts [len(settlementLabels)]int
-	d.Execute(s, call, store.Removing, bytes, func(f *family, now clock.Instant) {
+	d.Execute(s, call, store.Reading, bytes, func(f *family, now clock.Instant) {
 		f.Serve(now)
 		q, session := f.Jobs.Queue(r.Path()), s.Number()
 		var reply wire.QueueSettleReply
@@ -59,7 +66,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 		amends := false
 		for x := range req.Settlements.All() {
 			j := q.Find(x.MessageID)
-			hold, unknown := f.holdResult(&x)
+			hold, unknown := f.holdResult(&x, copies)
 			holds.Add(hold)
 			if unknown != nil {
 				withoutFile(&x, accepts(j, session, &x, now), unknown)

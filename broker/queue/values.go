@@ -73,20 +73,34 @@ func resultOf(x *wire.QueueSettlementView) rows.Result {
 	return r
 }
 
-// holdResult keeps the file of a completion, as holdValue does.
-func (f *family) holdResult(x *wire.QueueSettlementView) (*store.Hold, *domain.Rejection) {
+// resultFileOf returns the file that a completion names, which may be absent, or why that is invalid.
+func resultFileOf(x *wire.QueueSettlementView) (store.File, *domain.Rejection) {
 	if !x.HasResultFile || x.Outcome != wire.QueueOutcomeComplete {
-		return nil, nil
+		return store.File{}, nil
 	}
 	v, rejection := parseValue(x.Result, x.ResultFile.Owned(), true)
-	if rejection != nil {
-		return nil, rejection
-	}
-	return f.holdValue(v)
+	return v.File, rejection
 }
 
-// withoutFile changes a completion whose file cannot be named. Its job runs again, because a client could not tell which
-// result of a batch to upload again. If the job has left its queue, only the result is lost.
+// holdResult keeps the file of a completion, as holdValue does, but whatever the family's limits. If the file has a
+// copy, it changes the completion to name that.
+func (f *family) holdResult(x *wire.QueueSettlementView, copies resultCopies) (*store.Hold, *domain.Rejection) {
+	file, rejection := resultFileOf(x)
+	if !file.Present() {
+		return nil, rejection
+	}
+	if copied, found := copies[file]; found {
+		file, x.ResultFile.ID = copied, copied.ID
+	}
+	hold, code, text := f.Store.HoldBeyondLimits(file)
+	if code != 0 {
+		return nil, reject(code, text)
+	}
+	return hold, nil
+}
+
+// withoutFile changes a completion whose file is invalid or lost. Its job runs again, because a client could not tell
+// which result of a batch to upload again. If the job has left its queue, only the result is lost.
 func withoutFile(x *wire.QueueSettlementView, jobRemains bool, why *domain.Rejection) {
 	x.Result, x.HasResultFile, x.ResultDropped = nil, false, true
 	if jobRemains {

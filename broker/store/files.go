@@ -15,6 +15,8 @@ type Replicator interface {
 	Replicate(name filestore.Name) Replication
 	// Fetch gets a corrupt block from another node, or the whole file if it is missing.
 	Fetch(ctx context.Context, name filestore.Name, number uint32) error
+	// FetchUnnamed gets a whole file that no row names from the other nodes, if they have it.
+	FetchUnnamed(ctx context.Context, name filestore.Name) error
 	// Forget removes what this node has received of an unfinished file while it was a follower.
 	Forget(name filestore.Name)
 	// SyncApplied makes this node's rows as they are now survive a crash.

@@ -218,6 +218,18 @@ const TextUnknownFile = "the payload is unknown in this tenant: it is unfinished
 // is present. One that has lost its last owner needs room in its family again (T-17), and only then
 // may it read the disk.
 func (t Tenant) Hold(files ...File) (h *Hold, code wire.Code, text string) {
+	h, code, text = t.HoldBeyondLimits(files...)
+	if h != nil && h.Revived {
+		if text := t.beyondLimits(); text != "" {
+			h.Release()
+			return nil, wire.CodeAttachmentFull, text
+		}
+	}
+	return h, code, text
+}
+
+// HoldBeyondLimits is Hold for files that need no room in their family, because they store finished work.
+func (t Tenant) HoldBeyondLimits(files ...File) (h *Hold, code wire.Code, text string) {
 	for _, file := range files {
 		if !file.Present() {
 			continue
@@ -237,12 +249,6 @@ func (t Tenant) Hold(files ...File) (h *Hold, code wire.Code, text string) {
 			return nil, wire.CodeAttachmentBadRequest, "the size is not that of the file"
 		}
 		return nil, wire.CodeAttachmentNotFound, TextUnknownFile
-	}
-	if h != nil && h.Revived {
-		if text := t.beyondLimits(); text != "" {
-			h.Release()
-			return nil, wire.CodeAttachmentFull, text
-		}
 	}
 	return h, 0, ""
 }

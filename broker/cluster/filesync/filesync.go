@@ -57,7 +57,8 @@ type Sync struct {
 	wanted   wanted
 	// loads counts how often the data was replaced, and surveyedLoads is its value at the last survey.
 	loads, surveyedLoads uint64
-	untidy               bool // a file may have no owner
+	untidy               bool      // a file may have no owner
+	leadsSince           time.Time // when this node's latest broker lifetime began
 }
 
 // New returns a Sync that does nothing until Start, and ends with ctx.

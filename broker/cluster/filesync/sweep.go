@@ -134,13 +134,21 @@ func (s *Sync) awaitApplied(index uint64) bool {
 	return true
 }
 
+// isNewLeader reports whether this node began to lead less than attachment_idle_ms ago. A worker may then still name a
+// result that it has uploaded to the previous leader, and that only the other nodes have.
+func (s *Sync) isNewLeader() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return time.Since(s.leadsSince) < time.Duration(s.Limits.AttachmentIdleMs)*time.Millisecond
+}
+
 // judge answers a follower's question. Only a lifetime of the follower's term forgets a file.
 func (s *Sync) judge(r request) (answer verdict) {
 	serves := func() bool {
 		term, _, serving := s.Cluster.Leader()
 		return serving && term == r.Term
 	}
-	if !serves() {
+	if !serves() || s.isNewLeader() {
 		return verdict{}
 	}
 	for i, f := range r.Files {

@@ -18,8 +18,13 @@ import (
 // lagBlocks is how far an upload may run ahead of a majority, so that its last block waits for little.
 const lagBlocks = 2 * runBlocks
 
-// Replicator returns the replicator of the broker lifetime of a term.
-func (s *Sync) Replicator(term *replica.Term) store.Replicator { return replicator{s, term} }
+// Replicator returns the replicator of the broker lifetime of a term, which is about to begin.
+func (s *Sync) Replicator(term *replica.Term) store.Replicator {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.leadsSince = time.Now()
+	return replicator{s, term}
+}
 
 type replicator struct {
 	*Sync
@@ -29,6 +34,11 @@ type replicator struct {
 // Replicate implements store.Replicator.
 func (r replicator) Replicate(name filestore.Name) store.Replication {
 	return &upload{replicator: r, name: name, changed: make(chan struct{}, 1), copies: map[uint64]*remoteCopy{}}
+}
+
+// FetchUnnamed implements store.Replicator.
+func (r replicator) FetchUnnamed(ctx context.Context, name filestore.Name) error {
+	return r.fetch(ctx, name)
 }
 
 // Forget implements store.Replicator.

@@ -67,7 +67,7 @@ func (x *exchange) checkValueFile(ctx context.Context, member string, f file) er
 	return err
 }
 
-// uploadValue replaces the bytes of a slot with a file. A result without room is dropped, as by an SDK.
+// uploadValue replaces the bytes of a slot with a file.
 func (x *exchange) uploadValue(ctx context.Context, slot valueSlot) (err error) {
 	data, own := slot.bytes(), ownValue{uploaded: true}
 	if x.endpoint.returnsValues && !x.asFiles {
@@ -77,15 +77,10 @@ func (x *exchange) uploadValue(ctx context.Context, slot valueSlot) (err error) 
 		}
 	}
 	create := &wire.AttachmentCreateRequest{Route: slot.owner.FieldByName("Route").String(), Value: true, HasValue: true}
-	own.id, err = x.upload(ctx, create, data)
-	switch {
-	case slot.dropped != nil && hasCode(err, wire.CodeAttachmentFull):
-		slot.drop()
-	case err != nil:
+	if own.id, err = x.upload(ctx, create, data); err != nil {
 		return err
-	default:
-		x.own = own
-		slot.setFile(file{ID: own.id, Size: uint64(len(data))})
 	}
+	x.own = own
+	slot.setFile(file{ID: own.id, Size: uint64(len(data))})
 	return nil
 }

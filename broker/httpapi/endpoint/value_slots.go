@@ -13,11 +13,10 @@ import (
 
 // valueSlot is one step's value, signal or result in a wire value.
 type valueSlot struct {
-	member  *httpshape.Member
-	owner   reflect.Value     // the struct at which the member's paths begin
-	dropped *httpshape.Member // the flag beside it that marks it as missing, or nil
-	within  string            // the JSON path of its object, such as "parts[2].complete."
-	item    int               // the index in its array, or 0
+	member *httpshape.Member
+	owner  reflect.Value // the struct at which the member's paths begin
+	within string        // the JSON path of its object, such as "parts[2].complete."
+	item   int           // the index in its array, or 0
 }
 
 // hasValues reports whether any of the members, at any depth, can be a large value.
@@ -37,7 +36,6 @@ func appendSlots(slots []valueSlot, members []httpshape.Member, in valueSlot) []
 		if m.MayBeLargeValue {
 			slot := in
 			slot.member = m
-			slot.dropped, _, _ = findMember(members, m.Name+"_dropped")
 			slots = append(slots, slot)
 		}
 		if !hasValues(m.Members) {
@@ -83,12 +81,6 @@ func (s valueSlot) setFile(f file) {
 	s.clear()
 	target := fieldToSet(s.owner, s.member.FilePath)
 	target.Set(reflect.ValueOf(wire.QueueValueFile{ID: f.ID, Size: f.Size}).Convert(target.Type()))
-}
-
-// drop replaces the value with the flag dropped, which the slot must have.
-func (s valueSlot) drop() {
-	s.clear()
-	fieldToSet(s.owner, s.dropped.Path).SetBool(true)
 }
 
 func (s valueSlot) clear() {

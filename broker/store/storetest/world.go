@@ -257,6 +257,9 @@ func (w *World) Fill(full bool) {
 // Leave fills the disk up to that many free bytes.
 func (w *World) Leave(free uint64) { w.gate.used.Store(diskBytes - free) }
 
+// Exhaust sets whether the disk lacks the space even for deletes, so that the store accepts no write (ST-15).
+func (w *World) Exhaust(exhausted bool) { w.gate.exhausted.Store(exhausted) }
+
 // Settle returns when nothing is left to do at the present time, but for a write that is stalled.
 func (w *World) Settle() {
 	for {
@@ -334,6 +337,7 @@ type gate struct {
 	opened           sync.Cond
 	stalled, holding bool
 	used             atomic.Uint64
+	exhausted        atomic.Bool
 	onRead           atomic.Pointer[func(key []byte)]
 	follower         atomic.Pointer[func([]store.Batch)]
 	corrupt          sync.Map // keys, as strings
@@ -343,6 +347,8 @@ type gate struct {
 const diskBytes = 1 << 40
 
 func (g *gate) Space() (free, total uint64) { return diskBytes - g.used.Load(), diskBytes }
+
+func (g *gate) Exhausted() bool { return g.exhausted.Load() || g.Engine.Exhausted() }
 
 func (g *gate) Apply(batches []store.Batch, flush bool) error {
 	g.mu.Lock()

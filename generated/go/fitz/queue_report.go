@@ -21,8 +21,8 @@ var errNotDelivered error = local(sdk.CodeHandleStale, "the message does not com
 // whether by a handler's return, Complete or Commit, and with no other outcome. An empty body removes an earlier result.
 //
 // A result above 16 KiB (queue_result_bytes_max) is uploaded as a file before the completion. If storage has no room
-// for it, Get and Wait fail with queue.result_dropped. A handler's Commit instead repeats the upload until it is
-// cancelled, and a Commit after Receive fails with attachment.full.
+// for it, a handler repeats the upload until it is cancelled. After Receive, Complete and Commit fail with
+// attachment.busy, and can be called again.
 //
 // It fails with handle.stale if the delivery already has an outcome, and with config.invalid above 16 MiB
 // (queue_value_bytes_max). If a handler returns config.invalid from this call, its job becomes a dead letter, because a

@@ -12,7 +12,6 @@ import pytest
 import pytest_asyncio
 from celery_rig import token_broker
 from faults import Faults, faulty
-from fitzd import fitzd
 from flow_runs import running, scoped
 from secured import jwt
 from test_durable import route
@@ -387,17 +386,15 @@ async def test_a_typed_handle_returns_a_large_result(client: Client) -> None:
 
 @pytest.mark.asyncio
 @pytest.mark.parametrize("how", ["return", "complete"])
-async def test_a_result_without_room_is_dropped(how: str) -> None:
+async def test_a_result_is_dropped_if_its_upload_is_rejected_as_full(client: Client, wire: Wire, how: str) -> None:
     async def handle(job: QueueMessage) -> None:
-        job.set_result(bytes(4 << 20))
+        job.set_result(BYTES)
         if how == "complete":
             await job.complete()
 
-    limits = f"--limit=attachment_family_bytes_max={1 << 20}", "--limit=queue_value_excess_bytes_max=100000"
-    with fitzd("fitzd", *limits) as small:
-        async with connect(small["tcp"]) as client:
-            with pytest.raises(FitzError, match=r"queue\.result_dropped"):
-                await finish(client, handle)
+    wire.reject(ATTACHMENT_CREATE, "attachment.full")
+    with pytest.raises(FitzError, match=r"queue\.result_dropped"):
+        await finish(client, handle)
 
 
 @pytest.mark.asyncio

@@ -278,9 +278,8 @@ export class QueueMessage {
    * message's completion or commit, and with no other outcome. The broker keeps it for a day, unless the job or its
    * queue's policy has `keepFinishedMs`.
    *
-   * A result above 16 KiB (queue_result_bytes_max) is uploaded first. If storage has no room for it, the job completes,
-   * and `get` and `wait` reject with `queue.result_dropped`. A handler's commit instead repeats the upload until it is
-   * cancelled, and a commit after `receive` rejects with `attachment.full`.
+   * A result above 16 KiB (queue_result_bytes_max) is uploaded first. If storage has no room for it, a handler repeats
+   * the upload until it is cancelled. After `receive`, the call rejects with `attachment.busy`, and can be repeated.
    *
    * It throws `config.invalid` above 16 MiB (queue_value_bytes_max), and `handle.stale` once the delivery has an
    * outcome. If the first error escapes a handler, its job becomes a dead letter, because a retry would repeat the work

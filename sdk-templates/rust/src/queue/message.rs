@@ -171,8 +171,8 @@ impl QueueMessage {
     /// has dropped at a limit fails with `queue.result_dropped`.
     ///
     /// A result above 16 KiB (`queue_result_bytes_max`) is uploaded before the completion. If storage has no room for
-    /// it, the job is completed and the result is dropped. A commit cannot drop its result: in a handler it repeats the
-    /// upload until the handler is cancelled, and for a message of `receive` it fails with `attachment.full`.
+    /// it, a handler repeats the upload until it is cancelled. For a message of `receive`, the completion or commit
+    /// fails with `attachment.busy`.
     ///
     /// # Errors
     ///

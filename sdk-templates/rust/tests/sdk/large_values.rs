@@ -318,10 +318,9 @@ async fn an_upload_that_can_never_succeed_makes_a_dead_letter() {
 }
 
 #[tokio::test]
-async fn a_result_without_room_is_dropped() {
-    let setup =
-        Setup::new(&["--limit=attachment_family_bytes_max=100000", "--limit=queue_value_excess_bytes_max=100000"])
-            .await;
+async fn a_result_is_dropped_if_its_upload_is_rejected_as_full() {
+    let setup = Setup::new(&[]).await;
+    setup.proxy.fail(CREATE, FULL);
     let _consumer = setup.consume(async |job: QueueMessage| Ok(job.set_result(value(1 << 20))?)).await;
     let id = setup.send("").await;
     let waited = setup.client.queue().wait(JOBS, id, HOUR / 60, QueueWaitOptions::default()).await;

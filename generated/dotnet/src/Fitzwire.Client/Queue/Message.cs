@@ -105,9 +105,9 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
     /// </summary>
     /// <remarks>
     /// A job with a result keeps its record for a day, unless it or its queue's policy has <c>KeepFinished</c>.
-    /// A result above 16 KiB (<c>queue_result_bytes_max</c>) is uploaded first. If storage has no room for it, the job
-    /// completes and its readers get <c>queue.result_dropped</c>. A commit is then not applied: in a handler it waits
-    /// for room, and otherwise it fails. It throws <c>handle.stale</c> once the delivery has an outcome, and
+    /// A result above 16 KiB (<c>queue_result_bytes_max</c>) is uploaded first. If storage has no room for it, a
+    /// handler repeats the upload until it is cancelled, and any other caller gets <c>attachment.busy</c>.
+    /// It throws <c>handle.stale</c> once the delivery has an outcome, and
     /// <c>config.invalid</c> above the limit. If that error escapes a handler, its job becomes a dead letter, because a
     /// retry would repeat the work and fail again.
     /// </remarks>

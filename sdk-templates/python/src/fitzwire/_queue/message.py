@@ -349,8 +349,8 @@ class QueueMessage:
         retry would repeat the work and fail again.
 
         A result above 16 KiB (queue_result_bytes_max) is uploaded before the completion. If storage has no room for it,
-        the job completes without it, and `get` and `wait` raise `queue.result_dropped`. A commit cannot drop it: in a
-        handler it waits for room, and elsewhere it fails with `attachment.full`.
+        a handler repeats the upload until it is cancelled. After `receive`, `complete` and `commit` fail with
+        `attachment.busy`, and can be called again.
         """
         reserved = self._reserved
         try:
