@@ -1096,21 +1096,21 @@ bounds:
      beyond: "4005",
      because: "The indexes of all tenants must fit into memory. Unless it is set, fitzd derives it from the machine's (Q-25)."}
   queue_flow_excess_bytes_max:
-    {default: 0, unit: "bytes beyond queue_index_bytes_max, 0 for a quarter of it", scope: "started flows of a tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL], least: 0,
-     beyond: "4005, except for queue_finishing_flows_max flows; the job waits for room (Q-146)",
-     because: "Only a flow that can store its next step can finish and free its room."}
-  queue_finishing_flows_max:
-    {default: 16, unit: "flows that continue beyond the excess", scope: "tenant", chosen_by: peer, reaction: refuse, codes: [QUEUE_FULL],
-     beyond: "4005; the job waits until one of them has ended",
-     because: "A few flows that run to their end free room, where all together would only use more."}
-  queue_finishing_bytes_max:
-    {default: 16777216, unit: "bytes that those flows add to the index, and as many of values and children", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
-     beyond: "4005; the job waits for room. From half of it on, only the first of those flows continues",
-     because: "A flow that sends children without end must not fill the memory."}
-  queue_value_excess_bytes_max:
-    {default: 1073741824, unit: "bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max", scope: "tenant", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
-     beyond: "10006; a step's upload is repeated. From half of it on, only the first finishing flow begins steps (Q-146)",
-     because: "A step begins before the size of its value is known, and its flow frees room only by finishing."}
+    {default: 0, unit: "bytes of the spare, 0 for a quarter of the limit", scope: "flows at each limit in bytes", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL], least: 0,
+     beyond: "4005; the job waits for room, while a second spare lets flows end one at a time (Q-146)",
+     because: "Only a flow that can store its next step can end and free its room."}
+  queue_flow_spare_bytes_max:
+    {default: 1073741824, unit: "bytes", scope: "default of queue_flow_excess_bytes_max", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "A quarter of a large quota or disk is far more than one flow needs."}
+  queue_flow_grace_bytes:
+    {default: 16777216, unit: "bytes beyond the spare", scope: "flow that continues while others wait for room", chosen_by: peer, reaction: refuse, codes: [QUEUE_FULL],
+     beyond: "4005; the job waits for room (Q-146)",
+     because: "A wide flow must end at a small limit too, but one that sends children without end must not fill the memory."}
+  queue_flow_grace_file_bytes:
+    {default: 1073741824, unit: "bytes of large values beyond the spare", scope: "flow that continues while others wait for room", chosen_by: peer, reaction: refuse, codes: [QUEUE_FULL, ATTACHMENT_FULL],
+     beyond: "4005; the job waits for room (Q-146). Uploads that no row names yet get 10006 this far beyond a limit, and are repeated (Q-215)",
+     because: "A flow with large values must end at a small quota too."}
   queue_overhead:
     {default: 4096, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",

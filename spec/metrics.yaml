@@ -129,7 +129,7 @@ metrics:
     - {name: fitz_queue_examined_total, type: counter, doc: "Messages examined for RESERVE and TAKE."}
     - {name: fitz_queue_settled_total, type: counter, labels: [outcome], doc: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}
     - {name: fitz_queue_lost_total, type: counter, doc: "Reservations lost with their worker: its session ended, or a consumer let them expire."}
-    - {name: fitz_queue_dead_letters_total, type: counter, labels: [cause], doc: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt, unconfirmed, undecodable, operator, dependency or storage."}
+    - {name: fitz_queue_dead_letters_total, type: counter, labels: [cause], doc: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt, unconfirmed, undecodable, operator or dependency."}
     - {name: fitz_queue_failing, type: gauge, doc: "Queues whose last five attempts or more have all failed."}
     - {name: fitz_queue_stalled, type: gauge, labels: [cause], doc: "Queues with jobs that have waited for queue_stall_ms, by cause room, paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority or backlog."}
     - {name: fitz_queue_jobs_without_progress, type: gauge, doc: "Jobs that have run for queue_stall_ms without a new progress report or a step."}

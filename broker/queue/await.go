@@ -7,6 +7,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
@@ -76,7 +77,7 @@ func (f *family) checkWait(j *backlog.Job, name string, anyOf []string) *domain.
 	if need.Index == 0 {
 		return nil
 	}
-	return f.claimRoom(j, name, f.stepStage(j), need)
+	return f.claimRoom(j, name, admission.Work, need)
 }
 
 // replacesAny reports whether a request changes the names for which a step waits. The step may be nil.

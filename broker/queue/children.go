@@ -8,6 +8,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
@@ -165,7 +166,7 @@ func (f *family) checkChildren(r pattern.Route, jobs []Job, p *parentStep) *doma
 		return p.checkRepetition()
 	}
 	if len(jobs) == 0 {
-		return f.claimRoom(p.job, p.Name, f.stepStage(p.job), f.stepNeed(p.job, p.Name))
+		return f.claimRoom(p.job, p.Name, admission.Work, f.stepNeed(p.job, p.Name))
 	}
 	for i := range jobs {
 		p.adopt(f, &jobs[i], i == 0)
@@ -183,11 +184,9 @@ func (p *parentStep) claimRoom(f *family, r pattern.Route, g growth, stores bool
 	if rejection := g.checkCounts(f); rejection != nil {
 		return rejection
 	}
-	need := backlog.Need{
-		Path: strings.Clone(r.Path()), Jobs: max(g.depth, 0), Bytes: max(g.bytes, 0), Index: max(g.index, 0),
-		Stores: stores,
-	}
-	return f.claimRoom(p.job, p.Name, f.stepStage(p.job), need)
+	amount := admission.Amount{Jobs: max(g.depth, 0), Index: max(g.index, 0), Rows: max(g.bytes, 0)}
+	need := backlog.Need{Amount: amount, Path: strings.Clone(r.Path()), Stores: stores}
+	return f.claimRoom(p.job, p.Name, admission.Work, need)
 }
 
 // sendChildren stores jobs together with their step, and replies once that is durable.

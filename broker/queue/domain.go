@@ -129,7 +129,7 @@ func exportLabels(m *metrics.Queue) {
 	}
 	for _, label := range []string{
 		outcome.DeadOfAttempts, outcome.DeadOfRejection, outcome.DeadOfExpiry, outcome.DeadOfCorruption, outcome.DeadOfUnconfirmed,
-		outcome.DeadOfUndecodable, outcome.DeadOfOperator, outcome.DeadOfStep, outcome.DeadOfStorage,
+		outcome.DeadOfUndecodable, outcome.DeadOfOperator, outcome.DeadOfStep,
 	} {
 		m.DeadLettersTotal.WithLabelValues(label)
 	}

@@ -85,5 +85,5 @@ func (f *family) checkFailure(j *backlog.Job, name, follows string, bytes int) *
 	if rejection := noteFatal(j, f.checkNewStep(j, name, 0)); rejection != nil {
 		return rejection
 	}
-	return f.claimValueRoom(j, name, finishedWork, bytes)
+	return f.claimValueRoom(j, name, bytes)
 }

@@ -36,10 +36,11 @@ type family struct {
 	waiters  waiters
 	unstored unstoredResults
 
-	finishing finishing
-	pilots    pilots
+	leaders   leaders
 	roomTimer roomTimer
 	patrol    patrol
+
+	indexLowWater, quotaLowWater state.LowWater
 
 	secret      [sha256.Size]byte           // from which tokens are drawn
 	keeping     map[*backlog.Job]int        // KEEP requests whose write is not durable yet
@@ -97,6 +98,7 @@ func (f *family) token() uint64 {
 // is notified.
 func (f *family) announce() {
 	f.ReportIndex()
+	f.forgetEndedLeaders()
 	if f.Jobs.Totals().WaitingForRoom > 0 {
 		f.retryWhereRoom()
 	}

@@ -40,6 +40,9 @@ func newRequest(reservationSecs uint64, batch uint32, waitSecs uint64) *matching
 // reservation may be one.
 func (d *Domain) request(s peer.Session, call peer.Call, sel pattern.Selector, r *matching.Request) {
 	own := sel.Clone()
+	if d.Budget.Flows().Stored > 0 { // the delivery of a child books its result
+		measureStorage(d, s.Family())
+	}
 	d.Execute(s, call, store.Removing, len(sel.Text()), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		r.Worker, r.Call = f.Matcher.Worker(s), s.Hold(call)
@@ -134,6 +137,11 @@ func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reserva
 			passed++
 			continue
 		}
+		booking, admitted := f.claimResultRoom(j)
+		if !admitted {
+			passed++
+			continue
+		}
 		x, limit, terms := reservation{Snapshot: state.SnapshotOf(j)}, j.AttemptLimit(), r.Terms
 		if r.ShowsLimit {
 			x.attemptLimit = limit
@@ -149,6 +157,10 @@ func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reserva
 		x.token, x.ahead = f.token(), j.LeadsRun(state.ReadAhead) && j.Size <= bounds.QueueCacheBodyMax
 		taken = append(taken, x)
 		f.Jobs.Reserve(j, r.Worker.Session.Number(), x.token, terms, now, r.Reservation)
+		if booking.Flow != 0 {
+			j.Book(booking)
+			f.ReportIndex()
+		}
 		if r.Routed() {
 			q.Rotate(r.Takes)
 		}

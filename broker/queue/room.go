@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -38,6 +39,8 @@ type plan struct {
 	uniqueKeys map[[2]string]plannedKey // by path and name
 	groups     map[groupOfQueue]int64   // the growth of those with a limit
 	duplicates int64
+	session    uint64            // that sends, or 0 for the broker
+	overQuota  bool              // the send has room only as a follow-up
 	storable   wire.Capabilities // those that the data format is known to allow
 }
 
@@ -129,8 +132,8 @@ func (g growth) reclaimQueues(f *family, spared map[string]growth) {
 }
 
 // check rejects a growth for which there is no room. Clients rely on the limit's name
-// coming first.
-func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
+// coming first. session is that of the sender, or 0.
+func (g growth) check(f *family, r pattern.Route, session uint64) *domain.Rejection {
 	if rejection := g.checkCounts(f); rejection != nil {
 		return rejection
 	}
@@ -140,18 +143,17 @@ func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
 		depth, bytes, deadLetters = q.Depth(), f.BytesOf(q), q.Count(backlog.Dead)
 	}
 	// A duplicate, a replacement or a commit that completes jobs may add nothing. It then fits even beyond a limit.
-	exceeds := func(used, added, limit int64) bool { return added > 0 && used+added > limit }
-	index := f.IndexRoom()
-	if index.Free > 0 {
-		f.FollowUpBase = 0
+	exceeds := func(used, added, limit int64) bool {
+		return added > 0 && !admission.Admit(admission.Send, added, admission.Flow{}, admission.Limit{Size: limit, Used: used})
 	}
+	index := f.IndexRoom()
 	crowds := g.index > 0 && f.CrowdsOut(r.Path(), g.index, index.Free)
 	switch {
 	case exceeds(depth, g.depth, f.Limits.QueueDepthMax):
 		return full("queue_depth_max", "queue", deadLetters)
 	case exceeds(bytes, g.bytes, f.Limits.QueueBytesMax):
 		return full("queue_bytes_max", "queue", deadLetters)
-	case (crowds || g.index > max(index.Free, 0)) && f.sharesExcess(r.Path(), g.index):
+	case (crowds || g.index > max(index.Free, 0)) && f.admitsFollowUp(session, r.Path(), g, index.Limit):
 		return nil
 	case exceeds(0, g.index, index.Free):
 		return full(index.Limit, "family", f.Jobs.Totals().Jobs[backlog.Dead])
@@ -163,7 +165,7 @@ func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
 	return nil
 }
 
-// checkCounts is the part of check that has no excess for flows.
+// checkCounts is the part of check that has no spare for flows.
 func (g growth) checkCounts(f *family) *domain.Rejection {
 	switch {
 	case g.queues > 0 && int64(f.Jobs.Queues().Len())+g.queues > f.Limits.QueuesPerFamilyMax:

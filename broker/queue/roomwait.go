@@ -4,12 +4,14 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// This file lets a job wait for room when its step was rejected, and makes it ready when there is some. The
+// This file lets a job wait for room when its step or its delivery was rejected, and makes it ready when there is some. The
 // broker decides that from its own rejection, so it holds for every SDK.
 
 const (
@@ -33,13 +35,23 @@ func shortageOf(j *backlog.Job, e *outcome.Event) *backlog.Shortage {
 	return nil
 }
 
-// waitForRoom publishes such an end of an attempt.
+// awaitRoom returns the fate of a job that waits for room. It uses no attempt.
+func (f *family) awaitRoom(j *backlog.Job, s *backlog.Shortage) fate {
+	x := f.attempts.decide(j, outcome.Event{Kind: outcome.Snoozed})
+	x.shortage = s
+	return x
+}
+
+// waitForRoom publishes such a fate. A flow that gets more room than others, or less because of its size, has lines of
+// its own.
 func (f *family) waitForRoom(x fate) {
-	var finishingFlow uint64
-	if _, admitted := f.finishingRank(x.job); admitted {
-		finishingFlow = f.rootOf(x.job).ID
+	var flow uint64
+	root := f.Flows.Root(x.job)
+	if f.leaders.has(root) || f.Flows.HeldBy(root).In(admission.Stored) > bounds.QueueFlowGraceBytes {
+		flow = root.ID
 	}
-	f.Jobs.WaitForRoom(x.job, x.Details, x.shortage, f.stepStage(x.job) != firstStep, finishingFlow)
+	f.Flows.Nominate(root)
+	f.Jobs.WaitForRoom(x.job, x.Details, x.shortage, f.hasStarted(x.job), flow)
 	if !f.roomTimer.Links().Filed() {
 		f.Wheel.Set(&f.roomTimer, f.Clock.Now().Add(roomPoll))
 	}
@@ -58,19 +70,16 @@ func (f *family) retryWhereRoom() {
 
 // hasRoomFor reports whether a line's first job would get room after those that are already retrying.
 func (f *family) hasRoomFor(l *backlog.RoomLine) bool {
-	j, ahead := l.First(), int64(l.Retrying())
-	v := f.judgeRoom(f.stepStage(j), &l.Need, ahead)
-	if v.pilotOnly {
-		return f.pilots.admits(j, ahead)
-	}
-	return v.rejection == nil || v.needsFinishingSlot() && f.mayFinish(j, &v, &l.Need, ahead)
+	j := l.First()
+	n := &j.Shortage().Need
+	return f.checkRoom(j, admission.Work, n, int64(l.Retrying())).limit == "" && f.writeRefusal(n) == ""
 }
 
 // roomTimer makes the family take a step while jobs wait for room.
 type roomTimer struct {
 	timer.Deadline
 	family     *family
-	nextGroups clock.Instant // for admitGroupHeads, which walks the finishing flows
+	nextReview clock.Instant // of the leaders
 }
 
 // Expire is part of timer.Task. The step ends with announce, which calls retryWhereRoom.
@@ -78,9 +87,9 @@ func (t *roomTimer) Expire() {
 	f := t.family
 	if lines := f.Jobs.RoomLines(); lines > 0 {
 		f.Then(func() { measureStorage(f.domain, f.Number) })
-		if now := f.Clock.Now(); now >= t.nextGroups {
-			t.nextGroups = now.Add(roomPoll)
-			f.admitGroupHeads()
+		if now := f.Clock.Now(); now >= t.nextReview {
+			t.nextReview = now.Add(roomPoll)
+			f.reviewLeaders()
 		}
 		rounds := time.Duration((lines + linesExamined - 1) / linesExamined)
 		f.Wheel.Set(t, f.Clock.Now().Add(max(roomPoll/rounds, time.Millisecond)))

@@ -128,14 +128,15 @@ func (d *Domain) sendValid(
 		})
 		return
 	}
-	d.Execute(s, call, store.Adding, bytes, func(f *family, now clock.Instant) {
+	need, overQuota := checkQuota(d.Store.For(s.Family()))
+	d.Execute(s, call, need, bytes, func(f *family, now clock.Instant) {
 		f.Serve(now)
 		v := f.checkIdempotency(r, key)
 		if v.Resent { // even if the queue is full
 			f.answerResend(f.Hold(s, call), v.Receipt, within)
 			return
 		}
-		var p plan
+		p := plan{session: s.Number(), overQuota: overQuota}
 		if rejection := cmp.Or(f.checkSend(&p, r, jobs, v), p.checkGroups(f, r, jobs)); rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
@@ -240,7 +241,10 @@ func (f *family) checkSend(p *plan, r pattern.Route, jobs []Job, v dedup.Verdict
 	if rejection != nil {
 		return rejection
 	}
-	return g.check(f, r)
+	if p.overQuota && !f.admitsFollowUp(p.session, r.Path(), g, quotaLimit) {
+		return f.noRoom(quotaLimit, r.Path())
+	}
+	return g.check(f, r, p.session)
 }
 
 // planSend is checkSend without the check for room, and returns the growth for that.

@@ -84,7 +84,9 @@ func setStepReply(value rows.Value, duplicate, timedOut bool) domain.Message {
 func (f *family) setValue(
 	j *backlog.Job, name string, value rows.Value, replace bool,
 ) (c change, done *flow.Step, rejection *domain.Rejection) {
-	done, rejection = f.checkValue(j, name, value, f.valueStage(j, name))
+	// SET_STEP has no token, so a checkpoint looks like a signal, and its handler may have outlasted the reservation.
+	fromHandler := j.Token() != 0 && j.Awaits() == "" || f.Flows.HasCall(j.ID, name)
+	done, rejection = f.checkValue(j, name, value, fromHandler)
 	if replace && rejection == nil {
 		done, rejection = nil, f.checkCorrection(j, name, value)
 	}
@@ -102,7 +104,7 @@ func (f *family) setValue(
 
 // checkValue returns the step if it has a value or has timed out, or else why it cannot get this value.
 func (f *family) checkValue(
-	j *backlog.Job, name string, value rows.Value, s stage,
+	j *backlog.Job, name string, value rows.Value, fromHandler bool,
 ) (done *flow.Step, _ *domain.Rejection) {
 	switch step := f.Flows.Node(j.ID).Step(name); {
 	case step == nil:
@@ -116,7 +118,10 @@ func (f *family) checkValue(
 	if rejection := f.checkNewStep(j, name, 0); rejection != nil {
 		return nil, rejection
 	}
-	return nil, f.claimValueRoom(j, name, s, rows.RowBytes(value.Size()))
+	if !fromHandler {
+		return nil, f.claimSignalRoom(j, name, rows.RowBytes(value.Size()))
+	}
+	return nil, f.claimValueRoom(j, name, rows.RowBytes(value.Size()))
 }
 
 // checkCorrection returns why an operator cannot replace the value or the failure of a step.
@@ -127,5 +132,5 @@ func (f *family) checkCorrection(j *backlog.Job, name string, value rows.Value) 
 	case j.State() == backlog.Reserved:
 		return badRequest("job %d is running, and may be using the value; try again after this attempt", j.ID)
 	}
-	return f.claimValueRoom(j, name, finishedWork, rows.RowBytes(value.Size()))
+	return f.claimValueRoom(j, name, rows.RowBytes(value.Size()))
 }

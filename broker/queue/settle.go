@@ -89,7 +89,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 				continue
 			}
 			accepted := accepts(j, session, &x, now) && f.mayComplete(j, x.Token)
-			if accepted && (!changes.losesResult(f, j, &x) || j.HeldBy(j.Holder(), x.Token, now)) {
+			if accepted && (!f.losesResult(j, &x) || j.HeldBy(j.Holder(), x.Token, now)) {
 				changes.write(f, j, &x, reportedFailure(s, &x, changes.noRoom))
 				counts[x.Outcome]++
 			} else {
@@ -164,23 +164,16 @@ func (c *settlements) defaultResult(r rows.Result) rows.Result {
 	return r.Storable(c.noRoom && !(c.onlyQuota && r.File.Present()))
 }
 
-// losesResult reports whether a step needs the result of a completion, and storage has no room for it.
-// Only the job's holder then ends it, as a dead letter.
-func (c *settlements) losesResult(f *family, j *backlog.Job, x *wire.QueueSettlementView) bool {
-	r := resultOf(x)
-	if !r.Storable(c.noRoom).Dropped || x.Outcome != wire.QueueOutcomeComplete || !f.isNamed(j) {
-		return false
-	}
-	need := backlog.Need{Path: j.Queue.Route.Path(), Bytes: int64(rows.RowBytes(r.Size())), Stores: true}
-	return r.Dropped || f.claimRoom(j, "", finishedWork, need) != nil
+// losesResult reports whether a step needs the result of a completion, and the worker has not delivered it. Only the
+// job's holder then ends its attempt, as a retry.
+func (f *family) losesResult(j *backlog.Job, x *wire.QueueSettlementView) bool {
+	return x.ResultDropped && x.Outcome == wire.QueueOutcomeComplete && f.isNamed(j)
 }
 
 // write adds a settlement that its job accepts, with its failure or nil.
 func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementView, failed *failure) {
-	if c.losesResult(f, j, x) {
-		c.fail(f, f.attempts.decide(j, outcome.Event{Kind: outcome.ResultLost}))
-		f.Store.Disown(resultOf(x).File, nil)
-		return
+	if f.losesResult(j, x) {
+		x.Outcome, x.Reason = wire.QueueOutcomeRetry, []byte("the worker could not store the result, which a step needs")
 	}
 	if x.Outcome == wire.QueueOutcomeComplete {
 		e := ending{state: wire.QueueJobStateCompleted, byHolder: x.Token == j.Token(), result: resultOf(x), noRoom: c.noRoom}
@@ -203,9 +196,7 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 		e.Reason = outcome.DescribeDivergence(string(x.Divergence.Missing), string(x.Divergence.Called), e.Reason)
 	}
 	if shortage := shortageOf(j, &e); shortage != nil {
-		waits := f.attempts.decide(j, outcome.Event{Kind: outcome.Snoozed})
-		waits.shortage = shortage
-		c.fail(f, waits)
+		c.fail(f, f.awaitRoom(j, shortage))
 		return
 	}
 	if e.Kind == outcome.Retried && x.Undecodable {

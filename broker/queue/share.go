@@ -24,7 +24,8 @@ type Share struct {
 	sends       []sendPart
 	completions []completePart
 	steps       []*siblings
-	accompanied bool // the commit has steps, and other writes too
+	session     uint64 // of its sends
+	accompanied bool   // the commit has steps, and other writes too
 	completed   settlements
 }
 
@@ -124,9 +125,6 @@ func (s *Share) Check() *domain.Rejection {
 			const text = "this delivery of the job was suspended, or is not its latest"
 			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueMessageNotFound, Text: text}
 		}
-		if s.completed.losesResult(f, p.job, &p.settlement) {
-			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueFull, Text: "storage is full, and a step needs the result"}
-		}
 		freed := growthOf(p.job).plus(growth{bytes: f.Flows.Node(p.job.ID).ValueBytes()})
 		queues[p.route.Path()], total = queues[p.route.Path()].less(freed), total.less(freed)
 		if p.job.Chained() {
@@ -150,7 +148,7 @@ func (s *Share) Check() *domain.Rejection {
 		if rejection == nil && p.siblings != nil {
 			rejection = p.siblings.claimRoom(f, p.route, g, total.bytes > 0)
 		} else if rejection == nil {
-			rejection = g.check(f, p.route)
+			rejection = g.check(f, p.route, s.session)
 		}
 		if rejection != nil {
 			rejection.Part = p.index
@@ -228,6 +226,7 @@ type dependencies struct {
 // LinkSend validates the flow options of the send that was added last.
 func (s *Share) LinkSend(from peer.Session, part *wire.CommitPartSendView) (rejection *domain.Rejection) {
 	p := &s.sends[len(s.sends)-1]
+	s.session = from.Number()
 	switch linked := part.HasParent || part.After.Len() > 0; {
 	case !linked && part.AllowFailure:
 		rejection = badRequest("allow_failure needs parent or after")

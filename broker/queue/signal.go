@@ -66,6 +66,6 @@ func (f *family) checkSignal(j *backlog.Job, name string, value rows.Value) *dom
 	case n.Step(name) == nil && n.Signals() >= limit:
 		return badRequest("job %d has %d signals, which is half of queue_steps_max", j.ID, limit)
 	}
-	_, rejection := f.checkValue(j, name, value, f.signalStage(j, name))
+	_, rejection := f.checkValue(j, name, value, false)
 	return rejection
 }

@@ -236,10 +236,15 @@ func (s *Store) hasSnapshots() bool {
 
 // full is ST-06.
 func (s *Store) full() bool {
+	s.refreshSpace()
+	return s.belowReserve()
+}
+
+// refreshSpace measures the free space, unless the last measurement still holds.
+func (s *Store) refreshSpace() {
 	if now, last := s.clock.Now(), s.measured.Load(); now.Sub(clock.Instant(last)) >= spaceAge && s.measured.CompareAndSwap(last, int64(now)) {
 		s.spaceProbe.Run(s.measure)
 	}
-	return s.belowReserve()
 }
 
 // belowReserve is full without a new measurement.

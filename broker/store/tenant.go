@@ -36,6 +36,7 @@ type room struct {
 	addedRows   atomic.Int64  // the part of added that is not in files
 	rowQuota    atomic.Int64  // the value of addedRows that would use up the quota without any files, as Full last found it
 	owners      atomic.Uint64 // the tables whose rows may have files, by ownerBit
+	flows       atomic.Int64  // see ReportFlows
 	sealed      atomic.Bool   // see Seal
 	spare       spare
 }
@@ -183,10 +184,10 @@ func (t Tenant) measuredRoom() (inQuota, onDisk int64) {
 
 // Full returns why the family's quota or share of the disk allows no more data, or the empty string. The store must be open.
 // It may read the disk, so the caller holds no lock.
-func (t Tenant) Full() string { return t.fullWith(0, 0) }
+func (t Tenant) Full() string { return t.fullWith(0, 0, 0) }
 
-// fullWith is Full as it would be with that many bytes more, and a quota that is larger by excess.
-func (t Tenant) fullWith(bytes, excess int64) string {
+// fullWith is Full as it would be with that many bytes more, and with a quota and a share that are larger by so much.
+func (t Tenant) fullWith(bytes, moreQuota, moreDisk int64) string {
 	quota := t.Quota()
 	if quota == 0 && t.tenants.families <= 1 {
 		return ""
@@ -202,7 +203,7 @@ func (t Tenant) fullWith(bytes, excess int64) string {
 	r.quota.Store(added + inQuota)
 	r.disk.Store(added + onDisk)
 	t.engine.Shrink(t.family, min(inQuota, onDisk)-pending)
-	return t.usedUp(inQuota+excess-pending-bytes, onDisk-pending-bytes)
+	return t.usedUp(inQuota+moreQuota-pending-bytes, onDisk+moreDisk-pending-bytes)
 }
 
 // usedUp returns the reason of a rejection for the bytes that are left of the quota and of the share of the disk, or the empty string.

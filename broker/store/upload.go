@@ -36,30 +36,25 @@ func (t Tenant) Upload(id [16]byte) (*Upload, error) {
 func (t Tenant) FileRoom(bytes int64) (wire.Code, string) { return t.fileRoom(bytes, false) }
 
 // ValueRoom is FileRoom for the large value of a step or a job. Its work is done, and its flow frees room only by
-// finishing, so it may exceed the family's own limits.
+// finishing, so it may exceed the family's own limits, and use a part of the reserve.
 func (t Tenant) ValueRoom(bytes int64) (wire.Code, string) { return t.fileRoom(bytes, true) }
 
-// valueExcess returns how far large values may exceed such a limit.
-func (t Tenant) valueExcess(limit int64) int64 {
-	const most = plenty / 4 // so that no sum overflows
-	return min(limit/2, most) + min(t.limits.QueueValueExcessBytesMax, most)
-}
-
 func (t Tenant) fileRoom(bytes int64, isValue bool) (wire.Code, string) {
-	var inFiles, inQuota int64
+	var beyondLimits, ofReserve int64
 	if isValue {
-		inFiles, inQuota = t.valueExcess(t.limits.AttachmentFamilyBytesMax), t.valueExcess(t.Quota())
+		beyondLimits, ofReserve = t.valueAllowance(), t.flowReserve()
 	}
 	if reason := t.Store.Refusal(Reading); reason != "" {
 		return wire.CodeAttachmentBusy, reason
 	}
-	if reason := t.beyondFamilyBytes(bytes - inFiles); reason != "" {
+	if reason := t.beyondFamilyBytes(bytes - beyondLimits); reason != "" {
 		return wire.CodeAttachmentFull, reason
 	}
-	if t.full() || t.free.Load() < t.reserve.Load()+uint64(bytes) || t.engine.Exhausted() {
+	t.refreshSpace()
+	if t.aboveReserve()+ofReserve < max(t.pending.Load(), bytes) || t.engine.Exhausted() {
 		return wire.CodeAttachmentFull, textReserve
 	}
-	if reason := t.fullWith(bytes, inQuota); reason != "" {
+	if reason := t.fullWith(bytes, beyondLimits, ofReserve); reason != "" {
 		return wire.CodeAttachmentFull, reason
 	}
 	return 0, ""
@@ -84,7 +79,11 @@ func (u *Upload) Append(ctx context.Context, block filestore.Block) (wire.Code, 
 		appending.Add(-bytes)
 		return code, text
 	}
-	err := u.writer.AppendWithin(block, t.fileCeiling.Load()-int64(t.reserve.Load())-t.pending.Load())
+	ceiling := t.fileCeiling.Load() - int64(t.reserve.Load()) - t.pending.Load()
+	if u.isValue {
+		ceiling += t.flowReserve()
+	}
+	err := u.writer.AppendWithin(block, ceiling)
 	appending.Add(-bytes)
 	if err == nil {
 		t.accountFile(bytes)

@@ -679,20 +679,19 @@ const (
 	// QueueIndexTotalBytesMax: bytes incl. overhead, 0 for no limit, per broker. An operator may change it. Beyond it:
 	// 4005.
 	QueueIndexTotalBytesMax = 0
-	// QueueFlowExcessBytesMax: bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a tenant. An
-	// operator may change it. Beyond it: 4005, except for queue_finishing_flows_max flows; the job waits for room.
+	// QueueFlowExcessBytesMax: bytes of the spare, 0 for a quarter of the limit, per flows at each limit in bytes. An
+	// operator may change it. Beyond it: 4005; the job waits for room, while a second spare lets flows end one at a time
+	//
 	QueueFlowExcessBytesMax = 0
-	// QueueFinishingFlowsMax: flows that continue beyond the excess, per tenant. Beyond it: 4005; the job waits until one
-	// of them has ended.
-	QueueFinishingFlowsMax = 16
-	// QueueFinishingBytesMax: bytes that those flows add to the index, and as many of values and children, per tenant. An
-	// operator may change it. Beyond it: 4005; the job waits for room. From half of it on, only the first of those flows
-	// continues.
-	QueueFinishingBytesMax = 16777216
-	// QueueValueExcessBytesMax: bytes by which large values may exceed one and a half times the quota or
-	// attachment_family_bytes_max, per tenant. An operator may change it. Beyond it: 10006; a step's upload is repeated.
-	// From half of it on, only the first finishing flow begins steps.
-	QueueValueExcessBytesMax = 1073741824
+	// QueueFlowSpareBytesMax: bytes, per default of queue_flow_excess_bytes_max.
+	QueueFlowSpareBytesMax = 1073741824
+	// QueueFlowGraceBytes: bytes beyond the spare, per flow that continues while others wait for room. Beyond it: 4005; the
+	// job waits for room.
+	QueueFlowGraceBytes = 16777216
+	// QueueFlowGraceFileBytes: bytes of large values beyond the spare, per flow that continues while others wait for room.
+	// Beyond it: 4005; the job waits for room. Uploads that no row names yet get 10006 this far beyond a limit, and
+	// are repeated.
+	QueueFlowGraceFileBytes = 1073741824
 	// QueueOverhead: bytes, per accounting.
 	QueueOverhead = 4096
 	// QueueCacheBodiesMax: bodies that were read ahead, or have just come to a short queue, per broker. Beyond it: they are
@@ -1405,10 +1404,10 @@ var All = []Bound{
 	{Name: "queue_woken_run_max", Default: QueueWokenRunMax, Unit: "woken jobs that are delivered in a row", Scope: "priority of a queue", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "another ready job of that priority goes first", Because: "Flows that poll must not starve the job that they wait for."},
 	{Name: "queue_index_bytes_max", Default: QueueIndexBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "About seven million plain jobs, and over four million with keep_finished. Unless it is set, fitzd raises it to queue_index_total_bytes_max (Q-25)."},
 	{Name: "queue_index_total_bytes_max", Default: QueueIndexTotalBytesMax, Unit: "bytes incl. overhead, 0 for no limit", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "The indexes of all tenants must fit into memory. Unless it is set, fitzd derives it from the machine's (Q-25)."},
-	{Name: "queue_flow_excess_bytes_max", Default: QueueFlowExcessBytesMax, Unit: "bytes beyond queue_index_bytes_max, 0 for a quarter of it", Scope: "started flows of a tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005, except for queue_finishing_flows_max flows; the job waits for room (Q-146)", Because: "Only a flow that can store its next step can finish and free its room."},
-	{Name: "queue_finishing_flows_max", Default: QueueFinishingFlowsMax, Unit: "flows that continue beyond the excess", Scope: "tenant", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4005; the job waits until one of them has ended", Because: "A few flows that run to their end free room, where all together would only use more."},
-	{Name: "queue_finishing_bytes_max", Default: QueueFinishingBytesMax, Least: 1, Unit: "bytes that those flows add to the index, and as many of values and children", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005; the job waits for room. From half of it on, only the first of those flows continues", Because: "A flow that sends children without end must not fill the memory."},
-	{Name: "queue_value_excess_bytes_max", Default: QueueValueExcessBytesMax, Least: 1, Unit: "bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max", Scope: "tenant", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006; a step's upload is repeated. From half of it on, only the first finishing flow begins steps (Q-146)", Because: "A step begins before the size of its value is known, and its flow frees room only by finishing."},
+	{Name: "queue_flow_excess_bytes_max", Default: QueueFlowExcessBytesMax, Unit: "bytes of the spare, 0 for a quarter of the limit", Scope: "flows at each limit in bytes", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005; the job waits for room, while a second spare lets flows end one at a time (Q-146)", Because: "Only a flow that can store its next step can end and free its room."},
+	{Name: "queue_flow_spare_bytes_max", Default: QueueFlowSpareBytesMax, Unit: "bytes", Scope: "default of queue_flow_excess_bytes_max", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "A quarter of a large quota or disk is far more than one flow needs."},
+	{Name: "queue_flow_grace_bytes", Default: QueueFlowGraceBytes, Unit: "bytes beyond the spare", Scope: "flow that continues while others wait for room", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4005; the job waits for room (Q-146)", Because: "A wide flow must end at a small limit too, but one that sends children without end must not fill the memory."},
+	{Name: "queue_flow_grace_file_bytes", Default: QueueFlowGraceFileBytes, Unit: "bytes of large values beyond the spare", Scope: "flow that continues while others wait for room", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4005; the job waits for room (Q-146). Uploads that no row names yet get 10006 this far beyond a limit, and are repeated (Q-215)", Because: "A flow with large values must end at a small quota too."},
 	{Name: "queue_overhead", Default: QueueOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The index cost of an empty queue, plus four times its route length."},
 	{Name: "queue_cache_bodies_max", Default: QueueCacheBodiesMax, Unit: "bodies that were read ahead, or have just come to a short queue", Scope: "broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "they are read again", Because: "Sixteen backlogs can be read at a time."},
 	{Name: "queue_cache_body_max", Default: QueueCacheBodyMax, Unit: "bytes", Scope: "body that counts for queue_cache_bodies_max", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the body is not prefetched", Because: "A larger body fills a whole block of a table file."},

@@ -149,9 +149,7 @@ type Limits struct {
 	QueueIdleSecs                      int64 // s
 	QueueIndexBytesMax                 int64 // bytes incl. overhead
 	QueueIndexTotalBytesMax            int64 // bytes incl. overhead, 0 for no limit
-	QueueFlowExcessBytesMax            int64 // bytes beyond queue_index_bytes_max, 0 for a quarter of it
-	QueueFinishingBytesMax             int64 // bytes that those flows add to the index, and as many of values and children
-	QueueValueExcessBytesMax           int64 // bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max
+	QueueFlowExcessBytesMax            int64 // bytes of the spare, 0 for a quarter of the limit
 	WritersWaitingPerSessionMax        int64 // parked writes of one domain
 	WritersWaitingBytesMax             int64 // bytes of the parked writes of one domain, each counted with 256 more
 	AttachmentBytesMax                 int64 // bytes
@@ -375,8 +373,6 @@ func Default() Limits {
 		QueueIndexBytesMax:                 QueueIndexBytesMax,
 		QueueIndexTotalBytesMax:            QueueIndexTotalBytesMax,
 		QueueFlowExcessBytesMax:            QueueFlowExcessBytesMax,
-		QueueFinishingBytesMax:             QueueFinishingBytesMax,
-		QueueValueExcessBytesMax:           QueueValueExcessBytesMax,
 		WritersWaitingPerSessionMax:        WritersWaitingPerSessionMax,
 		WritersWaitingBytesMax:             WritersWaitingBytesMax,
 		AttachmentBytesMax:                 AttachmentBytesMax,
@@ -774,10 +770,6 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueIndexTotalBytesMax
 	case "queue_flow_excess_bytes_max":
 		return &l.QueueFlowExcessBytesMax
-	case "queue_finishing_bytes_max":
-		return &l.QueueFinishingBytesMax
-	case "queue_value_excess_bytes_max":
-		return &l.QueueValueExcessBytesMax
 	case "writers_waiting_per_session_max":
 		return &l.WritersWaitingPerSessionMax
 	case "writers_waiting_bytes_max":

@@ -472,7 +472,7 @@ type Queue struct {
 	// expire.
 	LostTotal prometheus.Counter
 	// DeadLettersTotal is fitz_queue_dead_letters_total: messages that became dead letters, by cause attempts, rejected,
-	// expired, corrupt, unconfirmed, undecodable, operator, dependency or storage; labels: cause.
+	// expired, corrupt, unconfirmed, undecodable, operator or dependency; labels: cause.
 	DeadLettersTotal *prometheus.CounterVec
 	// Failing is fitz_queue_failing: queues whose last five attempts or more have all failed.
 	Failing prometheus.Gauge
@@ -574,7 +574,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		ExaminedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE and TAKE."}),
 		SettledTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_settled_total", Help: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}, []string{"outcome"}),
 		LostTotal:               factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_lost_total", Help: "Reservations lost with their worker: its session ended, or a consumer let them expire."}),
-		DeadLettersTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt, unconfirmed, undecodable, operator, dependency or storage."}, []string{"cause"}),
+		DeadLettersTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt, unconfirmed, undecodable, operator or dependency."}, []string{"cause"}),
 		Failing:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_failing", Help: "Queues whose last five attempts or more have all failed."}),
 		Stalled:                 factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_stalled", Help: "Queues with jobs that have waited for queue_stall_ms, by cause room, paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority or backlog."}, []string{"cause"}),
 		JobsWithoutProgress:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_jobs_without_progress", Help: "Jobs that have run for queue_stall_ms without a new progress report or a step."}),

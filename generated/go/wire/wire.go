@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0x081e3c215678d6f3
+	SpecFingerprint uint64 = 0x795b488fe2f69426
 	HelloVersion           = 1
 )
 

@@ -21,6 +21,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
@@ -46,12 +47,13 @@ type Totals struct {
 	ReadyWith [domain.Payloads]uint64 // ready jobs with files
 	Bytes     int64                   // for queue_index_bytes_max
 	Children  Children
-	Kept      uint64 // reservations
-	Paused    uint64 // queues
-	Failing   uint64 // queues
-	Silent    uint64 // running jobs
-	Diverged  uint64 // jobs
-	Moves     uint64 // so far, by which the work of a step is limited
+	Booked    admission.Amount // by running jobs
+	Kept      uint64           // reservations
+	Paused    uint64           // queues
+	Failing   uint64           // queues
+	Silent    uint64           // running jobs
+	Diverged  uint64           // jobs
+	Moves     uint64           // so far, by which the work of a step is limited
 
 	WaitingForRoom            uint64         // of the delayed jobs
 	PausedGroups, RatedGroups uint64         // for queue_paused_groups_max and queue_rated_groups_max
@@ -88,6 +90,7 @@ type Backlog struct {
 	progress    map[*Job]string      // of reservations
 	lostWorkers map[*Job]peer.Origin // of reservations that have outlasted their holders
 	runs        map[*Job]Run
+	booked      map[uint64]admission.Amount // by flow
 	watches     map[*Job]*watch
 	silences    map[*Queue]*silence
 	unconfirmed map[*Job]unconfirmedRetries
@@ -105,8 +108,8 @@ func New(family uint32, env Env, wheel *timer.Wheel) *Backlog {
 	return &Backlog{
 		Env: env, family: family, wheel: wheel, queues: domain.NewTable[*Queue](),
 		wildcards: map[pattern.Mask]*wildcard{}, holders: map[uint64]*Holder{},
-		lostWorkers: map[*Job]peer.Origin{},
-		progress:    map[*Job]string{}, runs: map[*Job]Run{}, unconfirmed: map[*Job]unconfirmedRetries{},
+		lostWorkers: map[*Job]peer.Origin{}, booked: map[uint64]admission.Amount{},
+		progress: map[*Job]string{}, runs: map[*Job]Run{}, unconfirmed: map[*Job]unconfirmedRetries{},
 		unsynced: map[*Queue]*unsynced{}, watches: map[*Job]*watch{}, silences: map[*Queue]*silence{},
 	}
 }

@@ -125,7 +125,7 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 		j.setKept(j.kept && to == Stub)
 		delete(b.progress, j)
 		delete(b.lostWorkers, j)
-		delete(b.runs, j)
+		b.endRun(j)
 		b.unwatch(j)
 	}
 	if !j.state.Removed() && to.Removed() { // a send that takes the room is synced behind the removal (W-40)

@@ -29,6 +29,7 @@ type Stats struct {
 	Bytes, DeadBytes int64 // of all jobs for queue_bytes_max, and of the dead letters among them
 	IndexBytes       int64 // of all jobs for queue_index_bytes_max
 	Children         Children
+	BookedRows       int64  // by running jobs, for queue_bytes_max
 	Sent, Removed    uint64 // jobs so far, for rates
 	Failures         uint64 // attempts that have failed since the last completion
 }
@@ -55,6 +56,9 @@ type Queue struct {
 	diverged   *Jobs              // nil without a diverged job
 	readied    bool
 	emptied    *list.Element // in Backlog.emptied, or nil
+
+	largestValue int32 // see ExpectedValue
+	hasValue     bool
 }
 
 // Stats returns the queue's counts, which must not be changed.

@@ -5,32 +5,31 @@ import (
 	"math/bits"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 )
 
-// This file has the jobs that wait until there is room for their next step. Such a job is delayed without an
+// This file has the jobs that wait until there is room for their next step or their result. Such a job is delayed without an
 // end. Its row says that it is ready, so after a restart it asks for room again. The family decides when there is room.
 
 // Need is the room that a request adds for a flow.
 type Need struct {
-	Path               string // of the queue that gets the value or the children
-	Jobs, Bytes, Index int64
-	Stores             bool // it adds a value or children, or precedes a value whose size is not known yet
+	admission.Amount
+	Path   string // of the queue that gets the value or the children; empty for a result, which counts for none
+	Values int    // how many values it books, whose size is not known yet
+	Stores bool   // it adds a value or children, or books a value
 }
 
 // Shortage is a need for which there was no room.
 type Shortage struct {
 	Need
-	Step  string
+	Step  string // empty for a delivery
 	Cause string // the text of the rejection
 }
 
 // RoomLine is a wait queue for room. Its jobs have so much in common that room for the first is room for any, so that
 // a job which cannot continue never hides one that can.
 type RoomLine struct {
-	Need  Need // the largest of its jobs
-	Cause string
-
 	key      roomKey
 	waiting  Jobs
 	retrying int // jobs that have been made ready, and have not asked for room yet
@@ -42,25 +41,32 @@ type roomKey struct {
 	path    string
 	flow    uint64
 	size    int
+	values  int
 	started bool
 	stores  bool
+}
+
+// roomPlace is where a job waits for room, and for how much.
+type roomPlace struct {
+	line *RoomLine
+	*Shortage
 }
 
 // roomLines are those of a family.
 type roomLines struct {
 	byKey map[roomKey]*RoomLine
-	byJob map[*Job]*RoomLine // also of the jobs that are retrying
+	byJob map[*Job]roomPlace // also of the jobs that are retrying
 	turns list.List
 }
 
 // WaitForRoom ends a job's attempt, and delays it until Retry. Only jobs with the same flow share a line; 0
-// stands for any that has no room of its own.
+// stands for any flow that has no rank, and is not too large for the spare.
 func (b *Backlog) WaitForRoom(j *Job, d *rows.Details, s *Shortage, started bool, flow uint64) {
 	b.Return(j, Delayed, d, clock.Never)
 	if b.room == nil {
-		b.room = &roomLines{byKey: map[roomKey]*RoomLine{}, byJob: map[*Job]*RoomLine{}}
+		b.room = &roomLines{byKey: map[roomKey]*RoomLine{}, byJob: map[*Job]roomPlace{}}
 	}
-	key := roomKey{j.Queue, s.Path, flow, bits.Len64(uint64(s.Bytes + s.Index)), started, s.Stores}
+	key := roomKey{j.Queue, s.Path, flow, bits.Len64(uint64(s.In(admission.Stored))), s.Values, started, s.Stores}
 	l := b.room.byKey[key]
 	if l == nil {
 		l = &RoomLine{key: key}
@@ -70,16 +76,20 @@ func (b *Backlog) WaitForRoom(j *Job, d *rows.Details, s *Shortage, started bool
 		}
 		j.Queue.roomLines[l] = true
 	}
-	l.Need = Need{s.Path, max(l.Need.Jobs, s.Jobs), max(l.Need.Bytes, s.Bytes), max(l.Need.Index, s.Index), s.Stores}
-	l.Cause, b.room.byJob[j] = s.Cause, l
+	b.room.byJob[j] = roomPlace{l, s}
 	l.waiting.Set(j.ID, j)
 	b.totals.WaitingForRoom++
 }
 
 // WaitsForRoom reports whether the job is delayed until there is room.
-func (j *Job) WaitsForRoom() bool {
-	room := j.Queue.backlog.room
-	return j.state == Delayed && room != nil && room.byJob[j] != nil
+func (j *Job) WaitsForRoom() bool { return j.Shortage() != nil }
+
+// Shortage returns the room for which the job is delayed, or nil.
+func (j *Job) Shortage() *Shortage {
+	if room := j.Queue.backlog.room; j.state == Delayed && room != nil {
+		return room.byJob[j].Shortage
+	}
+	return nil
 }
 
 // RoomLines returns how many lines there are.
@@ -109,7 +119,7 @@ func (l *RoomLine) Retrying() int { return l.retrying }
 // Retry makes a job ready that waits for room. A started flow is woken, and any other job returns to its original
 // position, so that newer jobs cannot take the room. The step ends with announce.
 func (b *Backlog) Retry(j *Job) {
-	l, d := b.room.byJob[j], b.last(j.Details)
+	l, d := b.room.byJob[j].line, b.last(j.Details)
 	if l.key.started {
 		d.Woken = true
 	} else {
@@ -123,7 +133,7 @@ func (b *Backlog) Retry(j *Job) {
 
 // trackRoom precedes a job's change of state.
 func (b *Backlog) trackRoom(j *Job, to State) {
-	l := b.room.byJob[j]
+	l := b.room.byJob[j].line
 	if l == nil {
 		return
 	}
@@ -132,12 +142,19 @@ func (b *Backlog) trackRoom(j *Job, to State) {
 	}
 }
 
+// NoteDelivery follows the admission of a job's delivery. A job that has waited for no more than that stops retrying.
+func (b *Backlog) NoteDelivery(j *Job) {
+	if b.room != nil && b.room.byJob[j].line != nil && b.room.byJob[j].Step == "" {
+		b.LeaveRoomLine(j)
+	}
+}
+
 // LeaveRoomLine forgets that a job waits for room or is retrying, if it does.
 func (b *Backlog) LeaveRoomLine(j *Job) {
-	if b.room == nil || b.room.byJob[j] == nil {
+	if b.room == nil || b.room.byJob[j].line == nil {
 		return
 	}
-	l := b.room.byJob[j]
+	l := b.room.byJob[j].line
 	delete(b.room.byJob, j)
 	if _, waited := l.waiting.Delete(j.ID); waited {
 		b.totals.WaitingForRoom--
@@ -166,7 +183,7 @@ type RoomWait struct {
 func (q *Queue) RoomWait() (w RoomWait) {
 	for l := range q.roomLines {
 		if j := l.First(); j != nil && (w.Jobs == 0 || j.ReadyMs < w.SinceMs) {
-			w.SinceMs, w.Cause = j.ReadyMs, l.Cause
+			w.SinceMs, w.Cause = j.ReadyMs, j.Shortage().Cause
 		}
 		w.Jobs += uint64(l.waiting.Len())
 	}

@@ -6,8 +6,9 @@ type Run struct {
 	Fatal    string          // the text of the latest rejection that a retry would get again
 	Stepping bool            // a step's function may have started; noted only for a job with a unique key
 	Shortage *Shortage       // the latest rejection for lack of room, unless that step has got room since
-	InScope  bool            // the handler has opened the scope
-	Unfit    string          // why the handler cannot continue the flow, so that the job goes to another one
+	Bookings []Booking
+	InScope  bool   // the handler has opened the scope
+	Unfit    string // why the handler cannot continue the flow, so that the job goes to another one
 
 	Occurrence uint64 // the id of the successor that a schedule has sent, or 0
 }

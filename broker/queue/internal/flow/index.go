@@ -16,6 +16,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 )
 
@@ -30,8 +31,8 @@ type Index struct {
 	journals map[uint64]*journal // by job
 
 	steps, outcomes, bytes int64
-	storedBytes            int64 // of all values and results
-	fileBytes              int64
+	values                 admission.Amount // of all steps and outcomes
+	largest                *backlog.Job     // see Largest
 	waits                  waitCounts
 }
 
@@ -58,7 +59,8 @@ func (x *Index) open(path string, id uint64) *Node {
 	if n := x.nodes[id]; n != nil {
 		return n
 	}
-	n := &Node{ID: id, Job: x.find(path, id), queue: x.useQueue(path)}
+	n := &Node{ID: id, queue: x.useQueue(path)}
+	n.setJob(x.find(path, id))
 	n.end = n.currentEnd()
 	x.nodes[id] = n
 	return n
@@ -94,7 +96,7 @@ func (x *Index) Observe(j *backlog.Job) {
 // Removed is Observe for a job whose removal is durable.
 func (x *Index) Removed(j *backlog.Job) {
 	if n := x.nodes[j.ID]; n != nil && n.Job == j {
-		n.Job = nil
+		n.setJob(nil)
 		x.update(n)
 	}
 }

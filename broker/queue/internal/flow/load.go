@@ -22,7 +22,7 @@ func (x *Index) LoadJob(id uint64, j *backlog.Job) {
 		n = x.open(j.Queue.Route.Path(), id)
 	}
 	if n != nil {
-		n.Job = x.find(n.Path(), id)
+		n.setJob(x.find(n.Path(), id))
 		x.update(n)
 	}
 }
@@ -62,6 +62,9 @@ func (x *Index) put(row *rows.Step) *Step {
 		for i, j := range row.Jobs {
 			n := x.open(j.Path, j.ID)
 			s.jobs[i], n.namedBy = n, append(n.namedBy, s)
+			if row.Children {
+				owner.hold(n.held)
+			}
 		}
 	}
 	s.completed, s.failed, s.seen, s.Closed = 0, 0, nil, false
@@ -79,6 +82,9 @@ func (x *Index) put(row *rows.Step) *Step {
 		s.links = new(row.Links)
 	}
 	x.charge(s, 1)
+	if row.HasValue && !row.Signal && owner.Job != nil {
+		owner.Job.Queue.NoteValue(int(s.ValueBytes))
+	}
 	return s
 }
 
@@ -93,6 +99,9 @@ func (x *Index) ForgetStep(ref rows.StepRef) {
 	x.charge(s, -1)
 	x.chargeOwner(s.Owner, -1)
 	for _, n := range s.jobs {
+		if s.Children {
+			s.Owner.hold(n.held.Times(-1))
+		}
 		n.namedBy = slices.DeleteFunc(n.namedBy, func(other *Step) bool { return other == s })
 		x.review(n)
 	}
@@ -110,8 +119,11 @@ func (x *Index) putOutcome(n *Node, row *rows.Outcome) {
 	if !n.hasOutcome {
 		x.outcomes++
 	}
-	x.chargeValue(n.ResultBytes(), -1)
-	x.chargeValue(row.Content().Size(), 1)
+	x.chargeValue(n, n.ResultBytes(), -1)
+	x.chargeValue(n, row.Content().Size(), 1)
+	if len(n.namedBy) > 0 || row.Content().Size() > 0 { // any other outcome was not meant to have a result
+		x.jobs.Queue(n.Path()).NoteValue(row.Content().Size())
+	}
 	n.hasOutcome, n.resultBytes = true, uint32(row.Content().Size())
 }
 
@@ -119,7 +131,7 @@ func (x *Index) putOutcome(n *Node, row *rows.Outcome) {
 func (x *Index) ForgetOutcome(id uint64) {
 	if n := x.nodes[id]; n != nil && n.hasOutcome {
 		x.outcomes--
-		x.chargeValue(n.ResultBytes(), -1)
+		x.chargeValue(n, n.ResultBytes(), -1)
 		n.hasOutcome, n.resultBytes = false, 0
 		x.update(n)
 	}

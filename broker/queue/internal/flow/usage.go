@@ -3,6 +3,7 @@ package flow
 import (
 	"strings"
 
+	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -90,33 +91,30 @@ func (x *Index) charge(s *Step, sign int64) {
 	if s.packed {
 		bytes = sign * PackedCharge(s.Name)
 	}
-	x.chargeValue(int(s.ValueBytes), sign)
+	x.chargeValue(s.Owner, int(s.ValueBytes), sign)
 	x.steps += sign
 	x.chargeQueue(s.Owner.queue, bytes)
+	s.Owner.hold(admission.Amount{Index: bytes})
 	s.Owner.queue.valueBytes += sign * int64(s.RowBytes())
 }
 
 // chargeValue does that for a value or a result of some size.
-func (x *Index) chargeValue(size int, sign int64) {
-	x.storedBytes += sign * int64(rows.RowBytes(size))
-	if rows.IsLarge(size) {
-		x.fileBytes += sign * int64(size)
-	}
+func (x *Index) chargeValue(n *Node, size int, sign int64) {
+	amount := valueAmount(size).Times(sign)
+	x.values = x.values.Plus(amount)
+	n.hold(amount)
 }
 
 // chargeOwner does that for a job before its first step, or after its last.
 func (x *Index) chargeOwner(n *Node, sign int64) {
 	if n.StepCount() == 0 {
 		x.chargeQueue(n.queue, sign*UnitCharge)
+		n.hold(admission.Amount{Index: sign * UnitCharge})
 	}
 }
 
 // Bytes returns what all steps and journals count for queue_index_bytes_max.
 func (x *Index) Bytes() int64 { return x.bytes }
-
-// StoredBytes returns what all values and results take in their rows, and FileBytes the length of the large ones.
-func (x *Index) StoredBytes() int64 { return x.storedBytes }
-func (x *Index) FileBytes() int64   { return x.fileBytes }
 
 // IndexBytesOf returns a queue's part of Bytes, and ValueBytesOf what its steps count for queue_bytes_max.
 func (x *Index) IndexBytesOf(path string) int64 { return x.usageOf(path).indexBytes }

@@ -116,7 +116,6 @@ const (
 	Buried                         // by an operator, while it waited
 	StepBroken                     // a job of the step for which it waits is dead or cancelled
 	StepLost                       // the step for which it waits has no row
-	ResultLost                     // its handler has succeeded, but storage has no room for the result that a step needs
 	HandlerUnfit                   // its handler cannot read one of its steps, which is not the job's failure
 	Diverged                       // its run has not repeated the calls in its flow's journal
 )
@@ -144,7 +143,6 @@ const (
 	DeadOfUndecodable = "undecodable"
 	DeadOfOperator    = "operator"
 	DeadOfStep        = "dependency"
-	DeadOfStorage     = "storage"
 )
 
 // Outcome is what becomes of a job. Unless it says otherwise, the job is ready at its old position.
@@ -180,8 +178,6 @@ func Decide(j Job, o Options, e Event) Outcome {
 		x.buryByOperator(e)
 	case StepBroken, StepLost:
 		x.buryForStep(e)
-	case ResultLost:
-		x.bury(DeadOfStorage, rows.ResultNotStored)
 	case HandlerUnfit:
 		x.Requeue, x.Delay = true, e.Delay
 		if !e.NoRoom {

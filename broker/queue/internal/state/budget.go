@@ -20,8 +20,13 @@ type Budget struct {
 	// Limit returns queue_index_total_bytes_max, or 0 without a limit. In a cluster it changes with the nodes.
 	Limit func() int64
 
+	LowWater LowWater // of that limit
+
 	pool    *share.Pool
 	divided atomic.Int64 // the limit that the pool has
+
+	heldIndex, heldStored, booked atomic.Int64           // see Holdings
+	leader                        atomic.Pointer[Family] // see Lead
 }
 
 // NewBudget returns an unused budget.
@@ -32,11 +37,19 @@ func NewBudget(limits *bounds.Limits, families uint32) *Budget {
 // Used returns what all families have reported.
 func (b *Budget) Used() int64 { return b.pool.Used() }
 
-// ReportIndex tells the budget what the family's index takes. It follows every step that may have changed that.
-func (f *Family) ReportIndex() { f.report(f.IndexBytes()) }
+// ReportIndex tells the budget what the family's index takes, and what its flows hold. It follows every step that may
+// have changed that.
+func (f *Family) ReportIndex() {
+	f.report(f.IndexBytes())
+	f.reportHoldings(f.holdings())
+}
 
 // ReleaseIndex returns all that the family has reported, because it is unloaded.
-func (f *Family) ReleaseIndex() { f.report(0) }
+func (f *Family) ReleaseIndex() {
+	f.report(0)
+	f.reportHoldings(Holdings{})
+	f.StopLeading()
+}
 
 func (f *Family) report(bytes int64) {
 	if bytes != f.reported {
@@ -77,11 +90,7 @@ func (f *Family) IndexRoom() IndexRoom {
 // CrowdsOut reports whether a queue would take more than its share of the index with so many more bytes, of which
 // so many are free. A small queue never does, because what it leaves could not hold another queue.
 func (f *Family) CrowdsOut(path string, added, free int64) bool {
-	return f.ExceedsShare(path, added, free, dedup.ShareFactor)
-}
-
-// ExceedsShare is CrowdsOut for a share of factor times what stays free.
-func (f *Family) ExceedsShare(path string, added, free, factor int64) bool {
+	const factor = dedup.ShareFactor
 	free -= added
 	if (f.IndexBytes()+added)/factor <= free { // the usual case, which needs no look-up
 		return false

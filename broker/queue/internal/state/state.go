@@ -21,11 +21,8 @@ type Family struct {
 	Bodies  *Cache            // shared by all families
 	Budget  *Budget           // likewise
 
-	// FollowUpBase is what the index held, apart from started flows, when a send first found it full while a job was
-	// running. It is 0 again once a send finds room.
-	FollowUpBase int64
-
-	reported int64 // to the budget
+	reported         int64 // to the budget
+	reportedHoldings Holdings
 }
 
 // State returns f. Through it, package view reads any type that embeds a Family.

@@ -818,17 +818,17 @@ pub const QUEUE_INDEX_BYTES_MAX: u64 = 1879048192;
 /// Bytes incl. overhead, 0 for no limit, per broker.
 pub const QUEUE_INDEX_TOTAL_BYTES_MAX: u64 = 0;
 
-/// Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a tenant.
+/// Bytes of the spare, 0 for a quarter of the limit, per flows at each limit in bytes.
 pub const QUEUE_FLOW_EXCESS_BYTES_MAX: u64 = 0;
 
-/// Flows that continue beyond the excess, per tenant.
-pub const QUEUE_FINISHING_FLOWS_MAX: u64 = 16;
+/// Bytes, per default of queue_flow_excess_bytes_max.
+pub const QUEUE_FLOW_SPARE_BYTES_MAX: u64 = 1073741824;
 
-/// Bytes that those flows add to the index, and as many of values and children, per tenant.
-pub const QUEUE_FINISHING_BYTES_MAX: u64 = 16777216;
+/// Bytes beyond the spare, per flow that continues while others wait for room.
+pub const QUEUE_FLOW_GRACE_BYTES: u64 = 16777216;
 
-/// Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per tenant.
-pub const QUEUE_VALUE_EXCESS_BYTES_MAX: u64 = 1073741824;
+/// Bytes of large values beyond the spare, per flow that continues while others wait for room.
+pub const QUEUE_FLOW_GRACE_FILE_BYTES: u64 = 1073741824;
 
 /// Bytes, per accounting.
 pub const QUEUE_OVERHEAD: u64 = 4096;

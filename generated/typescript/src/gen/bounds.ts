@@ -819,17 +819,17 @@ export const queueIndexBytesMax = 1879048192;
 /** Bytes incl. overhead, 0 for no limit, per broker. */
 export const queueIndexTotalBytesMax = 0;
 
-/** Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a tenant. */
+/** Bytes of the spare, 0 for a quarter of the limit, per flows at each limit in bytes. */
 export const queueFlowExcessBytesMax = 0;
 
-/** Flows that continue beyond the excess, per tenant. */
-export const queueFinishingFlowsMax = 16;
+/** Bytes, per default of queue_flow_excess_bytes_max. */
+export const queueFlowSpareBytesMax = 1073741824;
 
-/** Bytes that those flows add to the index, and as many of values and children, per tenant. */
-export const queueFinishingBytesMax = 16777216;
+/** Bytes beyond the spare, per flow that continues while others wait for room. */
+export const queueFlowGraceBytes = 16777216;
 
-/** Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per tenant. */
-export const queueValueExcessBytesMax = 1073741824;
+/** Bytes of large values beyond the spare, per flow that continues while others wait for room. */
+export const queueFlowGraceFileBytes = 1073741824;
 
 /** Bytes, per accounting. */
 export const queueOverhead = 4096;

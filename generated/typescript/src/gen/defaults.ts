@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x081e3c215678d6f3n;
+export const specFingerprint = 0x795b488fe2f69426n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

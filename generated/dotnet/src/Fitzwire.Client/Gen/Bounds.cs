@@ -836,20 +836,17 @@ internal static class Bounds
     /// <summary>Bytes incl. overhead, 0 for no limit, per broker.</summary>
     public const int QueueIndexTotalBytesMax = 0;
 
-    /// <summary>Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a tenant.</summary>
+    /// <summary>Bytes of the spare, 0 for a quarter of the limit, per flows at each limit in bytes.</summary>
     public const int QueueFlowExcessBytesMax = 0;
 
-    /// <summary>Flows that continue beyond the excess, per tenant.</summary>
-    public const int QueueFinishingFlowsMax = 16;
+    /// <summary>Bytes, per default of queue_flow_excess_bytes_max.</summary>
+    public const int QueueFlowSpareBytesMax = 1073741824;
 
-    /// <summary>Bytes that those flows add to the index, and as many of values and children, per tenant.</summary>
-    public const int QueueFinishingBytesMax = 16777216;
+    /// <summary>Bytes beyond the spare, per flow that continues while others wait for room.</summary>
+    public const int QueueFlowGraceBytes = 16777216;
 
-    /// <summary>
-    /// Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per
-    /// tenant.
-    /// </summary>
-    public const int QueueValueExcessBytesMax = 1073741824;
+    /// <summary>Bytes of large values beyond the spare, per flow that continues while others wait for room.</summary>
+    public const int QueueFlowGraceFileBytes = 1073741824;
 
     /// <summary>Bytes, per accounting.</summary>
     public const int QueueOverhead = 4096;

@@ -824,16 +824,16 @@ QUEUE_INDEX_TOTAL_BYTES_MAX: Final = 0
 """Bytes incl. overhead, 0 for no limit, per broker."""
 
 QUEUE_FLOW_EXCESS_BYTES_MAX: Final = 0
-"""Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a tenant."""
+"""Bytes of the spare, 0 for a quarter of the limit, per flows at each limit in bytes."""
 
-QUEUE_FINISHING_FLOWS_MAX: Final = 16
-"""Flows that continue beyond the excess, per tenant."""
+QUEUE_FLOW_SPARE_BYTES_MAX: Final = 1073741824
+"""Bytes, per default of queue_flow_excess_bytes_max."""
 
-QUEUE_FINISHING_BYTES_MAX: Final = 16777216
-"""Bytes that those flows add to the index, and as many of values and children, per tenant."""
+QUEUE_FLOW_GRACE_BYTES: Final = 16777216
+"""Bytes beyond the spare, per flow that continues while others wait for room."""
 
-QUEUE_VALUE_EXCESS_BYTES_MAX: Final = 1073741824
-"""Bytes by which large values may exceed one and a half times the quota or attachment_family_bytes_max, per tenant."""
+QUEUE_FLOW_GRACE_FILE_BYTES: Final = 1073741824
+"""Bytes of large values beyond the spare, per flow that continues while others wait for room."""
 
 QUEUE_OVERHEAD: Final = 4096
 """Bytes, per accounting."""

@@ -1,0 +1,65 @@
+package queue
+
+import (
+	"github.com/fitzwire/fitz/broker/queue/internal/admission"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
+	"github.com/fitzwire/fitz/broker/store"
+)
+
+// This file finds room for a job that a handler sends without a parent. A rejection would fail that handler, and
+// so keep the backlog from draining. A send does not name its handler, so any from a session that runs a job counts.
+
+// runsJobs reports whether a session holds a reservation.
+func (f *family) runsJobs(session uint64) bool {
+	w := f.Matcher.Workers()[session]
+	return w != nil && w.Held.Jobs().Len() > 0
+}
+
+// checkQuota returns what a send needs of the store, and whether nothing but the family's quota would reject it. It may
+// ask the disk, so it precedes the lock.
+func checkQuota(t store.Tenant) (need store.Need, exceeded bool) {
+	if t.Quota() == 0 {
+		return store.Adding, false
+	}
+	if t.Refusal(store.Adding) == "" {
+		return store.Removing, false
+	}
+	if _, refusal := t.BeyondQuota(); refusal != "" {
+		return store.Adding, false
+	}
+	return store.Removing, true
+}
+
+// admitsFollowUp reports whether a session's send is admitted although a limit of the index, or the quota, is reached.
+func (f *family) admitsFollowUp(session uint64, path string, g growth, reached string) bool {
+	if !f.runsJobs(session) {
+		return false
+	}
+	n := backlog.Need{Amount: admission.Amount{Index: g.index, Rows: g.bytes}, Stores: reached == quotaLimit}
+	own := admission.Amount{Index: f.IndexBytesOf(path)}
+	if q := f.Jobs.Queue(path); q != nil {
+		own.Rows = f.BytesOf(q)
+	}
+	for _, l := range f.gauges(make([]gauge, 0, mostGauges), &n, 0) {
+		need := n.In(l.unit)
+		if l.Hard || l.name != reached && admission.Admit(admission.Send, need, admission.Flow{}, l.Limit) {
+			continue
+		}
+		l.Loaded = f.lowWater(l.name).Lower(l.Size, l.Backlog())
+		if !admission.Admit(admission.FollowUp, need, admission.Flow{Own: own.In(l.unit)}, l.Limit) {
+			return false
+		}
+	}
+	return true
+}
+
+func (f *family) lowWater(limit string) *state.LowWater {
+	switch limit {
+	case state.TotalIndexLimit:
+		return &f.Budget.LowWater
+	case state.FamilyIndexLimit:
+		return &f.indexLowWater
+	}
+	return &f.quotaLowWater
+}

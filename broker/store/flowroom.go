@@ -1,0 +1,27 @@
+package store
+
+import "github.com/fitzwire/fitz/generated/go/bounds"
+
+// This file has the room that only flows get. A flow frees space only by ending, and needs some to get there. So
+// it can continue even after other writes have filled a quota or the disk.
+
+// flowReserveShare is the part of the reserve that flows may use. Deletes and replication need the lower half.
+const flowReserveShare = 4
+
+// FlowRoom returns what is left of the family's quota, and how much its flows can write to the disk. Both may be
+// negative, and are as Refusal(Adding) last measured them.
+func (t Tenant) FlowRoom() (inQuota, onDisk int64) {
+	inQuota, inShare := t.measuredRoom()
+	return inQuota, min(t.aboveReserve()-t.pending.Load(), inShare, plenty/2) + t.flowReserve()
+}
+
+func (s *Store) flowReserve() int64 { return int64(s.reserve.Load()) / flowReserveShare }
+
+// ReportFlows sets how many bytes the family's started flows hold.
+func (t Tenant) ReportFlows(bytes int64) { t.tenants.roomOf(t.family).flows.Store(bytes) }
+
+// valueAllowance returns how far the upload of a large value may exceed the family's own limits. The queue has admitted
+// what flows hold, so only the files that no row names yet need a limit here.
+func (t Tenant) valueAllowance() int64 {
+	return t.tenants.roomOf(t.family).flows.Load() + bounds.QueueFlowGraceFileBytes
+}
