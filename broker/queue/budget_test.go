@@ -124,7 +124,7 @@ func TestSmallQueuesTogetherAddLittleToAnIndexBeyondTheBudget(t *testing.T) {
 	for i := range 100 {
 		s.try(numbered(i), "", 0)
 	}
-	if added := s.w.Metric("fitz_queue_index_bytes") - before; added == 0 || added > budget/4/16/2 {
+	if added := s.w.Metric("fitz_queue_index_bytes") - before; added == 0 || added > budget/4/4 {
 		t.Errorf("the small queues have added %v bytes", added)
 	}
 }

@@ -230,7 +230,8 @@ func TestDroppedResultIsNeverAnEmptyOne(t *testing.T) {
 	s.send(plain("parent")...)
 	child := s.fanOut(s.next(), "child")[0]
 	s.settle(dropped(child))
-	equal(t, s.record(child.MessageID).State, wire.QueueJobStateDead)
+	r := s.record(child.MessageID)
+	equal(t, fmt.Sprint(r.State, " ", r.Attempts), "delayed 1")
 }
 
 //
@@ -289,39 +290,35 @@ func TestReadOfAResultThatIsGoneIsLogged(t *testing.T) {
 }
 
 // limitedFiles returns the options of two worlds, in which a quota or the limit of files has a size.
-func limitedFiles(size, valueExcess int64) map[string]storetest.Options {
+func limitedFiles(size int64) map[string]storetest.Options {
 	return map[string]storetest.Options{
-		"quota": {Memory: true, Quotas: store.Quotas{1: size}, Limits: func(l *bounds.Limits) {
-			l.QueueValueExcessBytesMax, l.QueueFinishingBytesMax = valueExcess, 20_000
-		}},
-		"files": {Memory: true, Limits: func(l *bounds.Limits) {
-			l.QueueValueExcessBytesMax, l.QueueFinishingBytesMax, l.AttachmentFamilyBytesMax = valueExcess, 20_000, size
-		}},
+		"quota": {Memory: true, Quotas: store.Quotas{1: size}},
+		"files": {Memory: true, Limits: func(l *bounds.Limits) { l.AttachmentFamilyBytesMax = size }},
 	}
 }
 
 //
 func TestValuesMayExceedTheQuota(t *testing.T) {
 	const limit, values = 1 << 20, 8
-	for name, options := range limitedFiles(limit, limit/4) {
+	for name, options := range limitedFiles(limit) {
 		t.Run(name, func(t *testing.T) {
 			s := world{storetest.New(t, options), t}.historian()
 			payload, bodies, large := make([]byte, limit/values-1000), 0, 0
 			for _, code := s.TryUpload(payload); code == 0; _, code = s.TryUpload(payload) {
 				bodies++
 			}
-			for _, code := s.tryValue(payload); code == 0; _, code = s.tryValue(payload) {
+			for _, code := s.tryValue(payload); code == 0 && large < 4*values; _, code = s.tryValue(payload) {
 				large++
 			}
-			equal(t, [2]int{bodies, large}, [2]int{values, values/2 + values/4})
+			equal(t, [2]int{bodies, large}, [2]int{values, 4 * values})
 		})
 	}
 }
 
-// the steps that run at once take several times the limit, and the whole backlog much more than the values' excess.
+// the workers' values would take several times the limit, and the whole backlog much more.
 func TestBacklogOfLargeValuesDrainsWithoutRepeatingAStep(t *testing.T) {
 	const flows, steps, workers, valueBytes = 60, 4, 16, 20_000
-	for name, options := range limitedFiles(5*valueBytes, 50*valueBytes) {
+	for name, options := range limitedFiles(5 * valueBytes) {
 		t.Run(name, func(t *testing.T) {
 			w := world{storetest.New(t, options), t}
 			s, stored, completed := w.historian(), map[uint64]int{}, 0

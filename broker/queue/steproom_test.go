@@ -2,6 +2,7 @@ package queue_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -141,7 +142,7 @@ func TestBacklogOfFlowsDrainsAtEveryLimit(t *testing.T) {
 				t.Fatalf("%d orders fit", sent)
 			}
 			o.work(sent)
-			const most = limit*5/4 + bounds.QueueFinishingFlowsMax*2048 // the excess, and the flows that finish beyond it
+			const most = limit * 3 / 2 // with both spares
 			if l := o.w.Limits; (l.QueueIndexBytesMax == limit || l.QueueIndexTotalBytesMax == limit) && o.peak > most {
 				t.Errorf("the index has reached %d bytes", o.peak)
 			}
@@ -162,39 +163,61 @@ func sleepers(t *testing.T, count int) *orders {
 }
 
 //
-func TestFlowsFinishAFewAtATimeBeyondTheExcess(t *testing.T) {
+func TestFlowsEndTwoAtATimeBeyondTheSpare(t *testing.T) {
 	const count = 100
 	o := sleepers(t, count)
 	before := int64(o.w.Metric("fitz_queue_index_bytes"))
 	o.w.Advance(time.Minute)
-	for _, d := range o.take(count, strings.TrimSpace(strings.Repeat("order ", count))) {
+	for _, d := range o.takeOrders(count) {
 		o.run(d)
 	}
-	equal(t, o.queueInfo().WaitingForRoom, count-bounds.QueueFinishingFlowsMax)
+	equal(t, o.queueInfo().WaitingForRoom, count-2)
 	o.work(count)
-	if o.peak > before+bounds.QueueFinishingFlowsMax*4096 {
+	if o.peak > before+2*4096 {
 		t.Errorf("the index has grown from %d to %d bytes", before, o.peak)
 	}
 }
 
+func (o *orders) takeOrders(count int) []delivery {
+	return o.take(uint32(count), strings.TrimSpace(strings.Repeat("order ", count)))
+}
+
 //
-func TestFinishingFlowWakesItsChildrenThatWaitForRoom(t *testing.T) {
-	const flows = bounds.QueueFinishingFlowsMax + 1
+func TestFlowsEndWhileTheLargestOneWaitsForASignalOrIsDead(t *testing.T) {
+	const count = 20
+	o := sleepers(t, count)
+	o.w.Advance(time.Minute)
+	running := o.takeOrders(count)
+	equal(t, o.readStep(running[0], "review"), 0)
+	o.set(running[0].MessageID, "review", strings.Repeat("x", 10_000))
+	o.await(running[0], "approved", untimed, "suspended")
+	equal(t, o.readStep(running[1], "review"), 0)
+	o.settle(outcome(running[1], again, "declined"))
+	for _, d := range running[2:] {
+		o.run(d)
+	}
+	equal(t, o.queueInfo().WaitingForRoom, count-2)
+	o.drain(count - 2)
+}
+
+//
+func TestLeadingFlowWakesItsChildrenThatWaitForRoom(t *testing.T) {
+	const flows = 3
 	o := newOrders(inMemory(t, nil), 1)
 	o.fill(flows)
-	for _, d := range o.take(flows, strings.TrimSpace(strings.Repeat("order ", flows))) {
+	for _, d := range o.takeOrders(flows) {
 		o.sendBatch(batchUnder(d.MessageID, "pack", plain("parcel", "parcel")...))
 		o.await(d, "pack", untimed, "suspended")
 	}
 	parcels := o.take(2*flows, strings.TrimSpace(strings.Repeat("parcel ", 2*flows)))
-	o.w.Limits.QueueIndexBytesMax = 8 << 10
+	o.w.Limits.QueueIndexBytesMax = 2 << 10
 	for _, d := range parcels[:2*flows-2] {
 		equal(t, o.readStep(d, "weigh"), 0)
 	}
 	o.run(parcels[2*flows-2])
 	o.run(parcels[2*flows-1])
 	equal(t, o.queueInfo().WaitingForRoom, 2)
-	o.cancelJob(o.record(parcels[0].MessageID).Parent.ID) // which frees a slot
+	o.cancelJob(o.record(parcels[0].MessageID).Parent.ID) // which frees a rank
 	retried := o.take(2, "parcel")[0]
 	equal(t, o.readStep(retried, "weigh"), 0)
 	o.take(2, "parcel")
@@ -202,32 +225,86 @@ func TestFinishingFlowWakesItsChildrenThatWaitForRoom(t *testing.T) {
 
 //
 func TestFlowThatSendsChildrenWithoutEndIsStopped(t *testing.T) {
-	const limit, finishing = 64 << 10, 32 << 10
-	w, s, order := startFlow(t, func(l *bounds.Limits) { l.QueueIndexBytesMax, l.QueueFinishingBytesMax = limit, finishing })
-	for i := 0; s.tryBatch(batchUnder(order.MessageID, fmt.Sprint(i), plain("a", "b")...)) == 0; i++ {
+	const limit, batch, most = 64 << 10, 100, 64<<10*3/2 + bounds.QueueFlowGraceBytes
+	w, s, order := startFlow(t, func(l *bounds.Limits) { l.QueueIndexBytesMax = limit })
+	for i := 0; s.tryBatch(batchUnder(order.MessageID, fmt.Sprint(i), make([]entry, batch)...)) == 0; i++ {
 	}
-	if used := w.Metric("fitz_queue_index_bytes"); used < limit*5/4+finishing/2 || used > limit*5/4+finishing {
+	if used := w.Metric("fitz_queue_index_bytes"); used < most-batch*1024 || used > most {
 		t.Errorf("the index has %v bytes", used)
 	}
 	equal(t, s.try(jobs, "", 0), wire.CodeQueueFull)
 }
 
 //
-func TestValueOfAStepThatWasLetThroughIsStoredWhileAllSlotsAreTaken(t *testing.T) {
-	const count = 2 * bounds.QueueFinishingFlowsMax
-	o := newOrders(inMemory(t, func(l *bounds.Limits) { l.QueueBytesMax = 16 << 10 }), 8000)
+func TestStepBooksItsValueAndIsStoredWhateverItsSize(t *testing.T) {
+	const count, limit = 32, 32 << 10
+	o := newOrders(inMemory(t, func(l *bounds.Limits) { l.QueueBytesMax = limit }), bounds.QueueResultBytesMax)
 	o.fill(count)
-	running := o.take(count, strings.TrimSpace(strings.Repeat("order ", count)))
-	for _, d := range running {
-		equal(t, o.readStep(d, "charge"), 0)
+	running := o.takeOrders(count)
+	admitted := func(step string) (admitted []delivery) {
+		for _, d := range running {
+			if o.readStep(d, step) == 0 {
+				admitted = append(admitted, d)
+			}
+		}
+		return admitted
 	}
+	first := admitted("look")
+	equal(t, len(first), 4) // each has booked a whole spare, because the queue has no value yet
+	for _, d := range first {
+		o.set(d.MessageID, "look", "small")
+	}
+	equal(t, len(admitted("charge")), count)
+	o.w.Limits.QueueBytesMax = 1024
 	for _, d := range running {
 		o.set(d.MessageID, "charge", o.value)
 	}
-	for i, d := range running {
-		equal(t, o.readStep(d, "ship") == 0, i < bounds.QueueFinishingFlowsMax)
-		o.set(d.MessageID, "late", o.value)
+	equal(t, len(admitted("ship")), 2)
+}
+
+//
+func TestChildWaitsForTheRoomOfItsResultBeforeItRuns(t *testing.T) {
+	const flows, each, quota = 20, 10, 256 << 10
+	o := newOrders(world{storetest.New(t, storetest.Options{Memory: true, Quotas: store.Quotas{1: quota}}), t}, 15_000)
+	o.fill(flows)
+	for _, d := range o.takeOrders(flows) {
+		o.sendBatch(batchUnder(d.MessageID, "ask", plain(slices.Repeat([]string{"page"}, each)...)...))
+		o.await(d, "ask", untimed, "suspended")
 	}
+	var answered, ended, waited, peak int
+	for round := 0; ended < flows; round++ {
+		var reply wire.QueueTakeReply
+		equal(t, o.Call(wire.TypeQueueTake, taking(64, 0), &reply), 0)
+		waited += int(o.queueInfo().WaitingForRoom)
+		for _, d := range reply.Deliveries {
+			if string(d.Body) == "page" {
+				o.settle(withResult(d, o.value))
+				answered++
+			} else {
+				o.settle(outcome(d, complete, ""))
+				ended++
+			}
+		}
+		peak = max(peak, answered-ended*each)
+		o.w.Advance(time.Second)
+		if round > flows*each {
+			t.Fatalf("%d flows have ended: %+v", ended, o.w.status())
+		}
+	}
+	equal(t, answered, flows*each)
+	if waited == 0 || peak > flows*each/2 {
+		t.Errorf("%d results were stored at once, and %d jobs have waited", peak, waited)
+	}
+}
+
+// Q-146, ST-06
+func TestBacklogOfFlowsDrainsFromADiskThatSendsHaveFilled(t *testing.T) {
+	o := newOrders(inMemory(t, func(l *bounds.Limits) { l.StorageMemoryBytesMax = 4 << 20 }), 4000)
+	sent := o.fill(100)
+	for o.try(mail, strings.Repeat("x", 8000), 0) == 0 {
+		o.w.Advance(time.Second)
+	}
+	o.work(sent)
 }
 
 //
@@ -250,41 +327,61 @@ func TestBacklogDrainsWhileStartedFlowsFreeNothing(t *testing.T) {
 }
 
 //
-func TestFlowThatBlocksAFinishingOneInAGroupFinishesToo(t *testing.T) {
-	const flows = bounds.QueueFinishingFlowsMax + 3
+func TestFlowThatBlocksTheLargestOneInAGroupContinuesToo(t *testing.T) {
 	o := newOrders(inMemory(t, nil), 1)
-	o.fill(flows)
-	running := o.take(flows, strings.TrimSpace(strings.Repeat("order ", flows)))
-	for _, d := range running {
-		o.step(d, "charge")
-	}
-	for i, d := range running {
-		if i == flows-bounds.QueueFinishingFlowsMax { // the earlier flows get no slot, and their children go first
-			o.w.Limits.QueueIndexBytesMax = 8 << 10
-		}
+	o.fill(3)
+	running := o.takeOrders(3)
+	pack := func(d delivery) {
 		o.sendBatch(batchUnder(d.MessageID, "pack", entry{Body: []byte("parcel"), Group: "printer", HasGroup: true}))
 		o.await(d, "pack", untimed, "suspended")
 	}
-	parcel := o.take(1, "parcel")[0]
-	o.run(parcel)
+	for _, d := range running {
+		o.step(d, "charge")
+	}
+	o.set(running[1].MessageID, "invoice", strings.Repeat("x", 10_000))
+	pack(running[0])
+	o.w.Limits.QueueIndexBytesMax = 1 << 10
+	pack(running[1])
+	equal(t, o.readStep(running[2], "ship"), 0) // which takes the second rank, and keeps running
+	o.run(o.take(1, "parcel")[0])
 	equal(t, o.queueInfo().WaitingForRoom, 1)
 	o.w.Advance(time.Second)
 	equal(t, o.readStep(o.take(1, "parcel")[0], "weigh"), 0)
 }
 
 //
-func TestSmallQueueTakesSendsWhileStartedFlowsUseTheExcess(t *testing.T) {
-	const limit, mail = 64 << 10, "queue://acme/app/mail"
+func TestHandlerSendsToASmallQueueWhileStartedFlowsUseTheSpare(t *testing.T) {
+	const limit = 64 << 10
 	w, s, order := startFlow(t, func(l *bounds.Limits) { l.QueueIndexBytesMax = limit })
 	for i := 0; w.Metric("fitz_queue_index_bytes") < limit*5/4; i++ {
 		s.sendBatch(batchUnder(order.MessageID, fmt.Sprint(i), plain("a", "b")...))
 	}
 	equal(t, s.try(jobs, "", 0), wire.CodeQueueFull)
+	equal(t, w.stepper().try(mail, "from a client that runs no job", 0), wire.CodeQueueFull)
 	sent := 0
 	for sent < 100 && s.try(mail, "", 0) == 0 {
 		sent++
 	}
 	if sent == 0 || sent == 100 {
+		t.Errorf("the small queue has taken %d jobs", sent)
+	}
+}
+
+//
+func TestHandlerSendsToASmallQueueAtTheQuota(t *testing.T) {
+	const quota, bodyBytes = 256 << 10, 4000
+	w := world{storetest.New(t, storetest.Options{Memory: true, Quotas: store.Quotas{1: quota}}), t}
+	s, body := w.stepper(), strings.Repeat("x", bodyBytes)
+	for s.try(jobs, body, 0) == 0 {
+	}
+	equal(t, s.try(mail, body, 0), wire.CodeQueueFull)
+	s.next()
+	equal(t, s.try(jobs, body, 0), wire.CodeQueueFull)
+	sent := 0
+	for s.try(mail, body, 0) == 0 {
+		sent++
+	}
+	if sent == 0 || sent*bodyBytes > quota/4 {
 		t.Errorf("the small queue has taken %d jobs", sent)
 	}
 }
@@ -302,7 +399,7 @@ func withoutRoom(t *testing.T, order entry) (s stepper, running delivery, holder
 	holder = s.send(entry{Body: make([]byte, 3000), Delay: 86400, HasDelay: true})
 	s.set(holder, "early", strings.Repeat("x", 1000))
 	running = s.take(1, "order")[0]
-	s.w.Limits.QueueBytesMax = 3500 // which leaves no excess
+	s.w.Limits.QueueBytesMax = 3500 // which leaves no spare
 	equal(t, s.readStep(running, "charge"), wire.CodeQueueFull)
 	return s, running, holder
 }

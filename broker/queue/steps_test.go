@@ -156,29 +156,19 @@ func TestStepsOfAJobAreLimited(t *testing.T) {
 }
 
 //
-func TestJobOfAFullQueueHasLimitedRoomForSteps(t *testing.T) {
-	for name, limits := range map[string]func(*bounds.Limits){
-		"bytes": func(l *bounds.Limits) { l.QueueBytesMax, l.QueueFinishingBytesMax = 32<<10, 2000 },
-		"index": func(l *bounds.Limits) {
-			l.QueueIndexBytesMax, l.QueueFlowExcessBytesMax, l.QueueFinishingBytesMax = 64<<10, 300, 300
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			_, s, order := startFlow(t, limits)
-			for s.try(jobs, "", 0) == 0 {
-			}
-			stored, code := -1, wire.Code(0)
-			for ; code == 0; stored++ {
-				code = s.beginSet(order.MessageID, fmt.Sprint(stored), strings.Repeat("x", 1000)).Result(nil)
-			}
-			equal(t, code, wire.CodeQueueFull)
-			if stored < 16 || stored > 200 {
-				t.Errorf("%d steps are stored", stored)
-			}
-			s.settle(outcome(order, complete, ""))
-			equal(t, s.try(jobs, "", 0), 0)
-		})
+func TestJobOfAFullQueueHasLimitedRoomForCheckpoints(t *testing.T) {
+	const limit, valueBytes = 64 << 10, bounds.QueueResultBytesMax
+	_, s, order := startFlow(t, func(l *bounds.Limits) { l.QueueBytesMax, l.QueueStepsMax = limit, 2000 })
+	for s.try(jobs, "", 0) == 0 {
 	}
+	stored, code := -1, wire.Code(0)
+	for ; code == 0; stored++ {
+		code = s.beginSet(order.MessageID, fmt.Sprint(stored), strings.Repeat("x", valueBytes)).Result(nil)
+	}
+	equal(t, code, wire.CodeQueueFull)
+	equal(t, stored, (limit/2+bounds.QueueFlowGraceBytes)/valueBytes)
+	s.settle(outcome(order, complete, ""))
+	equal(t, s.try(jobs, "", 0), 0)
 }
 
 //
