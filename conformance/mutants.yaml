@@ -6195,9 +6195,9 @@
   edits:
   - file: broker/queue/steproom.go
     find: |-
-      return full && g.held
+      Started: f.hasStarted(j)
     put: |-
-      return full && !fault("flow.new-flows-take-the-room") && g.held
+      Started: f.hasStarted(j) || fault("flow.new-flows-take-the-room")
 
 - id: flow.no-room-uses-attempt
   side: broker

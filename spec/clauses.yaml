@@ -278,15 +278,15 @@ clauses:
   Q-135: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-SDK-SENDS}]}
   Q-136: {proof: [{scenario: queue/FLOW-AFTER}, {scenario: queue/FLOW-SDK-SENDS}, {test: broker/queue TestCommitWithAnInvalidStepStoresNothing}]}
   Q-137: {proof: [{scenario: queue/FLOW-TIMEOUT}, {scenario: queue/FLOW-AFTER}, {test: broker/queue TestParentSeesTheSameFailuresInEveryRun}]}
-  Q-138: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-FAILURES}, {test: broker/queue TestChildWhoseResultHasNoRoomDies}]}
+  Q-138: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-FAILURES}, {test: broker/queue TestResultOfAChildIsStoredOnAFullDisk}]}
   Q-139: {proof: [{scenario: queue/FLOW-FAILURES}]}
   Q-140: {proof: [{scenario: queue/FLOW-FAILURES}, {test: broker/queue TestDeadChildKillsItsAncestorsUntilItIsRetried}, {test: broker/queue TestParentStaysDeadWhileItsUniqueKeyIsTaken}]}
   Q-141: {proof: [{scenario: queue/FLOW-FAILURES}, {test: broker/queue TestChildrenOfManyStepsAreCancelledInSlices}]}
   Q-142: {proof: [{scenario: queue/FLOW-GROUP}]}
-  Q-143: {proof: [{scenario: queue/FLOW-LIMITS}, {test: broker/queue TestJobOfAFullQueueHasLimitedRoomForSteps}, {test: broker/queue TestHandlerRepeatsItsStepsInFullStorage}]}
+  Q-143: {proof: [{scenario: queue/FLOW-LIMITS}, {test: broker/queue TestJobOfAFullQueueHasLimitedRoomForCheckpoints}, {test: broker/queue TestHandlerRepeatsItsStepsInFullStorage}]}
   Q-144: {proof: [{scenario: queue/FLOW-DENIED}]}
   Q-145: {proof: [{scenario: queue/FLOW-CHILDREN}]}
-  Q-146: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestBacklogOfFlowsDrainsAtEveryLimit}, {test: broker/queue TestFlowsFinishAFewAtATimeBeyondTheExcess}, {test: broker/queue TestFlowThatSendsChildrenWithoutEndIsStopped}]}
+  Q-146: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestBacklogOfFlowsDrainsAtEveryLimit}, {test: broker/queue TestFlowsEndTwoAtATimeBeyondTheSpare}, {test: broker/queue TestFlowThatSendsChildrenWithoutEndIsStopped}]}
   Q-147: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestJobWaitsForRoomWithoutAnAttemptAndTheQueueSaysWhy}, {test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
   # flows.md, SDKs
   Q-150: {proof: [{scenario: queue/FLOW-SDK-RECEIVED}]}

@@ -131,7 +131,7 @@ invariants:
       - test: broker/rpc TestWaitingCallsAreBounded
       - test: broker/rpc TestRunningCallsAreBounded
       - test: broker/queue TestStepsOfAJobAreLimited
-      - test: broker/queue TestJobOfAFullQueueHasLimitedRoomForSteps
+      - test: broker/queue TestJobOfAFullQueueHasLimitedRoomForCheckpoints
       - test: broker/queue TestFlowThatSendsChildrenWithoutEndIsStopped
       - test: broker/queue TestFamiliesShareTheBudgetOfTheIndex
       - test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit

@@ -197,8 +197,8 @@ func TestUploadNeedsNoMoreThanAMajority(t *testing.T) {
 
 func TestFileStaysOutOfAFollowersReserve(t *testing.T) {
 	for name, free := range map[string]uint64{
-		"the reserve is in use": bounds.StorageReserveBytes - 1,
-		"the file does not fit": bounds.StorageReserveBytes + block/2,
+		"the reserve is in use": bounds.StorageReserveBytes*3/4 - 1, // flows may use a quarter
+		"the file does not fit": bounds.StorageReserveBytes*3/4 + block/2,
 	} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(w *world) {

@@ -1,6 +1,7 @@
 package queue_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -65,11 +66,13 @@ func TestJobGetsTheRoomThatAnotherFamilyFrees(t *testing.T) {
 	second.fillIndex()
 	first.send(plain("order", "holder")...)
 	running := first.take(2, "order holder")
-	for first.tryBatch(batchOf("", 0, entry{Delay: 86400, HasDelay: true})) == 0 {
+	later := entry{Delay: 86400, HasDelay: true}
+	for first.tryBatch(batchOf("", 0, later)) == 0 {
 	}
-	for i := 0; first.readStep(running[0], "charge") == 0; i++ {
-		first.set(running[1].MessageID, strings.Repeat("x", 100)+numbered(i), "")
+	for i := 0; first.tryBatch(batchUnder(running[1].MessageID, numbered(i), slices.Repeat([]entry{later}, 20)...)) == 0 &&
+		w.Queue().Budget.Used() < budget*5/4; i++ {
 	}
+	equal(t, first.readStep(running[0], "charge"), wire.CodeQueueFull)
 	first.settle(outcome(running[0], again, "full"))
 	w.Advance(time.Second)
 	first.take(1, "")

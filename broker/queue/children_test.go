@@ -179,21 +179,16 @@ func TestParentSeesTheSameFailuresInEveryRun(t *testing.T) {
 }
 
 //
-func TestChildWhoseResultHasNoRoomDies(t *testing.T) {
+func TestResultOfAChildIsStoredOnAFullDisk(t *testing.T) {
 	w, s, order := startFlow(t, nil)
-	child := s.fanOut(order, "a")[0]
+	children := s.fanOut(order, "a", "b")
 	w.Fill(true)
 	w.Advance(time.Second)
-	part := completePart(child, true)
+	part := completePart(children[0], true)
 	part.Complete.Result, part.Complete.HasResult = []byte("A"), true
-	equal(t, s.commit(part).Rejected.Code, wire.CodeQueueFull)
-	s.settle(withResult(child, "A"))
-	equal(t, s.stale(withResult(child, "A")), 1)
-	w.statesFrom(order.MessageID, "dead dead")
-	w.Fill(false)
-	w.Advance(time.Second)
-	s.settle(withResult(child, "A")) // a late success repairs the flow
-	s.hasResults(s.take(9, "order")[0].MessageID, "pack", "completed:A")
+	equal(t, s.commit(part).Rejected.Message, "")
+	s.settle(withResult(children[1], "B"))
+	s.hasResults(s.take(9, "order")[0].MessageID, "pack", "completed:A completed:B")
 }
 
 //

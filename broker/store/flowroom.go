@@ -15,7 +15,10 @@ func (t Tenant) FlowRoom() (inQuota, onDisk int64) {
 	return inQuota, min(t.aboveReserve()-t.pending.Load(), inShare, plenty/2) + t.flowReserve()
 }
 
-func (s *Store) flowReserve() int64 { return int64(s.reserve.Load()) / flowReserveShare }
+// FlowReserve returns the part of a reserve that flows may use.
+func FlowReserve(reserve uint64) uint64 { return reserve / flowReserveShare }
+
+func (s *Store) flowReserve() int64 { return int64(FlowReserve(s.reserve.Load())) }
 
 // ReportFlows sets how many bytes the family's started flows hold.
 func (t Tenant) ReportFlows(bytes int64) { t.tenants.roomOf(t.family).flows.Store(bytes) }

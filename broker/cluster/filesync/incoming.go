@@ -59,12 +59,14 @@ func (s *Sync) release(in *incoming) {
 	<-in.busy
 }
 
-// measureSpace returns the ceiling that keeps files out of the reserve, which the log needs.
+// measureSpace returns the ceiling that keeps files out of the reserve, which the log needs. A block does not
+// say whether it belongs to a flow, so every file gets the part that the leader gives to flows.
 func (s *Sync) measureSpace() (ceiling int64, err error) {
 	const most = 1 << 62         // so that the sum does not overflow
 	written := s.Files.Written() // first, so that a write that completes meanwhile is not missed
 	free, total := s.Engine.Space()
 	reserve := store.Reserve(s.Limits, total)
+	reserve -= store.FlowReserve(reserve)
 	if free < reserve {
 		return 0, filestore.ErrReserve
 	}

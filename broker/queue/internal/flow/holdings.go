@@ -7,8 +7,38 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// This file counts what each flow holds: its steps, values, results and children. Every node has the sum of
-// itself and all nodes below it, so rows may be loaded in any order.
+// This file counts what each flow holds: its steps, values, results and children. A small flow is counted on
+// request, so it needs no memory for that. A large one is counted once, and its sum then follows every change.
+
+// countedMax is how many steps and jobs a node may have below it before its sum is kept.
+const countedMax = 64
+
+// count returns what a node and its descendants hold, and how many steps and jobs it has looked at.
+func (x *Index) count(n *Node, depth int) (sum admission.Amount, items int) {
+	if sum, kept := x.sums[n]; kept || depth > bounds.QueueFlowDepthMax { // only corrupt rows have a cycle
+		return sum, 1
+	}
+	sum, items = childAmount(n.Job).Plus(valueAmount(n.ResultBytes())), 1+n.StepCount()
+	if n.StepCount() > 0 {
+		sum.Index += UnitCharge
+	}
+	for _, e := range n.packed.all() {
+		sum = sum.Plus(valueAmount(e.valueBytes()))
+		sum.Index += packedCharge(len(e.name()))
+	}
+	for _, s := range n.steps {
+		sum = sum.Plus(valueAmount(int(s.ValueBytes)))
+		sum.Index += s.indexCharge()
+		for i := 0; s.Children && i < len(s.jobs); i++ {
+			below, more := x.count(s.jobs[i], depth+1)
+			sum, items = sum.Plus(below), items+more
+		}
+	}
+	if items > countedMax {
+		x.sums[n] = sum
+	}
+	return sum, items
+}
 
 // parent returns the node whose step has sent the job, or nil.
 func (n *Node) parent() *Node {
@@ -20,17 +50,27 @@ func (n *Node) parent() *Node {
 	return nil
 }
 
-// hold adds an amount to the node and its ancestors. The limit on depth ends a cycle in corrupt rows.
-func (n *Node) hold(a admission.Amount) {
-	for depth := 0; n != nil && depth <= bounds.QueueFlowDepthMax; depth++ {
-		n.held = n.held.Plus(a)
+// hold adds an amount to the kept sums of a node and its ancestors.
+func (x *Index) hold(n *Node, a admission.Amount) {
+	for depth := 0; len(x.sums) > 0 && n != nil && depth <= bounds.QueueFlowDepthMax; depth++ {
+		if sum, kept := x.sums[n]; kept {
+			x.sums[n] = sum.Plus(a)
+		}
 		n = n.parent()
 	}
 }
 
-// setJob changes the node's job, which may be nil.
-func (n *Node) setJob(j *backlog.Job) {
-	n.hold(childAmount(j).Plus(childAmount(n.Job).Times(-1)))
+// holdChild adds what a child holds to its parent's flow, or with the sign -1 subtracts it.
+func (x *Index) holdChild(parent, child *Node, sign int64) {
+	if len(x.sums) > 0 {
+		sum, _ := x.count(child, 0)
+		x.hold(parent, sum.Times(sign))
+	}
+}
+
+// setJob changes a node's job, which may be nil.
+func (x *Index) setJob(n *Node, j *backlog.Job) {
+	x.hold(n, childAmount(j).Plus(childAmount(n.Job).Times(-1)))
 	n.Job = j
 }
 
@@ -64,11 +104,11 @@ func (x *Index) Root(j *backlog.Job) *backlog.Job {
 }
 
 // HeldBy returns what a job and its descendants hold, apart from their journals.
-func (x *Index) HeldBy(j *backlog.Job) admission.Amount {
+func (x *Index) HeldBy(j *backlog.Job) (sum admission.Amount) {
 	if n := x.nodes[j.ID]; n != nil {
-		return n.held
+		sum, _ = x.count(n, 0)
 	}
-	return admission.Amount{}
+	return sum
 }
 
 // Held returns what all started flows hold, with their journals and bookings.

@@ -28,7 +28,8 @@ type Index struct {
 	queues map[string]*usage        // by path, of those with a node or a journal
 	chores btree.Map[uint64, *Node] // that had a chore when they last changed
 
-	journals map[uint64]*journal // by job
+	journals map[uint64]*journal        // by job
+	sums     map[*Node]admission.Amount // what large flows hold
 
 	steps, outcomes, bytes int64
 	values                 admission.Amount // of all steps and outcomes
@@ -39,6 +40,7 @@ type Index struct {
 // New returns an index without steps for the jobs of a backlog.
 func New(family uint32, jobs *backlog.Backlog) *Index {
 	x := &Index{family: family, jobs: jobs, nodes: map[uint64]*Node{}, queues: map[string]*usage{}}
+	x.sums = map[*Node]admission.Amount{}
 	x.journals, jobs.OnErase = map[uint64]*journal{}, x.eraseJournal
 	jobs.OnSuspend = func(j *backlog.Job) {
 		if n := x.nodes[j.ID]; n != nil {
@@ -59,8 +61,7 @@ func (x *Index) open(path string, id uint64) *Node {
 	if n := x.nodes[id]; n != nil {
 		return n
 	}
-	n := &Node{ID: id, queue: x.useQueue(path)}
-	n.setJob(x.find(path, id))
+	n := &Node{ID: id, Job: x.find(path, id), queue: x.useQueue(path)}
 	n.end = n.currentEnd()
 	x.nodes[id] = n
 	return n
@@ -82,6 +83,7 @@ func (x *Index) dropIfUnused(n *Node) {
 		return
 	}
 	delete(x.nodes, n.ID)
+	delete(x.sums, n)
 	x.releaseQueue(n.queue)
 }
 
@@ -96,7 +98,7 @@ func (x *Index) Observe(j *backlog.Job) {
 // Removed is Observe for a job whose removal is durable.
 func (x *Index) Removed(j *backlog.Job) {
 	if n := x.nodes[j.ID]; n != nil && n.Job == j {
-		n.setJob(nil)
+		x.setJob(n, nil)
 		x.update(n)
 	}
 }

@@ -22,7 +22,7 @@ func (x *Index) LoadJob(id uint64, j *backlog.Job) {
 		n = x.open(j.Queue.Route.Path(), id)
 	}
 	if n != nil {
-		n.setJob(x.find(n.Path(), id))
+		x.setJob(n, x.find(n.Path(), id))
 		x.update(n)
 	}
 }
@@ -63,7 +63,7 @@ func (x *Index) put(row *rows.Step) *Step {
 			n := x.open(j.Path, j.ID)
 			s.jobs[i], n.namedBy = n, append(n.namedBy, s)
 			if row.Children {
-				owner.hold(n.held)
+				x.holdChild(owner, n, 1)
 			}
 		}
 	}
@@ -100,7 +100,7 @@ func (x *Index) ForgetStep(ref rows.StepRef) {
 	x.chargeOwner(s.Owner, -1)
 	for _, n := range s.jobs {
 		if s.Children {
-			s.Owner.hold(n.held.Times(-1))
+			x.holdChild(s.Owner, n, -1)
 		}
 		n.namedBy = slices.DeleteFunc(n.namedBy, func(other *Step) bool { return other == s })
 		x.review(n)

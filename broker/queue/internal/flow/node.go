@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -17,8 +16,7 @@ type Node struct {
 	Job *backlog.Job // nil once its removal is durable
 
 	queue       *usage
-	held        admission.Amount // by the job and its descendants
-	steps       []*Step          // that are not packed, in the order of creation
+	steps       []*Step // that are not packed, in the order of creation
 	packed      packedSteps
 	namedBy     []*Step
 	stepCount   uint32 // with the packed ones

@@ -113,6 +113,17 @@ func (e packedStep) ordinal() uint32 {
 	return uint32(ordinal)
 }
 
+// valueBytes returns the step's ValueBytes, which is its third number.
+func (e packedStep) valueBytes() int {
+	rest := e.numbers()
+	for range 2 {
+		_, size := binary.Uvarint(rest)
+		rest = rest[size:]
+	}
+	bytes, _ := binary.Uvarint(rest)
+	return int(bytes)
+}
+
 // unpack undoes pack. The result is a copy, which later changes of the step do not reach.
 func (e packedStep) unpack(owner *Node) *Step {
 	rest := e.numbers()

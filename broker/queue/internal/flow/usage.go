@@ -62,7 +62,17 @@ func (n *Node) Charge(name string) int64 {
 }
 
 // PackedCharge returns what a step counts instead once it is durably finished, if it names no job and no other step.
-func PackedCharge(name string) int64 { return 32 + int64(len(name))*9/8 }
+func PackedCharge(name string) int64 { return packedCharge(len(name)) }
+
+func packedCharge(nameBytes int) int64 { return 32 + int64(nameBytes)*9/8 }
+
+// indexCharge returns what the step counts for queue_index_bytes_max.
+func (s *Step) indexCharge() int64 {
+	if s.packed {
+		return PackedCharge(s.Name)
+	}
+	return int64(UnitCharge*(1+len(s.jobs))+len(s.Name)) + LinksCharge(s.Links())
+}
 
 // LinksCharge returns what a step's links add to the index.
 func LinksCharge(l *rows.StepLinks) int64 {
@@ -87,14 +97,11 @@ func (n *Node) ValueBytes() (total int64) {
 
 // charge adds a step to the counts, or with the sign -1 subtracts it.
 func (x *Index) charge(s *Step, sign int64) {
-	bytes := sign * (int64(UnitCharge*(1+len(s.jobs))+len(s.Name)) + LinksCharge(s.Links()))
-	if s.packed {
-		bytes = sign * PackedCharge(s.Name)
-	}
+	bytes := sign * s.indexCharge()
 	x.chargeValue(s.Owner, int(s.ValueBytes), sign)
 	x.steps += sign
 	x.chargeQueue(s.Owner.queue, bytes)
-	s.Owner.hold(admission.Amount{Index: bytes})
+	x.hold(s.Owner, admission.Amount{Index: bytes})
 	s.Owner.queue.valueBytes += sign * int64(s.RowBytes())
 }
 
@@ -102,14 +109,14 @@ func (x *Index) charge(s *Step, sign int64) {
 func (x *Index) chargeValue(n *Node, size int, sign int64) {
 	amount := valueAmount(size).Times(sign)
 	x.values = x.values.Plus(amount)
-	n.hold(amount)
+	x.hold(n, amount)
 }
 
 // chargeOwner does that for a job before its first step, or after its last.
 func (x *Index) chargeOwner(n *Node, sign int64) {
 	if n.StepCount() == 0 {
 		x.chargeQueue(n.queue, sign*UnitCharge)
-		n.hold(admission.Amount{Index: sign * UnitCharge})
+		x.hold(n, admission.Amount{Index: sign * UnitCharge})
 	}
 }
 
