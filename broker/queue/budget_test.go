@@ -69,8 +69,8 @@ func TestJobGetsTheRoomThatAnotherFamilyFrees(t *testing.T) {
 	later := entry{Delay: 86400, HasDelay: true}
 	for first.tryBatch(batchOf("", 0, later)) == 0 {
 	}
-	for i := 0; first.tryBatch(batchUnder(running[1].MessageID, numbered(i), slices.Repeat([]entry{later}, 20)...)) == 0 &&
-		w.Queue().Budget.Used() < budget*5/4; i++ {
+	for i := range 30 { // more than the spare
+		first.sendBatch(batchUnder(running[1].MessageID, numbered(i), slices.Repeat([]entry{later}, 20)...))
 	}
 	equal(t, first.readStep(running[0], "charge"), wire.CodeQueueFull)
 	first.settle(outcome(running[0], again, "full"))

@@ -22,12 +22,15 @@ func (x *leaders) has(root *backlog.Job) bool {
 	return root == x.largest || root == x.blocker || root == x.second
 }
 
+// heldBytes returns the size of a flow, by which flows are compared.
+func (f *family) heldBytes(root *backlog.Job) int64 { return f.Flows.HeldBy(root).In(admission.Stored) }
+
 // rankOf returns the rank that a flow has or would get. With taken, another flow is about to get any free one.
 func (f *family) rankOf(root *backlog.Job, taken bool) admission.Rank {
 	switch x := &f.leaders; {
 	case root == x.largest, root == x.blocker:
 		return admission.Largest
-	case !taken && (x.largest == nil || f.Flows.HeldBy(root).In(admission.Stored) > x.most):
+	case !taken && (x.largest == nil || f.heldBytes(root) > max(x.most, f.heldBytes(x.largest))):
 		return admission.Largest
 	case root == x.second, !taken && x.second == nil:
 		return admission.Second
@@ -58,7 +61,7 @@ func (f *family) promote(v *verdict) {
 	case v.rank == admission.Second:
 		x.second = v.root
 	case v.root != x.blocker:
-		x.largest, x.most = v.root, max(x.most, f.Flows.HeldBy(v.root).In(admission.Stored))
+		x.largest, x.most = v.root, max(x.most, f.heldBytes(v.root))
 	}
 	if v.shared {
 		f.Lead()

@@ -47,7 +47,7 @@ func (f *family) awaitRoom(j *backlog.Job, s *backlog.Shortage) fate {
 func (f *family) waitForRoom(x fate) {
 	var flow uint64
 	root := f.Flows.Root(x.job)
-	if f.leaders.has(root) || f.Flows.HeldBy(root).In(admission.Stored) > bounds.QueueFlowGraceBytes {
+	if f.leaders.has(root) || f.heldBytes(root) > bounds.QueueFlowGraceBytes {
 		flow = root.ID
 	}
 	f.Flows.Nominate(root)

@@ -283,16 +283,25 @@ var rules = []rule{
 	}},
 	{"a full queue starts no compensation and uses no attempt", nil, func(t *testing.T, x *site) {
 		const room = 4096
-		x = startSite(t, x.sdk, "--limit", fmt.Sprint("queue_bytes_max=", room), "--limit", "queue_finishing_bytes_max=1")
-		filler, err := x.queue.Send(t.Context(), children, make([]byte, room-bounds.QueueMessageOverhead), &fitz.SendOptions{Delay: time.Hour})
+		x = startSite(t, x.sdk, "--limit", fmt.Sprint("queue_bytes_max=", room))
+		for range 2 {
+			_, err := x.queue.Send(t.Context(), children, nil, nil)
+			check(t, err)
+		}
+		holders, err := x.queue.Receive(t.Context(), children, &fitz.ReceiveOptions{Max: 2, Reservation: time.Hour})
 		check(t, err)
-		_, err = x.queue.SetStep(t.Context(), children, filler, "held", make([]byte, room/4), nil) // the whole excess
-		check(t, err)
+		equal(t, len(holders), 2)
+		for _, m := range holders { // these two continue beyond the spare, so any other flow must wait
+			_, err = x.queue.SetStep(t.Context(), children, m.ID, "held", make([]byte, 2*room), nil)
+			check(t, err)
+		}
 		x.startWorker(t)
 		j := x.send(t, 1, succeed, scope(try(send("pack", x.child(succeed))).catch(step("refund")), wait("pack"), step("end")))
 		r := j.await(func(r fitz.QueueJobRecord) bool { return r.State == fitz.QueueJobStateDelayed })
 		equal(t, fmt.Sprint(r.State, " ", r.Attempts), "delayed 0")
-		check(t, x.queue.Cancel(t.Context(), children, filler, nil))
+		for _, m := range holders {
+			check(t, m.Complete(t.Context()))
+		}
 		j.completes("end", "pack=")
 	}},
 }
