@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	names "github.com/fitzwire/fitz/generated/go/sdk"
 )
@@ -288,7 +287,7 @@ var rules = []rule{
 			_, err := x.queue.Send(t.Context(), children, nil, nil)
 			check(t, err)
 		}
-		holders, err := x.queue.Receive(t.Context(), children, &fitz.ReceiveOptions{Max: 2, Reservation: time.Hour})
+		holders, err := x.queue.Receive(t.Context(), children, &fitz.ReceiveOptions{Count: 2, Reservation: time.Hour})
 		check(t, err)
 		equal(t, len(holders), 2)
 		for _, m := range holders { // these two continue beyond the spare, so any other flow must wait
