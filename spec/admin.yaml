@@ -1168,6 +1168,8 @@ types:
       - {name: storage_bytes, type: u64, doc: "Space that its data takes. On disk this is an estimate."}
       - {name: storage_quota_bytes, type: u64, doc: "Its storage_quota, or 0 if it has none."}
       - {name: storage_problem, type: string, optional: true, doc: "Why this tenant cannot add data: its quota, or space that is reserved for other tenants."}
+      - {name: room_cause, type: string, optional: true, doc: "In the status, if jobs wait for room: the queue where they have waited longest, the limit, the flow that holds most, and the way out."}
+      - {name: divergence, type: string, optional: true, doc: "In the status, if flows have diverged: one of their jobs, both steps, and the way out."}
       - {name: frozen, type: bool, optional: true, doc: "An operator has frozen it, so its clients are turned away."}
       - {name: empty, type: bool, optional: true, doc: "It is frozen and has no data."}
       - {name: imported_empty, type: bool, optional: true, doc: "Only in the answer to an import: the input had no stored rows of the tenant, so only counters and revocations were carried over."}
@@ -1634,6 +1636,7 @@ types:
       - {name: dead, type: u64, doc: "Dead letters."}
       - {name: blocked, type: u64, optional: true, doc: "Messages that wait for another with their group or unique key, or for a step."}
       - {name: suspended, type: suspended_jobs, optional: true, doc: "Those of the blocked messages that wait for a step."}
+      - {name: waiting_for_room, type: u64, optional: true, doc: "Those of the delayed messages that wait for room for a step or a result."}
       - {name: diverged, type: u64, optional: true, doc: "Jobs whose last run has diverged from their flow's journal."}
       - {name: paused, type: u64, optional: true, doc: "Queues that are paused."}
       - {name: parked, type: u64, doc: "RESERVE requests that wait."}

@@ -83,6 +83,9 @@ func (b *builder) limits() {
 	b.checkLimits(set)
 }
 
+// removedLimits are those of release 0.5.0 that the spare for started flows has replaced.
+var removedLimits = []string{"queue_finishing_bytes_max", "queue_finishing_flows_max", "queue_value_excess_bytes_max"}
+
 // queueResume is a limit whose default applies to fewer clients than the same value does when it is set.
 const queueResume = "queue_resume_ms"
 

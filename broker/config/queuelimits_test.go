@@ -51,3 +51,18 @@ func TestLenientLossesIsZeroOrOne(t *testing.T) {
 		t.Error(lines)
 	}
 }
+
+func TestRemovedLimitIsRejectedWithTheUpgradeStep(t *testing.T) {
+	for _, name := range []string{"queue_finishing_bytes_max", "queue_finishing_flows_max", "queue_value_excess_bytes_max"} {
+		for place, lines := range map[string][]string{
+			"--limit":     problems(t, []string{"--limit", name + "=1"}, nil),
+			"FITZ_LIMITS": problems(t, nil, map[string]string{"FITZ_LIMITS": name + "=1"}),
+			":1":          problems(t, []string{"--config", written(t, "limits: {"+name+": 1}")}, nil),
+		} {
+			want := place + ": limit " + name + " does not exist any more: remove it. queue_flow_excess_bytes_max sets the spare"
+			if len(lines) != 1 || !strings.Contains(lines[0], want) {
+				t.Errorf("%q, want %q", lines, want)
+			}
+		}
+	}
+}

@@ -93,6 +93,9 @@ func limitValue(name, text string) (n int64, err error) {
 		}
 	}
 	switch {
+	case slices.Contains(removedLimits, name):
+		return 0, fmt.Errorf("limit %s does not exist any more: remove it. queue_flow_excess_bytes_max sets the spare "+
+			"that started flows have at every limit in bytes", name)
 	case !slices.Contains(names, name):
 		return 0, fmt.Errorf("limit %q is unknown%s", name, input.Suggestion(name, names))
 	case strings.HasSuffix(name, "_ms"), strings.HasSuffix(name, "_ms_max"):

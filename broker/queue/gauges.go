@@ -24,7 +24,7 @@ type gauge struct {
 const (
 	quotaLimit = "storage_quota"
 	filesLimit = "attachment_family_bytes_max"
-	diskLimit  = "storage_reserve_bytes"
+	diskLimit  = state.DiskLimit
 
 	mostGauges = 7
 )

@@ -53,6 +53,7 @@ func (f *family) waitForRoom(x fate) {
 	f.Flows.Nominate(root)
 	f.Jobs.WaitForRoom(x.job, x.Details, x.shortage, f.hasStarted(x.job), flow)
 	if !f.roomTimer.Links().Filed() {
+		f.Flows.SeekLargest()
 		f.Wheel.Set(&f.roomTimer, f.Clock.Now().Add(roomPoll))
 	}
 }
@@ -90,6 +91,7 @@ func (t *roomTimer) Expire() {
 		if now := f.Clock.Now(); now >= t.nextReview {
 			t.nextReview = now.Add(roomPoll)
 			f.reviewLeaders()
+			f.Flows.SeekLargest()
 		}
 		rounds := time.Duration((lines + linesExamined - 1) / linesExamined)
 		f.Wheel.Set(t, f.Clock.Now().Add(max(roomPoll/rounds, time.Millisecond)))

@@ -60,7 +60,7 @@ func (f *family) claimRoom(j *backlog.Job, step string, k admission.Kind, n back
 	v := f.checkRoom(j, k, &n, 0)
 	if rejection = f.rejectionOf(&v, &n); rejection != nil {
 		n.Values += len(j.Run().Bookings) // the next run books them again
-		j.Note(func(run *backlog.Run) { run.Shortage = &backlog.Shortage{Need: n, Step: step, Cause: rejection.Text} })
+		j.Note(func(run *backlog.Run) { run.Shortage = &backlog.Shortage{Need: n, Step: step, Limit: v.limit, Cause: rejection.Text} })
 	} else {
 		f.promote(&v)
 		if n.Values > 0 {
@@ -155,7 +155,7 @@ func (f *family) claimResultRoom(j *backlog.Job) (b backlog.Booking, admitted bo
 	n := backlog.Need{Stores: true, Values: 1}
 	v := f.checkRoom(j, admission.Work, &n, 0)
 	if v.limit != "" {
-		f.attempts.publish(f.awaitRoom(j, &backlog.Shortage{Need: n, Cause: f.noRoom(v.limit, "").Text}))
+		f.attempts.publish(f.awaitRoom(j, &backlog.Shortage{Need: n, Limit: v.limit, Cause: f.noRoom(v.limit, "").Text}))
 		return b, false
 	}
 	f.promote(&v)

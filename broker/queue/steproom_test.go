@@ -423,9 +423,14 @@ func TestJobWaitsForRoomWithoutAnAttemptAndTheQueueSaysWhy(t *testing.T) {
 			s.take(1, "")
 			r, info, listed := s.record(order.MessageID), s.queueInfo(), s.w.queues(jobs)[0]
 			equal(t, fmt.Sprint(r.State, r.Attempts, r.HasReadyAt), "delayed 0 false")
-			equal(t, fmt.Sprint(info.WaitingForRoom, " ", info.RoomCause), "1 queue_bytes_max is reached")
+			why := func(where string) string {
+				return fmt.Sprintf("queue_bytes_max is reached. The flow of job %d in %s holds most in this tenant (1293 bytes). To make "+
+					"room, let that flow end or cancel it, drop dead letters, purge a queue, or raise the limit", holder, where)
+			}
+			equal(t, fmt.Sprint(info.WaitingForRoom, " ", info.RoomCause), "1 "+why("this queue"))
+			equal(t, r.LastError, why("this queue"))
 			equal(t, listed.Stall, "room")
-			equal(t, strings.Contains(listed.StallMessage, "queue_bytes_max is reached"), true)
+			equal(t, strings.Contains(listed.StallMessage, why(`"`+jobs+`"`)), true)
 			s.cancelJob(holder)
 			s.send(plain("newer")...)
 			equal(t, s.readStep(s.take(2, "order newer")[0], "charge"), 0)

@@ -368,6 +368,32 @@ tests:
         exp_samples:
           - {labels: '{alertname="FitzJobsWaitForRoom"}', value: 1}
 
+  - name: a wait for room names the limit and the largest flow of each tenant of its broker
+    interval: 1m
+    input_series:
+      - {series: 'fitz_queue_stalled{job="brokers", instance="a", cause="room"}', values: 1x10}
+      - {series: 'fitz_queue_room_wait_info{job="brokers", instance="a", family="2", limit="storage_quota", flow="7"}', values: 1x10}
+      - {series: 'fitz_queue_stalled{job="brokers", instance="b", cause="room"}', values: 1x10}
+      - {series: 'fitz_queue_room_wait_info{job="brokers", instance="b", family="1", limit="queue_bytes_max"}', values: 1x10}
+    alert_rule_test:
+      - alertname: FitzJobsWaitForRoom
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: brokers, instance: a, cause: room}
+            exp_annotations:
+              summary: Flows at a have no room for their next step or their result
+              description: >-
+                Tenant 2 is at the limit storage_quota, and the flow of job 7 holds most.
+                fitz status names the queues. To make room, let the largest flow end or cancel it, drop dead letters, purge a queue, or
+                raise the limit. At storage_reserve_bytes, give the disk more space.
+          - exp_labels: {severity: ticket, job: brokers, instance: b, cause: room}
+            exp_annotations:
+              summary: Flows at b have no room for their next step or their result
+              description: >-
+                Tenant 1 is at the limit queue_bytes_max.
+                fitz status names the queues. To make room, let the largest flow end or cancel it, drop dead letters, purge a queue, or
+                raise the limit. At storage_reserve_bytes, give the disk more space.
+
   - name: a pause is reported only when it lasts, and evicted records at once
     interval: 1m
     input_series:

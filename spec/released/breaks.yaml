@@ -78,3 +78,6 @@
   typescript: [EventName.fitz.queue.step_unreached, browser.EventName.fitz.queue.step_unreached]
   python: [EventName.fitz.queue.step_unreached]
   dotnet: [FitzTelemetry.QueueStepUnreachedEvent]
+
+- step: "`queue_finishing_bytes_max` or `queue_value_excess_bytes_max`"
+  programs: [limit queue_finishing_bytes_max, limit queue_value_excess_bytes_max]

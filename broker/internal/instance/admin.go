@@ -22,7 +22,7 @@ import (
 // admin returns the admin interface of a listener.
 func (in *instance) admin(d *host.Door) http.Handler {
 	o := in.acceptor.AdminOptions(d)
-	o.Ready, o.Metrics, o.Status = in.ready, in.metrics, in.Status
+	o.Ready, o.Metrics, o.Status = in.ready, in.metrics, in.explainedStatus
 	o.Inventory, o.Subscriptions, o.Workers = in.inventory, in.notice.Subscriptions, in.rpc.Workers
 	o.Page, o.Console = in.page(d.Config), in.console()
 	o.Revocations = admin.Revocations{List: in.revocations.InForce, Add: in.revoke, Remove: in.revocations.Remove}

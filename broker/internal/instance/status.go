@@ -2,6 +2,7 @@ package instance
 
 import (
 	"encoding/hex"
+	"fmt"
 	"strconv"
 	"time"
 
@@ -36,6 +37,27 @@ func (in *instance) Status() adminapi.Status {
 		d.Status(&s)
 	}
 	s.Bounds = in.boundsInUse(census.OutboundBytes, s.RPC)
+	return s
+}
+
+// explainedStatus is Status with the reasons why each tenant's flows cannot continue. Finding them walks the queues of such
+// tenants, so only the admin API asks for them.
+func (in *instance) explainedStatus() adminapi.Status {
+	s := in.Status()
+	tenant := func(family uint32) *adminapi.Tenant {
+		if int(family) > len(s.Tenants) { // stored, but not configured
+			return &adminapi.Tenant{}
+		}
+		return &s.Tenants[family-1]
+	}
+	for _, w := range in.queue.RoomWaits() {
+		tenant(w.Family).RoomCause = w.Cause
+	}
+	if in.store.Refusal(store.Reading) == "" {
+		for _, d := range in.queue.DivergedQueues() {
+			tenant(d.Family).Divergence = fmt.Sprintf("job %d in %q: %s", d.ID, d.Route, d.Error)
+		}
+	}
 	return s
 }
 

@@ -1613,7 +1613,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x795b488fe2f69426n;
+var specFingerprint = 0xfb4c857c861a38ben;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -10581,7 +10581,7 @@ var causes = /* @__PURE__ */ new Map([
   ["delay", ["delayed", "the end of its delay"]],
   ["backoff", ["backoff", "its next attempt after a failure"]],
   ["diverged", ["diverged", "code that repeats its flow's earlier calls, as its last error explains"]],
-  ["room", ["room", "room for its next step, because a limit or a quota is reached"]],
+  ["room", ["room", "room for its next step or its result, as its last error explains"]],
   ["step", ["a step", "a step of its flow"]],
   ["dead_letter", ["dead letter %", "dead letter %, which holds its group until it is retried or dropped"]],
   ["group", ["job %", "job %, which is ahead of it in its group"]],

@@ -367,10 +367,14 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "Flows at {{ $labels.instance }} have no room for their next step"
+          summary: "Flows at {{ $labels.instance }} have no room for their next step or their result"
           description: >-
-            They continue when other flows have finished. fitz overview names the queue and the limit. Check that
-            those flows have workers, drop dead letters, or raise the limit.
+            {{ range printf "fitz_queue_room_wait_info{job=%q,instance=%q}" $labels.job $labels.instance | query -}}
+            Tenant {{ .Labels.family }} is at the limit {{ .Labels.limit }}
+            {{- with .Labels.flow }}, and the flow of job {{ . }} holds most{{ end -}}.
+            {{ end -}}
+            fitz status names the queues. To make room, let the largest flow end or cancel it, drop dead letters, purge a queue, or
+            raise the limit. At storage_reserve_bytes, give the disk more space.
 
       - alert: FitzQueueGroupStuck
         expr: fitz_queue_stalled{cause=~"group|unique_key|dead_letter"} > 0
@@ -419,7 +423,7 @@ groups:
         annotations:
           summary: "Flows have diverged from their journals at {{ $labels.instance }}"
           description: >-
-            The deployed code does not repeat the calls of their earlier runs, so they cannot continue. fitz overview names a job
+            The deployed code does not repeat the calls of their earlier runs, so they cannot continue. fitz status names a job
             and both steps. Roll back the change, or say what it means with patched, added or removed. The jobs then continue.
 
       - alert: FitzQueuePaused

@@ -161,6 +161,11 @@ type Tenant struct {
 	StorageQuotaBytes uint64 `json:"storage_quota_bytes"`
 	// Why this tenant cannot add data: its quota, or space that is reserved for other tenants.
 	StorageProblem string `json:"storage_problem,omitempty"`
+	// In the status, if jobs wait for room: the queue where they have waited longest, the limit, the flow that holds most,
+	// and the way out.
+	RoomCause string `json:"room_cause,omitempty"`
+	// In the status, if flows have diverged: one of their jobs, both steps, and the way out.
+	Divergence string `json:"divergence,omitempty"`
 	// An operator has frozen it, so its clients are turned away.
 	Frozen bool `json:"frozen,omitempty"`
 	// It is frozen and has no data.
@@ -1115,6 +1120,8 @@ type QueueStatus struct {
 	Blocked uint64 `json:"blocked,omitempty"`
 	// Those of the blocked messages that wait for a step.
 	Suspended SuspendedJobs `json:"suspended,omitempty,omitzero"`
+	// Those of the delayed messages that wait for room for a step or a result.
+	WaitingForRoom uint64 `json:"waiting_for_room,omitempty"`
 	// Jobs whose last run has diverged from their flow's journal.
 	Diverged uint64 `json:"diverged,omitempty"`
 	// Queues that are paused.

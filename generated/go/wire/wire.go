@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0x795b488fe2f69426
+	SpecFingerprint uint64 = 0xfb4c857c861a38be
 	HelloVersion           = 1
 )
 

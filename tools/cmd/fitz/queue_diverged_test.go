@@ -48,7 +48,7 @@ func TestDivergedJobIsShownWithItsRemedy(t *testing.T) {
 	s.prints(onQueue("info --json"), `"diverged":1,`)
 	s.prints(onQueue("search @"), "  diverged  ")
 	s.prints("queue ls @", "1 diverged")
-	s.prints("status @", "\ndiverged  1 ")
+	s.prints("status @", "\ndiverged  1 ", `tenant 1: job 1 in "queue://r/a/k": `+why)
 	if _, out, _ := s.run("overview @", ""); !strings.Contains(out, `job 1 in "queue://r/a/k" of tenant 1 cannot continue; `+why) {
 		t.Errorf("overview: %s", out)
 	}

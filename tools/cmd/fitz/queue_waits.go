@@ -17,7 +17,7 @@ var waitWords = map[string]string{
 	"delay":        "the end of its delay",
 	"backoff":      "its next attempt after a failure",
 	"diverged":     "code that repeats its flow's earlier calls, as its last error explains",
-	"room":         "room for its next step",
+	"room":         "room for its next step or its result, as its last error explains",
 	"step":         "a step of its flow",
 	"dead_letter":  "a correction, retry or drop of the dead letter that holds its group",
 	"group":        "an earlier job of its group",

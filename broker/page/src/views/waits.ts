@@ -10,7 +10,7 @@ const causes = new Map<string, readonly [short: string, long: string]>([
   ['delay', ['delayed', 'the end of its delay']],
   ['backoff', ['backoff', 'its next attempt after a failure']],
   ['diverged', ['diverged', "code that repeats its flow's earlier calls, as its last error explains"]],
-  ['room', ['room', 'room for its next step, because a limit or a quota is reached']],
+  ['room', ['room', 'room for its next step or its result, as its last error explains']],
   ['step', ['a step', 'a step of its flow']],
   ['dead_letter', ['dead letter %', 'dead letter %, which holds its group until it is retried or dropped']],
   ['group', ['job %', 'job %, which is ahead of it in its group']],

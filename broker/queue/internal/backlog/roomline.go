@@ -24,6 +24,7 @@ type Need struct {
 type Shortage struct {
 	Need
 	Step  string // empty for a delivery
+	Limit string // its name, or empty if the store takes no writes
 	Cause string // the text of the rejection
 }
 
@@ -174,16 +175,16 @@ func (b *Backlog) LeaveRoomLine(j *Job) {
 
 // RoomWait describes the jobs of a queue that wait for room.
 type RoomWait struct {
-	Jobs    uint64
-	SinceMs int64 // the Unix time from which the first job of a line has waited longest
-	Cause   string
+	Jobs     uint64
+	SinceMs  int64     // the Unix time from which the first job of a line has waited longest
+	Shortage *Shortage // of that job
 }
 
 // RoomWait returns the zero value if no job waits for room.
 func (q *Queue) RoomWait() (w RoomWait) {
 	for l := range q.roomLines {
 		if j := l.First(); j != nil && (w.Jobs == 0 || j.ReadyMs < w.SinceMs) {
-			w.SinceMs, w.Cause = j.ReadyMs, j.Shortage().Cause
+			w.SinceMs, w.Shortage = j.ReadyMs, j.Shortage()
 		}
 		w.Jobs += uint64(l.waiting.Len())
 	}

@@ -118,9 +118,9 @@ func (x *Index) Held() admission.Amount {
 	return x.values.Plus(admission.Amount{Index: x.bytes}).Plus(children).Plus(totals.Booked)
 }
 
-// Largest returns the first job of the flow that holds most, with its bytes, or nil. Each call compares a random
-// sample of jobs with the earlier answer, so among very many flows the answer becomes exact only after repeated calls.
-func (x *Index) Largest() (root *backlog.Job, bytes int64) {
+// SeekLargest nominates the flows of a random sample of jobs. Among very many flows, the answer of Largest becomes exact
+// only after repeated calls.
+func (x *Index) SeekLargest() {
 	seen := 0
 	for _, n := range x.nodes {
 		if n.Job != nil {
@@ -130,6 +130,10 @@ func (x *Index) Largest() (root *backlog.Job, bytes int64) {
 			break
 		}
 	}
+}
+
+// Largest returns the first job of the nominated flow that holds most, with its bytes, or nil.
+func (x *Index) Largest() (root *backlog.Job, bytes int64) {
 	if x.largest == nil || x.largest.Erased() {
 		return nil, 0
 	}

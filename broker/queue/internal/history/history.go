@@ -152,7 +152,7 @@ func (x Reader) read(t store.Table, path string, id uint64) (*rows.Record, int, 
 // WithLastError completes a record. The reason is empty if it was deleted meanwhile.
 func (x Reader) WithLastError(r *rows.Record) (wire.QueueJobRecord, error) {
 	whole := r.QueueJobRecord
-	whole.LastError = r.Cause.String()
+	whole.LastError = rows.ShownError(r.Shortage, r.Cause.String())
 	if r.ReasonBytes == 0 {
 		return whole, nil
 	}
@@ -161,7 +161,7 @@ func (x Reader) WithLastError(r *rows.Record) (wire.QueueJobRecord, error) {
 	if len(reason) > bounds.QueueReasonBytesMax || !utf8.Valid(reason) {
 		return whole, x.Family.Store.Corrupt(key)
 	}
-	whole.LastError = string(reason)
+	whole.LastError = rows.ShownError(r.Shortage, string(reason))
 	return whole, err
 }
 

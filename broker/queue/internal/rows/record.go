@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
+	"strings"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
@@ -22,6 +23,16 @@ type Record struct {
 	ReasonBytes uint16
 	ExpiryMs    uint64  // Unix time at which it is deleted; 0 if it is not stored
 	History     History // if HistoryKept; see SetHistory
+	Shortage    string  // why the job waits for room, if it does; never stored
+}
+
+// ShownError returns a job's last error, after the reason why it waits for room if it does.
+func ShownError(shortage, lastError string) string {
+	if shortage == "" || lastError == "" {
+		return shortage + lastError
+	}
+	text := shortage + ". An earlier error: " + lastError
+	return strings.ToValidUTF8(text[:min(len(text), bounds.QueueReasonBytesMax)], "")
 }
 
 // StoredRecord returns the options from format 14 on that a job's record keeps.

@@ -48,6 +48,9 @@ func (f *Family) RecordOf(j *backlog.Job) *rows.Record {
 	r := j.Record()
 	r.Waits, r.Superseded = f.WaitsOf(j), j.Superseded()
 	r.HasWaits, r.HasSuperseded = len(r.Waits) > 0, r.Superseded
+	if s := j.Shortage(); s != nil {
+		r.Shortage = f.ExplainToSession(j.Queue, s)
+	}
 	r.SetParent(j.Extras().Parent, j.Extras().Depth)
 	r.AwaitedStep, r.HasAwaitedStep = j.Awaits(), j.Awaits() != ""
 	if s := f.Flows.Node(j.ID).Step(j.Awaits()); s != nil && j.State() == backlog.Suspended {

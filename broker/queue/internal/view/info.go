@@ -34,7 +34,8 @@ func Info(f *state.Family, path string, wants func(wire.Capabilities) bool) *wir
 	addStopped(reply, q)
 	reply.Suspended, reply.HasSuspended = n[backlog.Suspended], n[backlog.Suspended] > 0
 	if w := q.RoomWait(); w.Jobs > 0 {
-		reply.WaitingForRoom, reply.RoomCause, reply.HasWaitingForRoom, reply.HasRoomCause = w.Jobs, w.Cause, true, true
+		reply.WaitingForRoom, reply.RoomCause = w.Jobs, f.ExplainToSession(q, w.Shortage)
+		reply.HasWaitingForRoom, reply.HasRoomCause = true, true
 	}
 	fieldset.RestrictQueueInfoReply(reply, wants)
 	return reply

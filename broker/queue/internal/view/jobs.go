@@ -54,7 +54,8 @@ func (g *glimpse) complete(maxBytes int) (_ state.Content, listed bool) {
 	if g.dying && g.Details.ReasonBytes > 0 && g.family.Store.Flush() != nil {
 		c.Reason = "" // this lifetime has ended, and the reason may be lost
 	}
-	g.item.Body, g.item.Headers, g.item.LastError = domain.Excerpt(c.Body, maxBytes), adminHeaders(c), c.Reason
+	g.item.Body, g.item.Headers = domain.Excerpt(c.Body, maxBytes), adminHeaders(c)
+	g.item.LastError = rows.ShownError(g.item.LastError, c.Reason)
 	g.item.AttachmentSize, g.item.Causes = c.Files.Attachment.Size, g.LatestCauses(g.family)
 	if err != nil {
 		g.item.Corrupt, g.item.LastError = true, rows.Unreadable.String()
@@ -109,6 +110,9 @@ func glimpseOf(f *state.Family, job *backlog.Job) glimpse {
 	}
 	if j.State() == backlog.Delayed && !j.WaitsForRoom() {
 		item.ReadyAt = domain.FormatMs(j.LastDueMs())
+	}
+	if s := j.Shortage(); s != nil {
+		item.LastError = f.ExplainToOperator(s)
 	}
 	if w := f.Matcher.Workers()[j.Holder()]; w != nil && item.State == adminapi.QueueMessageStateReserved {
 		item.Session = fmt.Sprintf("%016x", w.Session.Incarnation())

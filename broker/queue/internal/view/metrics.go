@@ -23,7 +23,7 @@ func (v *View[F]) Status(status *adminapi.Status) {
 		s.Ready, s.Delayed = s.Ready+totals.Jobs[backlog.Ready], s.Delayed+totals.Jobs[backlog.Delayed]
 		s.Reserved, s.Dead = s.Reserved+totals.Jobs.Inflight(), s.Dead+totals.Jobs[backlog.Dead]
 		s.Blocked, s.Paused, s.Parked = s.Blocked+totals.Jobs.Blocked(), s.Paused+totals.Paused, s.Parked+f.Matcher.Parked()
-		s.Diverged += totals.Diverged
+		s.Diverged, s.WaitingForRoom = s.Diverged+totals.Diverged, s.WaitingForRoom+totals.WaitingForRoom
 	}
 }
 
@@ -44,7 +44,7 @@ func (v *View[F]) Sample() {
 	} {
 		m.Messages.WithLabelValues(state).Set(float64(n))
 	}
-	var kept, failing, largeBodies, attachments, pausedGroups, deadHeld, waitingForRoom, silent uint64
+	var kept, failing, largeBodies, attachments, pausedGroups, deadHeld, silent uint64
 	var idempotencyKeys, records int64
 	for _, b := range v.families.All {
 		totals := b.Family.State().Jobs.Totals()
@@ -53,13 +53,13 @@ func (v *View[F]) Sample() {
 		idempotencyKeys, records = idempotencyKeys+ordinary+long, records+finished.Len()+finished.Results()
 		kept, failing = kept+totals.Kept, failing+totals.Failing
 		pausedGroups, deadHeld = pausedGroups+totals.PausedGroups, deadHeld+totals.HeldGroups[backlog.BehindDeadLetter]
-		waitingForRoom, silent = waitingForRoom+totals.WaitingForRoom, silent+totals.Silent
+		silent += totals.Silent
 		largeBodies += totals.ReadyWith[domain.LargeBody]
 		attachments += totals.ReadyWith[domain.Attachment]
 	}
 	m.IndexBytes.Set(float64(v.budget.Used()))
 	m.IndexLimitBytes.Set(float64(v.budget.Limit()))
-	m.WaitingForRoom.Set(float64(waitingForRoom))
+	m.WaitingForRoom.Set(float64(s.WaitingForRoom))
 	m.JobsWithoutProgress.Set(float64(silent))
 	m.Records.Set(float64(records))
 	m.Keys.Set(float64(idempotencyKeys))
@@ -80,6 +80,7 @@ func (v *View[F]) Sample() {
 	}
 	m.OldestSeconds.Set(oldest)
 	v.sampleStalls()
+	v.sampleRoomWaits()
 }
 
 // payloadLabels name the kinds of files in the log and in metrics.

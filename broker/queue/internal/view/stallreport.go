@@ -33,14 +33,14 @@ var stallReasons = [stallCauses]string{
 	wire.QueueStallCauseGroupRate:    "their group is at its rate limit",
 	wire.QueueStallCausePriority:     "jobs with a higher priority go first",
 	wire.QueueStallCauseBacklog:      "the workers are busy with other jobs",
-	causeRoom:                        "there is no room for their next step",
+	causeRoom:                        "there is no room for their next step or their result",
 }
 
 // DescribeStall says how long jobs have waited and why, as in "waited for 5m0s: the queue is paused".
 func DescribeStall(s wire.QueueStall) string {
 	reason := strings.Replace(stallReasons[s.Cause], "%s", strconv.FormatUint(s.HeldBy, 10), 1)
 	if s.Cause == causeRoom {
-		reason += " (" + s.Key + ")"
+		reason += "; " + s.Key
 	}
 	return fmt.Sprintf("waited for %v: %s", domain.Ms(int64(s.Waited)).Round(time.Second), reason)
 }

@@ -213,7 +213,7 @@ func (x *diagnosis) combined() *stalls {
 		all.note(wire.QueueStall{Cause: slotCause(slot.Job), Waited: x.heldMs(slot), HeldBy: slot.Job.ID})
 	}
 	if w := x.queue.RoomWait(); w.Jobs > 0 && x.since(w.SinceMs) >= x.stallMs {
-		all.note(wire.QueueStall{Cause: causeRoom, Waited: x.since(w.SinceMs), Key: w.Cause})
+		all.note(wire.QueueStall{Cause: causeRoom, Waited: x.since(w.SinceMs), Key: x.family.ExplainToOperator(w.Shortage)})
 	}
 	return &all
 }

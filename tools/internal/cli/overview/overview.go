@@ -40,8 +40,13 @@ func Lines(s *adminapi.Status) []string {
 		lines = append(lines, fmt.Sprintf("suspended %d of the blocked: %d for jobs, %d for a time, %d for a signal",
 			w.Jobs+w.Time+w.Signal, w.Jobs, w.Time, w.Signal))
 	}
+	if n := s.Queue.WaitingForRoom; n > 0 {
+		lines = append(lines, fmt.Sprintf("no room   %d of the delayed wait for room for a step or a result", n))
+		lines = append(lines, reasons(s.Tenants, func(t adminapi.Tenant) string { return t.RoomCause })...)
+	}
 	if n := s.Queue.Diverged; n > 0 {
-		lines = append(lines, fmt.Sprintf(`diverged  %d flows cannot continue with the deployed code; "fitz overview" says what to do`, n))
+		lines = append(lines, fmt.Sprintf("diverged  %d flows cannot continue with the deployed code", n))
+		lines = append(lines, reasons(s.Tenants, func(t adminapi.Tenant) string { return t.Divergence })...)
 	}
 	if a := s.Attachments; a != (adminapi.AttachmentStatus{}) {
 		lines = append(lines, fmt.Sprintf("files     %d with %d bytes, %d missing, %d uploads, %d pipes", a.Files, a.Bytes, a.Missing, a.Uploads, a.Pipes))
@@ -78,6 +83,16 @@ func Lines(s *adminapi.Status) []string {
 		rows = append(rows, []string{display.Text(b.Name), used, limit, share(b.Used, b.Limit)})
 	}
 	return append(lines, display.Table(rows)...)
+}
+
+// reasons returns an indented line for each tenant that has a reason.
+func reasons(all []adminapi.Tenant, reasonOf func(adminapi.Tenant) string) (lines []string) {
+	for _, t := range all {
+		if reason := reasonOf(t); reason != "" {
+			lines = append(lines, fmt.Sprintf("          tenant %d: %s", t.Family, display.Text(reason)))
+		}
+	}
+	return lines
 }
 
 // tenants shows what each family uses. A single family without a name or quota would only repeat the totals.
