@@ -60,7 +60,9 @@ func (f *family) claimRoom(j *backlog.Job, step string, k admission.Kind, n back
 	v := f.checkRoom(j, k, &n, 0)
 	if rejection = f.rejectionOf(&v, &n); rejection != nil {
 		n.Values += len(j.Run().Bookings) // the next run books them again
-		j.Note(func(run *backlog.Run) { run.Shortage = &backlog.Shortage{Need: n, Step: step, Limit: v.limit, Cause: rejection.Text} })
+		j.Note(func(run *backlog.Run) {
+			run.Shortage = &backlog.Shortage{Need: n, Step: step, Limit: v.limit, Cause: rejection.Text}
+		})
 	} else {
 		f.promote(&v)
 		if n.Values > 0 {
