@@ -103,6 +103,29 @@ func (w world) storedFiles() int64 {
 	return w.Store.FileStore().Total().Complete
 }
 
+// T-12, Q-147
+func TestValuesOfAnEndedFlowAreSweptEarlyWhileJobsWaitForTheDisk(t *testing.T) {
+	w := newWorld(t, nil)
+	s := w.historian()
+	s.send(plain("ended", "waiting")...)
+	running := s.take(2, "ended waiting")
+	s.setLarge(running[0].MessageID, "invoice")
+	s.large("not named yet")
+	s.settle(outcome(running[0], complete, ""))
+	filesAfter := func(seconds int) int64 {
+		for range seconds {
+			w.Advance(time.Second)
+			w.Settle()
+		}
+		return w.Store.FileStore().Total().Complete
+	}
+	w.Fill(true)
+	equal(t, filesAfter(8), 2)
+	equal(t, s.readStep(running[1], "charge"), wire.CodeQueueFull)
+	s.settle(outcome(running[1], again, "full"))
+	equal(t, filesAfter(8), 1)
+}
+
 //
 func TestLargeValuesAreFilesOfTheirRows(t *testing.T) {
 	w, s := keeping(t, nil)

@@ -73,13 +73,16 @@ func (f *family) retryWhereRoom() {
 func (f *family) hasRoomFor(l *backlog.RoomLine) bool {
 	j := l.First()
 	n := &j.Shortage().Need
-	return f.checkRoom(j, admission.Work, n, int64(l.Retrying())).limit == "" && f.writeRefusal(n) == ""
+	limit := f.checkRoom(j, admission.Work, n, int64(l.Retrying())).limit
+	f.roomTimer.needsDisk = f.roomTimer.needsDisk || limit == diskLimit
+	return limit == "" && f.writeRefusal(n) == ""
 }
 
 // roomTimer makes the family take a step while jobs wait for room.
 type roomTimer struct {
 	timer.Deadline
 	family     *family
+	needsDisk  bool          // a job has found no room on the disk since the last expiry
 	nextReview clock.Instant // of the leaders
 }
 
@@ -88,6 +91,10 @@ func (t *roomTimer) Expire() {
 	f := t.family
 	if lines := f.Jobs.RoomLines(); lines > 0 {
 		f.Then(func() { measureStorage(f.domain, f.Number) })
+		if t.needsDisk {
+			t.needsDisk = false
+			f.Then(f.Store.ReclaimForFlows)
+		}
 		if now := f.Clock.Now(); now >= t.nextReview {
 			t.nextReview = now.Add(roomPoll)
 			f.reviewLeaders()

@@ -20,6 +20,12 @@ func FlowReserve(reserve uint64) uint64 { return reserve / flowReserveShare }
 
 func (s *Store) flowReserve() int64 { return int64(FlowReserve(s.reserve.Load())) }
 
+// ReclaimForFlows frees the space that ended flows still take, because others wait for it.
+func (s *Store) ReclaimForFlows() {
+	s.files.Hurry()
+	s.files.Reclaim()
+}
+
 // ReportFlows sets how many bytes the family's started flows hold.
 func (t Tenant) ReportFlows(bytes int64) { t.tenants.roomOf(t.family).flows.Store(bytes) }
 

@@ -88,6 +88,9 @@ func (s *Store) addOwners(key []byte, file File, count int) {
 	} else {
 		s.files.AddOwners(name, count)
 	}
+	if count < 0 && len(key) > nameOffset && (Table(key[nameOffset]) == QueueSteps || Table(key[nameOffset]) == QueueOutcomes) {
+		s.files.MarkBrief(name) // its flow has ended
+	}
 }
 
 // isSpareReference reports whether a reference's owner is spare data.

@@ -11,6 +11,7 @@
 //	directory.go   what holds the files, and their layout
 //	memory.go      a directory in memory
 //	writer.go      writing a file
+//	hurry.go       the early removal of files while work waits for space
 //	booking.go     the space that writers have yet to use
 //	read.go        reading one
 //	handles.go     the limit on open files

@@ -10,7 +10,8 @@ import (
 //
 //   - A survey found no row that names it, and it was not held at any time from the start of that survey on.
 //   - No pin is older than the end of that survey.
-//   - attachment_idle_ms have passed since it lost its owner, and since it was last used.
+//   - attachment_idle_ms have passed since it lost its owner, and since it was last used. For a brief file,
+//     hurryTime is enough while the sweep hurries.
 //   - Its writer does not keep it.
 
 // claims are the reasons to keep a file.
@@ -19,6 +20,7 @@ type claims struct {
 	confirmed   bool // it may get an owner
 	released    bool // it has lost its last owner, by the count
 	lingers     bool // reads have kept it for long since then
+	brief       bool // see MarkBrief
 	owners      uint32
 	spareOwners uint32 // those of them that are spare data
 	holds       int
@@ -38,6 +40,7 @@ type ownership struct {
 	changedAt clock.Instant
 	sweeper   *sweeper
 	rounds    uint64
+	hurryEnd  clock.Instant
 
 	allConfirmed bool // also the packed files that have neither an entry nor an owner
 }
@@ -318,7 +321,7 @@ func (s *Store) schedule() {
 	case w.running:
 		w.again = true
 	default:
-		w.timer = s.clock.AfterFunc(s.idleTime()/roundsPerIdleTime, func() { s.startRound(w) })
+		w.timer = s.clock.AfterFunc(s.hurried(s.idleTime()/roundsPerIdleTime), func() { s.startRound(w) })
 	}
 }
 
@@ -360,7 +363,11 @@ func (s *Store) removeUnowned(w *sweeper) (left bool) {
 		if f.state != complete || f.owned {
 			continue
 		}
-		if w.stopped || s.clock.Now() < f.used.Add(s.idleTime()) || s.pinned(f) || s.kept[f.name] {
+		idle := s.idleTime()
+		if f.brief {
+			idle = s.hurried(idle)
+		}
+		if w.stopped || s.clock.Now() < f.used.Add(idle) || s.pinned(f) || s.kept[f.name] {
 			left = true
 			continue
 		}

@@ -117,7 +117,7 @@ func (s *Store) addOwners(name Name, count, spare int) {
 func (s *Store) setOwners(f *file, owners, spare uint32) {
 	s.update(f, func() {
 		f.owners, f.spareOwners = owners, min(spare, owners)
-		f.released, f.lingers, f.lost = owners == 0, false, s.clock.Now()
+		f.released, f.lingers, f.brief, f.lost = owners == 0, false, false, s.clock.Now()
 	})
 	if f.spareOwners > 0 {
 		s.spareOwners[f.name] = f.spareOwners
