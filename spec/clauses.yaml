@@ -275,6 +275,7 @@ clauses:
   Q-226: {proof: [{scenario: queue/FLOW-JOURNAL}, {test: broker/queue TestEntriesShareTheFsyncOfTheNextWrite}, {test: broker/queue TestOlderFormatIgnoresEntries}]}
   Q-227: {proof: [{scenario: queue/FLOW-DIVERGED}, {test: broker/queue TestDivergedJobBacksOffWithoutAnAttempt}, {test: broker/queue TestDivergenceEndsWithAnotherOutcome}]}
   Q-228: {proof: [{scenario: queue/FLOW-JOURNAL-FORGET}, {test: broker/queue TestRetryNowForgetsAllJournalsOfItsQueueOrGroup}]}
+  Q-236: {proof: [{test: broker/queue TestEveryThirdRunOfADivergedJobWaitsForNoLateEntry}]}
   Q-135: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-SDK-SENDS}]}
   Q-136: {proof: [{scenario: queue/FLOW-AFTER}, {scenario: queue/FLOW-SDK-SENDS}, {test: broker/queue TestCommitWithAnInvalidStepStoresNothing}]}
   Q-137: {proof: [{scenario: queue/FLOW-TIMEOUT}, {scenario: queue/FLOW-AFTER}, {test: broker/queue TestParentSeesTheSameFailuresInEveryRun}]}

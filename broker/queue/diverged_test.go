@@ -242,3 +242,19 @@ func TestOlderFormatStoresNoDivergences(t *testing.T) {
 	s.restart()
 	w.diverger().countsDiverged(0)
 }
+
+//
+func TestEveryThirdRunOfADivergedJobWaitsForNoLateEntry(t *testing.T) {
+	_, s, d := startJournal(t, nil)
+	s.call(d, "charge", "")
+	equal(t, s.tryCall(d, "remind", wire.QueueStepCall{Follows: "charge", Late: 1800}), 0)
+	var follows []string
+	for range 6 {
+		steps, _ := s.journal(d)
+		equal(t, steps[0].Call.Follows, "")
+		follows = append(follows, steps[1].Call.Follows)
+		s.settle(diverging(d))
+		d = s.runAgain(d.MessageID)
+	}
+	equal(t, strings.Join(follows, " "), "charge charge remind charge charge remind")
+}

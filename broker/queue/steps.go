@@ -109,12 +109,31 @@ func (f *family) beginListing(
 	if req.HasScopeToken && !req.HasName && s.Wants(wire.CapFlowJournal) {
 		l.entries, l.bare = f.Flows.Entries(j.ID)
 		l.extraPatience = outcome.ExtraPatience(j.Details)
+		if outcome.DoubtsTimers(j.Details) {
+			l.extraPatience += postponeLateEntries(l.entries)
+		}
 	}
 	rejection = l.selectSteps(f.Flows.Node(j.ID), req)
 	if rejection == nil && req.HasName && !req.Finished { // with that option, no handler asks
 		rejection = f.readBeforeFunction(s, j, req)
 	}
 	return l, rejection
+}
+
+// postponeLateEntries lets each late entry follow its own result, so that no other result waits for it. It
+// returns the longest of their delays, which the run still needs to reach them.
+func postponeLateEntries(entries map[string]flow.Entries) time.Duration {
+	var longestMs uint64
+	for name, e := range entries {
+		for _, call := range [...]*wire.QueueStepCallView{&e.Call, &e.WaitCall} {
+			if call.Late > 0 {
+				longestMs = max(longestMs, call.Late)
+				call.Follows, call.FollowsWait = []byte(name), call == &e.WaitCall
+			}
+		}
+		entries[name] = e
+	}
+	return domain.Ms(int64(min(longestMs, bounds.QueueRetryDelayMsMax)))
 }
 
 // readBeforeFunction returns why a step cannot be read by its name, as a handler does before the step's function.

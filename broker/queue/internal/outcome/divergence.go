@@ -52,6 +52,14 @@ func ExtraPatience(d *rows.Details) time.Duration {
 	return domain.Ms(int64(bounds.QueuePatienceStepMs) << (bits.TrailingZeros32(n) - 1))
 }
 
+// DoubtsTimers reports whether the job's next run gets its stored results without waiting for the calls that a timer
+// has caused. A journal does not show whether such a timer has beaten a result, or has only paused another branch. In
+// the latter case the wait itself can fire a timer around a step. So repeated divergences try both in turn.
+func DoubtsTimers(d *rows.Details) bool {
+	const turns = 3 // odd, so that both meet every ExtraPatience
+	return d.Divergences()%turns == turns-1
+}
+
 // The parts of a diverged job's error.
 const (
 	heading      = "the flow has diverged: "
