@@ -287,7 +287,7 @@ clauses:
   Q-143: {proof: [{scenario: queue/FLOW-LIMITS}, {test: broker/queue TestJobOfAFullQueueHasLimitedRoomForCheckpoints}, {test: broker/queue TestHandlerRepeatsItsStepsInFullStorage}]}
   Q-144: {proof: [{scenario: queue/FLOW-DENIED}]}
   Q-145: {proof: [{scenario: queue/FLOW-CHILDREN}]}
-  Q-146: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestBacklogOfFlowsDrainsAtEveryLimit}, {test: broker/queue TestFlowsEndTwoAtATimeBeyondTheSpare}, {test: broker/queue TestStepBooksItsValueAndIsStoredWhateverItsSize}, {test: broker/queue TestChildWaitsForTheRoomOfItsResultBeforeItRuns}, {test: broker/queue TestBacklogOfFlowsDrainsFromADiskThatSendsHaveFilled}, {test: broker/queue TestFlowThatSendsChildrenWithoutEndIsStopped}]}
+  Q-146: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestBacklogOfFlowsDrainsAtEveryLimit}, {test: broker/queue TestRoomModel}, {test: broker/queue TestFlowsEndTwoAtATimeBeyondTheSpare}, {test: broker/queue TestStepBooksItsValueAndIsStoredWhateverItsSize}, {test: broker/queue TestChildWaitsForTheRoomOfItsResultBeforeItRuns}, {test: broker/queue TestBacklogOfFlowsDrainsFromADiskThatSendsHaveFilled}, {test: broker/queue TestFlowThatSendsChildrenWithoutEndIsStopped}]}
   Q-147: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestJobWaitsForRoomWithoutAnAttemptAndTheQueueSaysWhy}, {test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
   # flows.md, SDKs
   Q-150: {proof: [{scenario: queue/FLOW-SDK-RECEIVED}]}

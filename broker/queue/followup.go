@@ -43,7 +43,7 @@ func (f *family) admitsFollowUp(session uint64, path string, g growth, reached s
 	}
 	for _, l := range f.gauges(make([]gauge, 0, mostGauges), &n, 0) {
 		need := n.In(l.unit)
-		if l.Hard || l.name != reached && admission.Admit(admission.Send, need, admission.Flow{}, l.Limit) {
+		if l.name == diskLimit || l.name == shareLimit || l.name != reached && admission.Admit(admission.Send, need, admission.Flow{}, l.Limit) {
 			continue
 		}
 		l.Loaded = f.lowWater(l.name).Lower(l.Size, l.Backlog())

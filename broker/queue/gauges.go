@@ -25,8 +25,9 @@ const (
 	quotaLimit = "storage_quota"
 	filesLimit = "attachment_family_bytes_max"
 	diskLimit  = state.DiskLimit
+	shareLimit = state.ShareLimit
 
-	mostGauges = 7
+	mostGauges = 8
 )
 
 // measureStorage brings the store's knowledge of the family's room up to date. It may ask the disk, so it precedes
@@ -66,13 +67,22 @@ func (f *family) gauges(all []gauge, n *backlog.Need, expected int64) []gauge {
 	if expected > bounds.QueueResultBytesMax || n.Values == 0 && n.Jobs == 0 && held.Files > 0 {
 		all = append(all, f.gauge(filesLimit, admission.Files, f.Limits.AttachmentFamilyBytesMax, f.Store.FileBytes()+booked.Files, held.Files))
 	}
-	inQuota, onDisk := f.Store.FlowRoom()
+	return f.storageGauges(all, held.In(admission.Stored), booked.In(admission.Stored))
+}
+
+// storageGauges appends the quota, the disk, and the family's share of it.
+func (f *family) storageGauges(all []gauge, held, booked int64) []gauge {
+	room, flows := f.Store.FlowRoom(), f.Budget.Flows()
 	if quota := f.Store.Quota(); quota > 0 {
-		all = append(all, f.gauge(quotaLimit, admission.Stored, quota, quota-inQuota+booked.In(admission.Stored), held.In(admission.Stored)))
+		all = append(all, f.gauge(quotaLimit, admission.Stored, quota, quota-room.InQuota+booked, held))
 	}
-	flows := f.Budget.Flows()
-	disk := admission.Disk(flows.Stored, onDisk-flows.Booked, f.Limits.QueueFlowExcessBytesMax)
-	return append(all, gauge{Limit: disk, name: diskLimit, unit: admission.Stored, shared: true})
+	disk := admission.Disk(flows.Stored, room.OnDisk-flows.Booked, room.Exclusive, f.Limits.QueueFlowExcessBytesMax)
+	all = append(all, gauge{Limit: disk, name: diskLimit, unit: admission.Stored, shared: true})
+	if f.Store.Families() > 1 { // its spares are small, because they come from the shares of other families
+		share := admission.Limit{Size: held + room.InShare - booked, Spare: max(room.Exclusive/2, 1), Used: held, Held: held}
+		all = append(all, gauge{Limit: share, name: shareLimit, unit: admission.Stored})
+	}
+	return all
 }
 
 // budgetGauge measures queue_index_total_bytes_max. What fits into the family's own share is not beyond the limit,
@@ -100,15 +110,16 @@ func (f *family) queueGauges(all []gauge, n *backlog.Need) []gauge {
 	return append(all, f.gauge("queue_bytes_max", admission.Rows, f.Limits.QueueBytesMax, bytes+stats.BookedRows, held))
 }
 
-// bookingOf returns what a flow that holds own books for some values, which are expected to have so many bytes.
-func bookingOf(gauges []gauge, values int, expected int64, own admission.Amount) admission.Amount {
+// bookingOf returns what a flow that holds own books for some values, which are expected to have so many bytes. They
+// come with another need.
+func bookingOf(gauges []gauge, values int, expected int64, own, need admission.Amount) admission.Amount {
 	var inRows int64
 	for _, g := range gauges {
 		switch g.unit {
 		case admission.Rows:
-			inRows = g.Booking(int64(values)*bounds.QueueResultBytesMax, own.Rows)
+			inRows = g.Booking(int64(values)*bounds.QueueResultBytesMax, own.Rows, need.Rows)
 		case admission.Files, admission.Stored:
-			expected = g.Booking(expected, own.In(g.unit))
+			expected = g.Booking(expected, own.In(g.unit), need.In(g.unit))
 		}
 	}
 	inRows = min(inRows, expected)
@@ -128,6 +139,8 @@ func (f *family) noRoom(limit, path string) *domain.Rejection {
 	switch q := f.Jobs.Queue(path); {
 	case limit == quotaLimit:
 		return reject(wire.CodeQueueFull, f.Store.TextQuota())
+	case limit == shareLimit:
+		return reject(wire.CodeQueueFull, store.TextShare)
 	case limit == diskLimit:
 		return reject(wire.CodeQueueFull, "storage full: the space above storage_reserve_bytes is kept for flows that have started")
 	case q == nil || limit == filesLimit || limit == state.FamilyIndexLimit || limit == state.TotalIndexLimit:

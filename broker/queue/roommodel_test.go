@@ -64,13 +64,11 @@ func (m *roomModel) chooseLoad(seed uint64) {
 	if seed%3 > 0 {
 		m.diskBytes = int64(anyOf(m, 8, 64, 256)) << 10
 	}
-	// On a small disk, flows that all need the whole spare are known to stall, so only the other limits get them.
-	m.greedy = seed%12 == 3
+	m.greedy = seed%4 == 3
 }
 
 func (m *roomModel) chooseLimits(l *bounds.Limits) {
-	// Flows may use a quarter of the reserve, and the spare is a sixth of their room.
-	l.StorageReserveBytes = int64(24 * m.flowBytes)
+	l.StorageReserveBytes = int64(16 * m.flowBytes) // the bound on a flow where sends fill the disk
 	scale := anyOf[int64](m, 1, 2, 4)
 	for _, limit := range []struct {
 		name string
@@ -320,7 +318,7 @@ func (m *roomModel) run() {
 //
 //fitz:tier bulky
 func TestRoomModel(t *testing.T) {
-	reached, seeds, ran := map[string]bool{}, size(36, 100), 0
+	reached, seeds, ran := map[string]bool{}, size(36, 400), 0
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			ran++

@@ -74,7 +74,7 @@ func (f *family) hasRoomFor(l *backlog.RoomLine) bool {
 	j := l.First()
 	n := &j.Shortage().Need
 	limit := f.checkRoom(j, admission.Work, n, int64(l.Retrying())).limit
-	f.roomTimer.needsDisk = f.roomTimer.needsDisk || limit == diskLimit
+	f.roomTimer.needsDisk = f.roomTimer.needsDisk || limit == diskLimit || limit == shareLimit
 	return limit == "" && f.writeRefusal(n) == ""
 }
 

@@ -23,10 +23,11 @@ type verdict struct {
 // checkRoom changes nothing. ahead requests like this one precede it.
 func (f *family) checkRoom(j *backlog.Job, k admission.Kind, n *backlog.Need, ahead int64) (v verdict) {
 	v.root = f.Flows.Root(j)
-	own := f.Flows.HeldBy(v.root).Plus(f.Jobs.BookedBy(v.root.ID))
+	booked := f.Jobs.BookedBy(v.root.ID)
+	own := f.Flows.HeldBy(v.root).Plus(booked)
 	expected := int64(n.Values) * j.Queue.ExpectedValue()
 	gauges := f.gauges(make([]gauge, 0, mostGauges), n, expected)
-	v.booking = bookingOf(gauges, n.Values, expected, own.Plus(n.Amount))
+	v.booking = bookingOf(gauges, n.Values, expected, own, n.Amount)
 	needed := n.Plus(v.booking).Times(ahead + 1)
 	for i := range gauges {
 		g := &gauges[i]
@@ -36,6 +37,10 @@ func (f *family) checkRoom(j *backlog.Job, k admission.Kind, n *backlog.Need, ah
 		}
 		rank := f.rankOf(v.root, ahead > 0)
 		asker := admission.Flow{Own: min(own.In(g.unit), g.Held), Started: f.hasStarted(j), Rank: f.rankAt(g, rank)}
+		if g.Hard { // its own bookings may be the whole last spare, and there is no grace for what else it needs
+			b := booked.In(g.unit)
+			asker.Own, g.Used, g.Held = asker.Own-b, g.Used-b, g.Held-b
+		}
 		g.grantFiles(own.Files)
 		if k == admission.Unasked { // no flow has booked the files of such values
 			g.grantFiles(f.Flows.Held().Files)

@@ -8,11 +8,17 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // flowReserveShare is the part of the reserve that flows may use. Deletes and replication need the lower half.
 const flowReserveShare = 4
 
-// FlowRoom returns what is left of the family's quota, and how much its flows can write to the disk. Both may be
-// negative, and are as Refusal(Adding) last measured them.
-func (t Tenant) FlowRoom() (inQuota, onDisk int64) {
+// FlowRoom is how many bytes a family's flows can write. The first three may be negative.
+type FlowRoom struct {
+	InQuota, InShare, OnDisk int64
+	Exclusive                int64 // the part of the reserve that OnDisk includes
+}
+
+// FlowRoom returns that room as Refusal(Adding) last measured it.
+func (t Tenant) FlowRoom() FlowRoom {
 	inQuota, inShare := t.measuredRoom()
-	return inQuota, min(t.aboveReserve()-t.pending.Load(), inShare, plenty/2) + t.flowReserve()
+	onDisk := min(t.aboveReserve()-t.pending.Load(), plenty/2) + t.flowReserve()
+	return FlowRoom{InQuota: inQuota, InShare: min(inShare, plenty/2), OnDisk: onDisk, Exclusive: t.flowReserve()}
 }
 
 // FlowReserve returns the part of a reserve that flows may use.

@@ -184,10 +184,10 @@ func (t Tenant) measuredRoom() (inQuota, onDisk int64) {
 
 // Full returns why the family's quota or share of the disk allows no more data, or the empty string. The store must be open.
 // It may read the disk, so the caller holds no lock.
-func (t Tenant) Full() string { return t.fullWith(0, 0, 0) }
+func (t Tenant) Full() string { return t.fullWith(0, 0) }
 
-// fullWith is Full as it would be with that many bytes more, and with a quota and a share that are larger by so much.
-func (t Tenant) fullWith(bytes, moreQuota, moreDisk int64) string {
+// fullWith is Full as it would be with that many bytes more, and with a quota and a share that are larger by excess.
+func (t Tenant) fullWith(bytes, excess int64) string {
 	quota := t.Quota()
 	if quota == 0 && t.tenants.families <= 1 {
 		return ""
@@ -203,7 +203,7 @@ func (t Tenant) fullWith(bytes, moreQuota, moreDisk int64) string {
 	r.quota.Store(added + inQuota)
 	r.disk.Store(added + onDisk)
 	t.engine.Shrink(t.family, min(inQuota, onDisk)-pending)
-	return t.usedUp(inQuota+moreQuota-pending-bytes, onDisk+moreDisk-pending-bytes)
+	return t.usedUp(inQuota+excess-pending-bytes, onDisk+excess-pending-bytes)
 }
 
 // usedUp returns the reason of a rejection for the bytes that are left of the quota and of the share of the disk, or the empty string.
@@ -212,10 +212,13 @@ func (t Tenant) usedUp(inQuota, onDisk int64) string {
 	case inQuota <= 0:
 		return t.TextQuota()
 	case onDisk <= 0:
-		return "storage full: the remaining space is reserved for other tenants"
+		return TextShare
 	}
 	return ""
 }
+
+// TextShare is the reason of a rejection at the family's share of the disk.
+const TextShare = "storage full: the remaining space is reserved for other tenants"
 
 // TextQuota is the reason of a rejection at the family's quota.
 func (t Tenant) TextQuota() string {

@@ -54,7 +54,7 @@ func (t Tenant) fileRoom(bytes int64, isValue bool) (wire.Code, string) {
 	if t.aboveReserve()+ofReserve < max(t.pending.Load(), bytes) || t.engine.Exhausted() {
 		return wire.CodeAttachmentFull, textReserve
 	}
-	if reason := t.fullWith(bytes, beyondLimits, ofReserve); reason != "" {
+	if reason := t.fullWith(bytes, beyondLimits); reason != "" {
 		return wire.CodeAttachmentFull, reason
 	}
 	return 0, ""

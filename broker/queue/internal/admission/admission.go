@@ -87,12 +87,12 @@ func (l Limit) Common(need int64) bool { return l.Overdraft()+need <= l.Spare }
 // however much the flows hold.
 func (l Limit) Backlog() int64 { return l.Used - min(l.Held, 2*l.Spare+l.Grace) }
 
-// Booking returns how much of an expected value a flow books that holds own. A larger booking could block the flow for
-// ever, because of one large value that its queue once had.
-func (l Limit) Booking(expected, own int64) int64 {
-	booking := min(expected, l.Spare-own)
-	if l.Hard { // the other half is for the children and further steps of the same run
-		booking = min(booking, (2*l.Spare-l.Overdraft())/2)
+// Booking returns how much of an expected value a flow books that holds own, together with another need. A larger
+// booking could block the flow for ever, because of one large value that its queue once had.
+func (l Limit) Booking(expected, own, need int64) int64 {
+	booking := min(expected, l.Spare-own-need)
+	if l.Hard {
+		booking = min(booking, 2*l.Spare-l.Overdraft()-need)
 	}
 	return max(booking, 0)
 }
@@ -107,8 +107,9 @@ func Spare(size, configured int64) int64 {
 }
 
 // Disk returns the limit of a disk on which flows hold some bytes, and can write free more. Both spares are part of that.
-func Disk(held, free, configured int64) Limit {
+// Other writes can take all of free but the bytes that are exclusive to flows, so the spare is at least half of those.
+func Disk(held, free, exclusive, configured int64) Limit {
 	capacity := held + free
-	spare := min(Spare(capacity/3*2, configured), max(capacity/2, 0))
+	spare := min(max(Spare(capacity/3*2, configured), exclusive/2), max(capacity/2, 0))
 	return Limit{Size: capacity - 2*spare, Spare: spare, Used: held, Held: held, Hard: true}
 }

@@ -13,7 +13,7 @@ func soft(used, held int64) admission.Limit {
 }
 
 // hard returns a disk of 1500 with the same spare.
-func hard(held int64) admission.Limit { return admission.Disk(held, 1500-held, 0) }
+func hard(held int64) admission.Limit { return admission.Disk(held, 1500-held, 0, 0) }
 
 func loaded(l admission.Limit, backlog int64) admission.Limit {
 	l.Loaded = backlog
@@ -83,10 +83,10 @@ func TestBookingIsAtMostTheRestOfTheSpare(t *testing.T) {
 		{"a large value", soft(0, 0), 9000, 100, 150},
 		{"a flow beyond its spare", soft(0, 0), 30, 300, 0},
 		{"an empty disk", hard(0), 9000, 100, 150},
-		{"half of what a disk has left", hard(1400), 9000, 100, 50},
+		{"what a disk has left", hard(1400), 9000, 100, 100},
 		{"a full disk", hard(1600), 9000, 100, 0},
 	} {
-		if got := c.limit.Booking(c.expected, c.own); got != c.want {
+		if got := c.limit.Booking(c.expected, c.own, 0); got != c.want {
 			t.Errorf("%s: got %d, want %d", c.name, got, c.want)
 		}
 	}
@@ -103,10 +103,11 @@ func TestSpareIsAQuarterUnlessItIsConfigured(t *testing.T) {
 }
 
 func TestDiskContainsBothSpares(t *testing.T) {
-	for _, c := range []struct{ held, free, configured, spare int64 }{
-		{0, 1500, 0, 250}, {1600, -100, 0, 250}, {0, 1500, 100, 100}, {0, 1500, 5000, 750}, {0, 0, 0, 0}, {0, -100, 0, 0},
+	for _, c := range []struct{ held, free, exclusive, configured, spare int64 }{
+		{0, 1500, 0, 0, 250}, {1600, -100, 0, 0, 250}, {0, 1500, 0, 100, 100}, {0, 1500, 0, 5000, 750}, {0, 1500, 1000, 0, 500},
+		{0, 0, 0, 0, 0}, {0, -100, 1000, 0, 0},
 	} {
-		if l := admission.Disk(c.held, c.free, c.configured); l.Spare != c.spare || l.Size+2*l.Spare != c.held+c.free {
+		if l := admission.Disk(c.held, c.free, c.exclusive, c.configured); l.Spare != c.spare || l.Size+2*l.Spare != c.held+c.free {
 			t.Errorf("%+v: got %+v", c, l)
 		}
 	}

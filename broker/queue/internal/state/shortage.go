@@ -8,8 +8,11 @@ import (
 
 // This file words why jobs wait for room: the limit, the flow that holds most, and the way out.
 
-// DiskLimit is the name of the limit that the disk's free space sets.
-const DiskLimit = "storage_reserve_bytes"
+// The names of the limits that the disk's free space sets, for all families and for one of several.
+const (
+	DiskLimit  = "storage_reserve_bytes"
+	ShareLimit = "share_of_the_disk"
+)
 
 // ExplainToSession describes a shortage of a queue's jobs. It has no route, because a session that may read this queue
 // may have no permission for another.
@@ -38,7 +41,7 @@ func (f *Family) explain(s *backlog.Shortage, name func(*backlog.Queue) string) 
 		text += "All tenants share this limit. "
 	}
 	widen := "raise the limit"
-	if s.Limit == DiskLimit || s.Limit == "" {
+	if s.Limit == DiskLimit || s.Limit == ShareLimit || s.Limit == "" {
 		widen = "give the disk more space"
 	}
 	return text + "To make room, " + finish + ", drop dead letters, purge a queue, or " + widen
