@@ -72,17 +72,22 @@ func (f *family) gauges(all []gauge, n *backlog.Need, expected int64) []gauge {
 
 // storageGauges appends the quota, the disk, and the family's share of it.
 func (f *family) storageGauges(all []gauge, held, booked int64) []gauge {
-	room, flows := f.Store.FlowRoom(), f.Budget.Flows()
+	room := f.Store.FlowRoom()
 	if quota := f.Store.Quota(); quota > 0 {
 		all = append(all, f.gauge(quotaLimit, admission.Stored, quota, quota-room.InQuota+booked, held))
 	}
-	disk := admission.Disk(flows.Stored, room.OnDisk-flows.Booked, room.Exclusive, f.Limits.QueueFlowExcessBytesMax)
-	all = append(all, gauge{Limit: disk, name: diskLimit, unit: admission.Stored, shared: true})
+	all = append(all, f.diskGauge(room))
 	if f.Store.Families() > 1 { // its spares are small, because they come from the shares of other families
 		share := admission.Limit{Size: held + room.InShare - booked, Spare: max(room.Exclusive/2, 1), Used: held, Held: held}
 		all = append(all, gauge{Limit: share, name: shareLimit, unit: admission.Stored})
 	}
 	return all
+}
+
+func (f *family) diskGauge(room store.FlowRoom) gauge {
+	flows := f.Budget.Flows()
+	disk := admission.Disk(flows.Stored, room.OnDisk-flows.Booked, room.Exclusive, f.Limits.QueueFlowExcessBytesMax)
+	return gauge{Limit: disk, name: diskLimit, unit: admission.Stored, shared: true}
 }
 
 // budgetGauge measures queue_index_total_bytes_max. What fits into the family's own share is not beyond the limit,

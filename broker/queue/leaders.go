@@ -68,6 +68,30 @@ func (f *family) promote(v *verdict) {
 	}
 }
 
+// restoreLeader follows a start. If the disk's last spare is in use, it goes to the flow that holds most, because that
+// one has been using it. Any flow that asked first would take what this one needs to end.
+func (d *Domain) restoreLeader() {
+	var leader *family
+	var largest *backlog.Job
+	var most int64
+	for _, f := range d.families() {
+		f.Do(func() {
+			f.Flows.SeekLargest()
+			if root, bytes := f.Flows.Largest(); bytes > most && root.State() != backlog.Dead {
+				leader, largest, most = f, root, bytes
+			}
+		})
+	}
+	if leader == nil {
+		return
+	}
+	leader.Do(func() {
+		if !leader.diskGauge(leader.Store.FlowRoom()).Common(0) {
+			leader.promote(&verdict{root: largest, rank: admission.Largest, shared: true})
+		}
+	})
+}
+
 // forgetEndedLeaders frees the ranks of flows that have left their queues.
 func (f *family) forgetEndedLeaders() {
 	x := &f.leaders

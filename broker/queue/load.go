@@ -28,6 +28,7 @@ func (d *Domain) Load() error {
 	if err := d.ids.Load(d.Store); err != nil {
 		return err
 	}
+	defer d.restoreLeader()
 	if d.standby != nil {
 		if x := d.standby(); x != nil {
 			return d.adopt(x)

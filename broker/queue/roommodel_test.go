@@ -69,6 +69,9 @@ func (m *roomModel) chooseLoad(seed uint64) {
 
 func (m *roomModel) chooseLimits(l *bounds.Limits) {
 	l.StorageReserveBytes = int64(16 * m.flowBytes) // the bound on a flow where sends fill the disk
+	if m.greedy {                                   // the rows of their waits are stored without asking, and rival a spare that is this small
+		l.StorageReserveBytes += 256 << 10
+	}
 	scale := anyOf[int64](m, 1, 2, 4)
 	for _, limit := range []struct {
 		name string
@@ -107,6 +110,11 @@ func (m *roomModel) use() (sum queue.RoomUse) {
 
 // pass lets time pass, after it has taken the stored data from the disk's free space.
 func (m *roomModel) pass(d time.Duration) {
+	m.occupyDisk()
+	m.Advance(d)
+}
+
+func (m *roomModel) occupyDisk() {
 	if m.diskBytes > 0 {
 		free := m.Limits.StorageReserveBytes + m.diskBytes - m.Store.FileStore().Total().Bytes
 		for family := range m.families {
@@ -117,7 +125,6 @@ func (m *roomModel) pass(d time.Duration) {
 		}
 		m.Leave(uint64(free))
 	}
-	m.Advance(d)
 }
 
 func (m *roomModel) fail(format string, args ...any) {
@@ -197,6 +204,7 @@ func (m *roomModel) restart() {
 
 // step lets one party act, and reports whether a handler runs afterwards.
 func (m *roomModel) step() bool {
+	m.occupyDisk()
 	switch roll := m.IntN(1000); {
 	case roll < 3 && m.restarts > 0:
 		m.restart()

@@ -22,6 +22,9 @@ type verdict struct {
 
 // checkRoom changes nothing. ahead requests like this one precede it.
 func (f *family) checkRoom(j *backlog.Job, k admission.Kind, n *backlog.Need, ahead int64) (v verdict) {
+	if k == admission.Done { // every limit admits it, so none is measured
+		return v
+	}
 	v.root = f.Flows.Root(j)
 	booked := f.Jobs.BookedBy(v.root.ID)
 	own := f.Flows.HeldBy(v.root).Plus(booked)
@@ -37,7 +40,7 @@ func (f *family) checkRoom(j *backlog.Job, k admission.Kind, n *backlog.Need, ah
 		}
 		rank := f.rankOf(v.root, ahead > 0)
 		asker := admission.Flow{Own: min(own.In(g.unit), g.Held), Started: f.hasStarted(j), Rank: f.rankAt(g, rank)}
-		if g.Hard { // its own bookings may be the whole last spare, and there is no grace for what else it needs
+		if g.unit == admission.Stored { // its own bookings may be its whole spare, and must not keep out its children
 			b := booked.In(g.unit)
 			asker.Own, g.Used, g.Held = asker.Own-b, g.Used-b, g.Held-b
 		}

@@ -297,6 +297,22 @@ func TestChildWaitsForTheRoomOfItsResultBeforeItRuns(t *testing.T) {
 	}
 }
 
+//
+func TestStartGivesTheLastSpareOfTheDiskToTheLargestFlow(t *testing.T) {
+	const reserve = 800_000
+	w := newWorld(t, func(l *bounds.Limits) { l.StorageReserveBytes = reserve })
+	s := w.stepper()
+	s.send(plain("small", "large")...)
+	for i, d := range s.take(2, "small large") {
+		s.set(d.MessageID, "charge", strings.Repeat("x", 1+10_000*i))
+	}
+	w.Leave(reserve*3/4 + 5000) // flows may use a quarter of the reserve
+	s = s.restart()
+	running := s.take(2, "small large")
+	equal(t, s.readStep(running[0], "ship"), wire.CodeQueueFull)
+	equal(t, s.readStep(running[1], "ship"), 0)
+}
+
 // Q-146, ST-06
 func TestBacklogOfFlowsDrainsFromADiskThatSendsHaveFilled(t *testing.T) {
 	o := newOrders(inMemory(t, func(l *bounds.Limits) { l.StorageMemoryBytesMax = 4 << 20 }), 4000)

@@ -64,7 +64,7 @@ func Admit(k Kind, need int64, f Flow, l Limit) bool {
 		return true
 	case l.Hard && beyond+need > 2*l.Spare:
 		return false
-	case k == Unasked && beyond+need <= 2*l.Spare+l.Grace:
+	case k == Unasked && !l.Hard && beyond+need <= 2*l.Spare+l.Grace:
 		return true
 	case !f.Started && beyond >= l.Spare:
 		return false

@@ -59,7 +59,7 @@ func TestAdmitGrantsExactlyTheRoomOfEachKind(t *testing.T) {
 		{"a disk keeps a spare for one flow", admission.Work, started(100, other), hard(1350), 150},
 		{"a disk has no grace for the second flow", admission.Work, started(10, second), hard(1350), -1},
 		{"the largest flow stops at the end of the disk", admission.Work, started(10, largest), hard(1450), 50},
-		{"an unasked value stops at the end of the disk", admission.Unasked, started(10, other), hard(1450), 50},
+		{"an unasked value leaves the last spare of a disk", admission.Unasked, started(10, other), hard(1450), -1},
 	} {
 		if c.most >= 0 && !admission.Admit(c.kind, c.most, c.flow, c.limit) {
 			t.Errorf("%s: %d is rejected", c.name, c.most)
