@@ -197,6 +197,7 @@ func (m *roomModel) restart() {
 		m.reached["jobs wait for room at a restart"] = true
 	}
 	m.runs, m.restarts = nil, m.restarts-1
+	m.StaysFull = true
 	m.Restart(0)
 	m.connect()
 	m.pass(100 * time.Millisecond)

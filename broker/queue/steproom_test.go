@@ -307,6 +307,7 @@ func TestStartGivesTheLastSpareOfTheDiskToTheLargestFlow(t *testing.T) {
 		s.set(d.MessageID, "charge", strings.Repeat("x", 1+10_000*i))
 	}
 	w.Leave(reserve*3/4 + 5000) // flows may use a quarter of the reserve
+	w.StaysFull = true
 	s = s.restart()
 	running := s.take(2, "small large")
 	equal(t, s.readStep(running[0], "ship"), wire.CodeQueueFull)

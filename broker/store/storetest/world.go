@@ -57,6 +57,9 @@ type Options struct {
 
 // World is one broker lifetime after another. Restart and PowerCut replace its fields.
 type World struct {
+	// StaysFull makes Fill and Leave outlast a restart.
+	StaysFull bool
+
 	Limits bounds.Limits
 	Clock  *clock.Manual
 	Store  *store.Store
@@ -96,7 +99,11 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	w.power.darkened = make(chan struct{})
 	w.CutAfter(w.options.CutStart)
 	w.options.CutStart = 0
+	earlier := w.gate
 	w.gate = &gate{Engine: store.Memory(uint64(w.Limits.StorageMemoryBytesMax))}
+	if w.StaysFull {
+		w.gate.used.Store(earlier.used.Load())
+	}
 	w.gate.opened.L = &w.gate.mu
 	if !w.options.Memory {
 		var err error
