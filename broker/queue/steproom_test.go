@@ -263,6 +263,32 @@ func TestStepBooksItsValueAndIsStoredWhateverItsSize(t *testing.T) {
 }
 
 //
+func TestBookingsForgetALargeValueAndAreNamedAsTheCause(t *testing.T) {
+	const count = 16
+	o := newOrders(inMemory(t, func(l *bounds.Limits) { l.QueueBytesMax = 64 << 10 }), 1)
+	o.fill(count + 1)
+	first := o.takeOrders(1)[0]
+	o.set(first.MessageID, "outlier", strings.Repeat("x", bounds.QueueResultBytesMax))
+	var admitted []delivery
+	for _, d := range o.takeOrders(count) {
+		if o.passes(d, o.readStep(d, "charge")) {
+			admitted = append(admitted, d)
+		}
+	}
+	equal(t, len(admitted) < count/2, true)
+	equal(t, strings.Contains(o.queueInfo().RoomCause, "Running jobs have booked"), true)
+	for i := range 512 {
+		o.set(first.MessageID, fmt.Sprint(i), "")
+	}
+	for _, d := range admitted {
+		o.set(d.MessageID, "charge", "")
+	}
+	for _, d := range o.takeOrders(count - len(admitted)) {
+		equal(t, o.readStep(d, "charge"), 0)
+	}
+}
+
+//
 func TestChildWaitsForTheRoomOfItsResultBeforeItRuns(t *testing.T) {
 	const flows, each, quota = 20, 10, 256 << 10
 	o := newOrders(world{storetest.New(t, storetest.Options{Memory: true, Quotas: store.Quotas{1: quota}}), t}, 15_000)

@@ -66,17 +66,29 @@ func (q *Queue) countBooking(booking Booking, sign int64) {
 // BookedBy returns what the running jobs of a flow have booked.
 func (b *Backlog) BookedBy(flow uint64) admission.Amount { return b.booked[flow] }
 
+// valuesPerWindow is how many values a queue stores before it begins to forget the size of an earlier one. Without
+// that, one large value would lower its concurrency near a limit for good.
+const valuesPerWindow = 256
+
+// valueSizes has the largest of a queue's values in the present window, and in the one before.
+type valueSizes struct{ count, largest, earlier int32 }
+
 // NoteValue records the size of a value or a needed result that the queue has stored. q may be nil.
 func (q *Queue) NoteValue(bytes int) {
-	if q != nil {
-		q.largestValue, q.hasValue = max(q.largestValue, int32(bytes)), true
+	if q == nil {
+		return
 	}
+	if q.values.count == valuesPerWindow {
+		q.values = valueSizes{earlier: q.values.largest}
+	}
+	q.values.count++
+	q.values.largest = max(q.values.largest, int32(bytes))
 }
 
-// ExpectedValue returns the largest size that NoteValue has recorded, or before the first the largest possible one.
+// ExpectedValue returns the largest recent size that NoteValue has recorded, or before the first the largest possible one.
 func (q *Queue) ExpectedValue() int64 {
-	if !q.hasValue {
+	if q.values.count == 0 {
 		return bounds.QueueValueBytesMax
 	}
-	return int64(q.largestValue)
+	return int64(max(q.values.largest, q.values.earlier))
 }

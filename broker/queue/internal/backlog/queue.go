@@ -56,9 +56,7 @@ type Queue struct {
 	diverged   *Jobs              // nil without a diverged job
 	readied    bool
 	emptied    *list.Element // in Backlog.emptied, or nil
-
-	largestValue int32 // see ExpectedValue
-	hasValue     bool
+	values     valueSizes
 }
 
 // Stats returns the queue's counts, which must not be changed.

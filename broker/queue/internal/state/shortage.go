@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 
+	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 )
 
@@ -36,6 +37,11 @@ func (f *Family) explain(s *backlog.Shortage, name func(*backlog.Queue) string) 
 	if root, bytes := f.Flows.Largest(); root != nil {
 		text += fmt.Sprintf("The flow of job %d in %s holds most in this tenant (%d bytes). ", root.ID, name(root.Queue), bytes)
 		finish = "let that flow end or cancel it"
+	}
+	booked := f.Jobs.Totals().Booked.In(admission.Stored)
+	if s.Stores && 2*booked > f.Flows.Held().In(admission.Stored) {
+		text += fmt.Sprintf("Running jobs have booked %d bytes for their values, and free what those do not need. ", booked)
+		finish = "wait for those jobs, " + finish
 	}
 	if s.Limit == DiskLimit || s.Limit == TotalIndexLimit {
 		text += "All tenants share this limit. "
