@@ -55,7 +55,7 @@ func (w *world) completeAcrossHandover(successorHasFile bool) {
 	w.must(err)
 	defer worker.Close()
 	if !successorHasFile {
-		successor.disk.set(func(d *disk) { d.free = bounds.StorageReserveBytes - 1 })
+		successor.disk.set(func(d *disk) { d.free = bounds.StorageReserveBytes*3/4 - 1 }) // so that it takes no block
 	}
 	sent, err := worker.Queue().Send(background, route, nil, nil)
 	w.must(err)
