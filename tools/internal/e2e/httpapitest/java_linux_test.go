@@ -224,7 +224,7 @@ func (j java) stopWithinGrace() {
 // freeSlotsWithoutRoom fills a queue of another broker with flows. Those whose first step has no room must not keep
 // their slots from those that have started.
 func (j java) freeSlotsWithoutRoom() {
-	full := newRig(j.T, 1, "--limit", "queue_bytes_max=20000")
+	full := newRig(j.T, 1, "--limit", "queue_bytes_max=20000,queue_flow_excess_bytes_max=2000") // for half of the charges
 	j.base, j.jobs = full.startSingle(), full.queues()
 	var last uint64
 	for {
