@@ -342,11 +342,12 @@ func TestStartGivesTheLastSpareOfTheDiskToTheLargestFlow(t *testing.T) {
 
 // Q-146, ST-06
 func TestBacklogOfFlowsDrainsFromADiskThatSendsHaveFilled(t *testing.T) {
-	o := newOrders(inMemory(t, func(l *bounds.Limits) { l.StorageMemoryBytesMax = 4 << 20 }), 4000)
-	sent := o.fill(100)
-	for o.try(mail, strings.Repeat("x", 8000), 0) == 0 {
-		o.w.Advance(time.Second)
-	}
+	const reserve = 1 << 20
+	o := newOrders(inMemory(t, func(l *bounds.Limits) { l.StorageReserveBytes = reserve }), 4000)
+	sent := o.fill(20)
+	o.w.Leave(reserve - 1)
+	o.w.Advance(time.Second)
+	equal(t, o.try(mail, "", 0), wire.CodeQueueFull)
 	o.work(sent)
 }
 

@@ -194,10 +194,12 @@ slow:
   broker/lease:
     - TestPinnedBytesMatchTheHeap
   broker/queue:
+    - TestBacklogOfFlowsDrainsAtEveryLimit
     - TestChargesOfJobsMatchTheHeap
     - TestControlModel
     - TestEveryActionInEveryState
     - TestManyDeadLettersAreSupersededAcrossACrash
+    - TestRoomModel
   broker/schedule:
     - TestPowerCutsLoseAndDoubleNoJob
   broker/store:
