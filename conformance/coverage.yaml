@@ -163,6 +163,10 @@ inside:
   - clauses: [Q-155, Q-157, Q-170, Q-171, Q-172, Q-173, Q-174, Q-175, Q-176, Q-177, Q-178, Q-179,
               Q-230, Q-231, Q-232, Q-233, Q-234, Q-235]
     reason: "the scope of a flow runs a handler's own try, loops and races, which no command of a driver has; conformance/flows runs them in every SDK"
+  - clauses: [Q-236]
+    reason: "how this broker varies the listing after repeated divergences, which rejects nothing; a test in the broker follows six runs"
+  - clauses: [Q-240]
+    reason: "needs a store that accepts no write at all, and then recovers; tests in the broker exhaust its disk"
   - clauses: [Q-25]
     reason: "depends on the broker's machine, which no peer can see or choose"
   - clauses: [Q-207, Q-212, Q-217]
