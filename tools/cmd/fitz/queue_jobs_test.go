@@ -101,11 +101,11 @@ func TestBatchWithALostReplyIsStoredOnce(t *testing.T) {
 	s.steps(step{line: "queue peek queue://r/a/k --raw", out: strings.ReplaceAll(lines, "\n", "")})
 }
 
-// The stored batch fills the quota, so its resend is rejected before the broker looks at its key. The route, which
+// The stored batch fills the storage, so its resend is rejected before the broker looks at its key. The route, which
 // the error contains, resembles the name of a limit.
-func TestBatchInDoubtKeepsItsKeyAtAFullQuota(t *testing.T) {
+func TestBatchInDoubtKeepsItsKeyInFullStorage(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, "--storage-quota", "1=1000")
+	s := newSite(t, "--limit", "storage_memory_bytes_max=4000")
 	s.proxy.set(trap{typ: wire.TypeQueueEnqueueBatch, delivered: true})
 	sender := s.start("queue send queue://r/a/queue_k --lines")
 	sender.write(numbers(1, 100))
