@@ -3543,9 +3543,9 @@
   edits:
   - file: broker/store/filestore/sweep.go
     find: |-
-      s.clock.Now() < f.used.Add(s.idleTime())
+      s.clock.Now() < f.used.Add(idle)
     put: |-
-      s.clock.Now() < f.used.Add(s.idleTime()) && !fault("attachment.swept-early")
+      s.clock.Now() < f.used.Add(idle) && !fault("attachment.swept-early")
 
 - id: attachment.any-size
   side: broker

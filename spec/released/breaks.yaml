@@ -81,3 +81,6 @@
 
 - step: "`queue_finishing_bytes_max` or `queue_value_excess_bytes_max`"
   programs: [limit queue_finishing_bytes_max, limit queue_value_excess_bytes_max]
+
+- step: "At a full index, only a client that is running a job"
+  capacity: [flow]
