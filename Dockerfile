@@ -22,7 +22,7 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN go run ./tools/cmd/fitz-release build --target "$TARGETOS/$TARGETARCH" --commit "$COMMIT" --out /out
+RUN go run ./internal/dev/cmd/fitz-release build --target "$TARGETOS/$TARGETARCH" --commit "$COMMIT" --out /out
 RUN mkdir /out/state
 
 FROM scratch

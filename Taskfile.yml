@@ -21,9 +21,9 @@ vars:
   SHOP_CONTRACT: >-
     go run ./tools/cmd/fitz contract gen --language go --file sdk-templates/go/examples/shop/fitz.contract.yaml
     --out sdk-templates/go/examples/shop/internal/shop
-  PARTS: go run ./tools/cmd/parts -task {{.TASK_EXE}}
-  # gotest reports skips, and selects tests by the tier that they declare: see go doc ./tools/cmd/gotest.
-  GOTEST: go run ./tools/cmd/gotest
+  PARTS: go run ./internal/dev/cmd/parts -task {{.TASK_EXE}}
+  # gotest reports skips, and selects tests by the tier that they declare: see go doc ./internal/dev/cmd/gotest.
+  GOTEST: go run ./internal/dev/cmd/gotest
   GO_SUITE: '{{.GOTEST}} -suite'
   # check:lint vets every package. The vet run that go test adds would analyse all dependencies again, once per build mode.
   TEST_FLAGS: -vet=off -timeout 20m
@@ -83,7 +83,7 @@ tasks:
     desc: Regenerate generated/ from spec/ and the example shop's code from its contract, copy the chart's files, and bundle the console
     cmds:
       - go run ./codegen/cmd/fitzgen gen {{.CLI_ARGS}}
-      - go run ./tools/cmd/fitz-release version --write
+      - go run ./internal/dev/cmd/fitz-release version --write
       - '{{.SHOP_CONTRACT}}'
       - cp deploy/prometheus/alerts.yml deploy/grafana/fitz-dashboard.json deploy/helm/files/
       - task: page:npm
@@ -92,7 +92,7 @@ tasks:
   gen:notices:
     desc: Write THIRD_PARTY_NOTICES.md from the modules in use
     cmds:
-      - go run ./tools/cmd/fitz-release notices --write
+      - go run ./internal/dev/cmd/fitz-release notices --write
 
   gen:commands:
     desc: Write the reference pages of fitz and fitzd from their command lines
@@ -102,40 +102,40 @@ tasks:
   gen:reference:
     desc: Write the reference of methods and options from the packages of the five SDKs; needs every toolchain
     cmds:
-      - go run ./tools/cmd/sdkparity --quiet --write-reference --only go,typescript,python,rust,dotnet
+      - go run ./internal/dev/cmd/sdkparity --quiet --write-reference --only go,typescript,python,rust,dotnet
 
   docs:
     desc: Build the manual as a site in bin/site; needs Python 3.15 or newer; -- --serve localhost:8000 also serves it
     cmds:
-      - go run ./tools/cmd/docsite {{.CLI_ARGS}}
+      - go run ./internal/dev/cmd/docsite {{.CLI_ARGS}}
 
   release:
     desc: Build archives, Debian packages, the packages of the broker and the SDKs, and checksums into dist/; arguments after -- go to fitz-release make (--no-sdks needs only Go)
     cmds:
-      - go run ./tools/cmd/fitz-release make {{.CLI_ARGS}}
+      - go run ./internal/dev/cmd/fitz-release make {{.CLI_ARGS}}
 
   publish:
     desc: Publish dist/ to the destinations named after --; there is no default (-- --help lists them, and --dry-run)
     interactive: true
     cmds:
-      - go run ./tools/cmd/fitz-release publish {{.CLI_ARGS}}
+      - go run ./internal/dev/cmd/fitz-release publish {{.CLI_ARGS}}
 
   release:record:
     desc: Record the APIs, spec and data fixtures of a release, which changes are checked against until the next (-- [--version V] [COMMIT])
     cmds:
-      - go run ./tools/cmd/sdkparity release {{.CLI_ARGS}}
+      - go run ./internal/dev/cmd/sdkparity release {{.CLI_ARGS}}
 
   pack:broker:
     desc: Package fitzd and fitz for this platform into bin/, as a wheel and as npm packages
     env: {GOGC: 400}
     cmds:
       - go build -ldflags "{{.LDFLAGS}}" -o bin/ ./broker/cmd/fitzd ./tools/cmd/fitz
-      - go run ./tools/cmd/fitz-release pack bin
+      - go run ./internal/dev/cmd/fitz-release pack bin
 
   pack:*:
     desc: Package one SDK into bin/ (for example pack:typescript)
     cmds:
-      - go run ./tools/cmd/sdktest --pack bin {{index .MATCH 0}}
+      - go run ./internal/dev/cmd/sdktest --pack bin {{index .MATCH 0}}
 
   # Runs a script of the package of the page. Where a program is missing that is left out, and with CI=true a failure.
   page:npm:

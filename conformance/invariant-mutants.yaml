@@ -110,7 +110,7 @@
 - id: topology.embedded-is-apart
   invariant: 8
   what: A client inside the broker's process does not share routes with the clients that connect to it
-  killed_by: tools/internal/e2e/clustertest TestOneServiceRunsInEveryTopology
+  killed_by: internal/dev/e2e/clustertest TestOneServiceRunsInEveryTopology
   fails_with: rpc://acme/tickets/next
   edits:
     - file: broker/embedded/embedded.go

@@ -83,7 +83,7 @@ func TestPackageEnablesTheDropInFromSystemd251(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "systemctl"), []byte(systemctl), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		script := exec.CommandContext(t.Context(), "sh", root+"/tools/cmd/fitz-release/reload.sh", step.action)
+		script := exec.CommandContext(t.Context(), "sh", root+"/internal/dev/cmd/fitz-release/reload.sh", step.action)
 		script.Env = []string{"DPKG_ROOT=" + dir, "PATH=" + dir + ":" + os.Getenv("PATH")}
 		if out, err := script.CombinedOutput(); err != nil {
 			t.Fatalf("%+v: %v\n%s", step, err, out)

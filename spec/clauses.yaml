@@ -131,22 +131,22 @@ clauses:
   A-77: {proof: [{test: broker/audit TestFloodIsSummedUpAndHidesNobodyElse}, {test: broker/audit TestSourcesBeyondTheLimitAreCountedForTheirFamily}, {test: broker/audit TestRoutineRequestsGetOneLineASecondForEachRoute}, {test: broker/audit TestRepeatedDefinitionsHideNoOtherRoute}]}
   A-78: {proof: [{test: broker/internal/e2e TestAuditNamesWhatRemovesDataOrOutlivesItsMaker}, {test: broker/internal/e2e TestAuditOfEveryAdminPathNamesItsTenant}, {test: codegen TestEveryOperationAndAdminPathDeclaresItsAudit}]}
   # cluster.md
-  CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker/internal/e2e TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
+  CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker/internal/e2e TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: internal/dev/e2e/clustertest TestRandomFaults}]}
   CL-02: {proof: [{test: broker/cluster TestAcknowledgedWriteSurvivesAPowerCutEverywhere}, {test: broker/cluster/replica TestPayloadIsFoundByDescriptorNotByIndex}]}
   CL-03: {proof: [{test: broker/cluster TestDataAndAppliedIndexAreOneWrite}, {test: broker/cluster TestUncommittedWriteIsNeverApplied}, {test: broker/cluster TestSnapshotSurvivesAPowerCutAtEachWrite}]}
-  CL-04: {proof: [{test: broker/cluster TestRecoveredClusterServesWithTwoOfThreeNodes}, {test: broker/cluster TestWipedNodeHasNoVote}, {test: broker/cluster TestNewClusterServesOnceAllNodesVote}, {test: broker/cluster TestWrongDirectoriesAreRejected}, {test: tools/internal/e2e/clustertest TestLinesArriveOnceWhileNodesAreKilled}]}
+  CL-04: {proof: [{test: broker/cluster TestRecoveredClusterServesWithTwoOfThreeNodes}, {test: broker/cluster TestWipedNodeHasNoVote}, {test: broker/cluster TestNewClusterServesOnceAllNodesVote}, {test: broker/cluster TestWrongDirectoriesAreRejected}, {test: internal/dev/e2e/clustertest TestLinesArriveOnceWhileNodesAreKilled}]}
   CL-05: {proof: [{test: broker/cluster TestLifetimeLoadsWhatEarlierLeadersCommitted}, {test: broker/cluster/replica TestEndedLifetimeSeesNoLaterWrite}, {test: broker/internal/e2e TestEndedLifetimeReportsNoSuccess}]}
-  CL-06: {proof: [{test: broker/cluster TestReplacedLeaderServesNoStaleRead}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
+  CL-06: {proof: [{test: broker/cluster TestReplacedLeaderServesNoStaleRead}, {test: internal/dev/e2e/clustertest TestRandomFaults}]}
   CL-07: {proof: [{test: broker/cluster TestReplacedLeaderServesNoStaleRead}]}
   CL-08: {proof: [{test: broker/internal/e2e TestHorizonIsCommittedBeforeGrantAndRenewal}, {test: broker/internal/e2e TestHorizonIsWhatHoldersTrust}, {test: broker/internal/e2e TestDrainClearsTheHorizonWithoutHolders}]}
-  CL-09: {proof: [{test: broker/internal/e2e TestNoGrantUntilTheHorizonHasPassed}, {test: broker/internal/e2e TestHorizonIsLoweredOnlyAfterItHasPassed}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
+  CL-09: {proof: [{test: broker/internal/e2e TestNoGrantUntilTheHorizonHasPassed}, {test: broker/internal/e2e TestHorizonIsLoweredOnlyAfterItHasPassed}, {test: internal/dev/e2e/clustertest TestRandomFaults}]}
   CL-10: {proof: [{test: broker/internal/e2e TestFencingTokensGrowOverFailovers}, {test: broker/internal/e2e TestTokenBlockIsCommittedBeforeTheQueuedReply}, {test: broker/internal/e2e TestFencingTokensGrowWithoutAStoredBlock}]}
   CL-11: {proof: [{test: broker/cluster TestFollowerResetsItsClientsWhenTheLeaderChanges}, {test: broker/cluster TestConnectionIsHeldWithoutALeaderAndThenReset}, {test: broker/cluster TestLostRelayIsNoProofThatTheClientHasClosed}, {test: broker/cluster/link TestRelayTellsTheClientsEndFromALostLink}]}
-  CL-12: {proof: [{test: broker/cluster TestHeartbeatsDoNotWaitBehindAppends}, {test: broker/cluster/link TestEachNodeMustProveItsName}, {test: broker/cluster TestNodeOfAnotherClusterIsRejected}, {test: broker/cluster TestDuplicateNameIsRejected}, {test: broker/config TestInvalidClusterIsOneLine}, {test: tools/internal/e2e/clustertest TestInvalidSetupsAreRejectedAndChangeNothing}]}
-  CL-13: {proof: [{test: broker/cluster TestLeaderWhoseDiskHangsStepsDown}, {test: broker/cluster TestNodeThatIsLowOnSpaceNeitherLeadsNorTakesEntries}, {test: broker/cluster TestSpaceIsThatOfAMajority}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
+  CL-12: {proof: [{test: broker/cluster TestHeartbeatsDoNotWaitBehindAppends}, {test: broker/cluster/link TestEachNodeMustProveItsName}, {test: broker/cluster TestNodeOfAnotherClusterIsRejected}, {test: broker/cluster TestDuplicateNameIsRejected}, {test: broker/config TestInvalidClusterIsOneLine}, {test: internal/dev/e2e/clustertest TestInvalidSetupsAreRejectedAndChangeNothing}]}
+  CL-13: {proof: [{test: broker/cluster TestLeaderWhoseDiskHangsStepsDown}, {test: broker/cluster TestNodeThatIsLowOnSpaceNeitherLeadsNorTakesEntries}, {test: broker/cluster TestSpaceIsThatOfAMajority}, {test: internal/dev/e2e/clustertest TestRandomFaults}]}
   CL-30: {proof: [{test: broker/cluster TestBootstrapWaitsForEveryListedNode}, {test: broker/cluster TestBootstrapNeverFoundsASecondCluster}, {test: broker/cluster TestBootstrapNeedsEqualLists}, {test: broker/cluster TestBootstrapSurvivesACrashAtAnyMoment}]}
   CL-14: {proof: [{test: broker/cluster TestAcknowledgedFileSurvivesAPowerCutAndTheLossOfTheLeader}, {test: broker/cluster TestFileIsCopiedWhileItIsUploaded}, {test: broker/cluster TestUploadWaitsForAMajorityWhileOtherWritesGoOn}, {test: broker/cluster TestUploadNeedsNoMoreThanAMajority}, {test: broker/cluster TestFileStaysOutOfAFollowersReserve}, {test: broker/cluster TestFileOfAnEarlierLeaderCannotBeNamed}, {test: broker/cluster TestSimulation}]}
-  CL-15: {proof: [{test: broker/cluster TestNodeThatWasDownFetchesItsFilesAndLeads}, {test: tools/internal/e2e/clustertest TestAttachmentOutlastsEveryNodeThatHadItWhenItWasSent}]}
+  CL-15: {proof: [{test: broker/cluster TestNodeThatWasDownFetchesItsFilesAndLeads}, {test: internal/dev/e2e/clustertest TestAttachmentOutlastsEveryNodeThatHadItWhenItWasSent}]}
   CL-16: {proof: [{test: broker/cluster TestLeaderThatLacksAFileHandsOverBeforeItServes}, {test: broker/cluster TestLearnerVotesOnlyWithItsFiles}, {test: broker/cluster TestFileThatNoNodeHasFailsOnlyItsRead}]}
   CL-17: {proof: [{test: broker/cluster TestFollowersRemoveFilesWithoutAnOwner}, {test: broker/cluster TestFollowerKeepsAFileThatCanStillBeNamed}, {test: broker/cluster TestNoCrashBringsBackTheOwnerOfARemovedFile}]}
   CL-18: {proof: [{test: broker/cluster TestCorruptBlocksAreRepairedFromOtherNodes}]}
@@ -159,7 +159,7 @@ clauses:
   CL-25: {proof: [{test: broker/cluster TestSlowFsyncsElectALeader}, {test: broker/cluster TestStallOfUnderASecondCausesNoFailover}, {test: broker/cluster TestElectionTimeoutIsASetting}, {test: broker/cluster TestWritesResumeWithinThreeSecondsOfALeadersDeath}]}
   CL-26: {proof: [{test: broker/cluster TestCatchUpIsSentOnce}, {test: broker/cluster TestCatchUpIsSentOnceAfterAMinuteOfCongestion}, {test: broker/cluster TestCatchUpIsSentOnceAcrossAHandover}, {test: broker/cluster/replica TestBacklogIsAppliedInSmallWrites}]}
   CL-27: {proof: [{test: broker/cluster TestClusterFormsAndRelaysWithSlowDNS}, {test: broker/cluster TestClusterReconnectsWithoutDNS}, {test: broker/cluster TestClusterRestartsWithoutDNS}, {test: broker/cluster TestNewAddressesReplaceTheStoredOnes}, {test: broker/cluster TestNodesThatSwapAddressesWaitForDNS}]}
-  CL-28: {proof: [{test: tools/internal/e2e/quictest TestFollowerRelaysStreamsWithTheClientKey}, {test: broker/cluster/link TestQUICIsRelayedOnlyToAnEqualListener}]}
+  CL-28: {proof: [{test: internal/dev/e2e/quictest TestFollowerRelaysStreamsWithTheClientKey}, {test: broker/cluster/link TestQUICIsRelayedOnlyToAnEqualListener}]}
   CL-29: {proof: [{test: broker/cluster TestNodeWithAnOlderFormatIsToldWhy}, {test: broker/cluster TestUnlistedNodeWaitsAndEveryNodeSaysWhy}, {test: broker/cluster TestStrangersCannotHideARefusedMember}]}
   CL-31: {proof: [{test: broker/cluster TestNodeBesideOlderProgramsExitsAndHarmsNothing}, {test: broker/cluster TestOlderClusterIsUpgradedWithAllNodesTogether}, {test: broker/cluster TestOlderClusterIsUpgradedTogetherAfterTheLossOfADisk}, {test: broker/cluster TestNodeThatWasLeftOutOfAnUpgradeStopsIt}]}
   # commit.md
@@ -355,7 +355,7 @@ clauses:
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
-  L-03: {proof: [{test: broker/internal/e2e TestCrashGivesNoLeaseTwoHolders}, {test: broker/internal/e2e TestLeaseIsNotGrantedWithoutItsRecord}, {test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: tools/internal/e2e/quictest TestLeaseIsWithheldAfterACrashButNotAfterAShutdown}, {scenario: lease/LEASE-RESTART}]}
+  L-03: {proof: [{test: broker/internal/e2e TestCrashGivesNoLeaseTwoHolders}, {test: broker/internal/e2e TestLeaseIsNotGrantedWithoutItsRecord}, {test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: internal/dev/e2e/quictest TestLeaseIsWithheldAfterACrashButNotAfterAShutdown}, {scenario: lease/LEASE-RESTART}]}
   L-04: {proof: [{test: broker/lease TestListOnlyHeld}, {scenario: listing/LIST-HELD}]}
   L-05: {proof: [{test: broker/lease TestObservationChangesNothing}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OBSERVE}]}
   L-06: {proof: [{test: broker/lease TestOneCommandAtATime}, {test: broker/lease TestLinearizable}]}
@@ -441,15 +441,15 @@ clauses:
   L-92: {proof: [{test: broker/lease TestSlicedFanout}, {test: broker/lease TestProbesPerChange}, {test: broker/lease TestPausedFamily}, {scenario: subscription/SUB-FANOUT}]}
   L-93: {proof: [{test: broker/lease TestLaterPagesDoNotTakeTheLock}, {test: broker/lease TestPagesWhileTheFamilyChanges}]}
   L-94: {proof: [{test: fitztest TestInventoryIsData}, {scenario: client/HOSTILE-GRANTS}, {scenario: client/HANDLE-LIFETIME}]}
-  L-95: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: tools/internal/e2e/realtime TestStoppedProcess}, {scenario: client/HANDLE-DEADLINE}, {scenario: client/HANDLE-DEFERRED}, {scenario: client/HANDLE-UNCONFIRMED}, {scenario: client/HANDLE-LATE-GRANT}]}
-  L-96: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: tools/internal/e2e/realtime TestFrozenSocket}, {test: tools/internal/e2e/realtime TestLateAnswer}, {scenario: client/HANDLE-BLACKHOLE}, {scenario: client/HANDLE-UNHEARD}, {scenario: client/HANDLE-RENEWAL}]}
+  L-95: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: internal/dev/e2e/realtime TestStoppedProcess}, {scenario: client/HANDLE-DEADLINE}, {scenario: client/HANDLE-DEFERRED}, {scenario: client/HANDLE-UNCONFIRMED}, {scenario: client/HANDLE-LATE-GRANT}]}
+  L-96: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: internal/dev/e2e/realtime TestFrozenSocket}, {test: internal/dev/e2e/realtime TestLateAnswer}, {scenario: client/HANDLE-BLACKHOLE}, {scenario: client/HANDLE-UNHEARD}, {scenario: client/HANDLE-RENEWAL}]}
   L-97: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {scenario: client/HANDLE-RENEW-RETRY}, {scenario: client/HANDLE-RELEASE}, {scenario: client/HANDLE-FROZEN}]}
   L-98: {proof: [{scenario: client/HANDLE-REFUSED}]}
   L-99: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: sdk-templates/go/fitz TestLineIsBounded}, {scenario: client/HANDLE-ONE-PER-ROUTE}, {scenario: client/HANDLE-EXPIRED-AGAIN}]}
   L-100: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {scenario: client/HANDLE-ALREADY-HELD}, {scenario: client/CANCEL-AFTER-SEND}]}
   L-101: {proof: [{scenario: client/HANDLE-LONG-WAIT}, {scenario: client/HANDLE-WAIT-AWAY}, {scenario: client/HANDLE-WAIT-TIMEOUT}]}
-  L-103: {proof: [{test: tools/internal/e2e/realtime TestClockJump}, {test: tools/internal/e2e/realtime TestNoTimeOfDay}, {scenario: client/HANDLE-WALL}]}
-  L-104: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: tools/internal/e2e/realtime TestStoppedProcess}, {test: tools/internal/demo/fleet TestStoppedAndKilledProcess}]}
+  L-103: {proof: [{test: internal/dev/e2e/realtime TestClockJump}, {test: internal/dev/e2e/realtime TestNoTimeOfDay}, {scenario: client/HANDLE-WALL}]}
+  L-104: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: internal/dev/e2e/realtime TestStoppedProcess}, {test: tools/internal/demo/fleet TestStoppedAndKilledProcess}]}
   L-105: {proof: [{test: sdk-templates/go/fitz TestRunPanics}, {scenario: client/SCOPED-RELEASE}]}
   L-106: {proof: [{scenario: client/SCOPED-ENDS}]}
   L-107: {proof: [{scenario: client/HANDLE-RELEASE}, {scenario: client/HANDLE-REFUSED}]}
@@ -556,7 +556,7 @@ clauses:
   Q-73: {proof: [{test: broker/queue TestProgressEndsWithTheReservation}, {scenario: queue/CONTROL-RECORDS}]}
   Q-57: {proof: [{test: broker/queue TestExclusiveJobOutlastsItsSession}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-HELD}, {scenario: queue/CONTROL-SDK-HELD}, {scenario: queue/CONTROL-SDK-HELD-RECEIVED}, {scenario: stream/STREAM-SDK-CONSUME-RESET}]}
   Q-58: {proof: [{test: broker/queue TestOrderlyCloseFreesReceivedJobs}, {scenario: queue/QUEUE-SDK-CLOSING}]}
-  Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/queue TestOnlyExclusiveJobsWaitAfterAFailover}, {test: broker/cluster TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved}, {test: broker/cluster TestJobControlOutlastsAFailover}, {test: tools/internal/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
+  Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/queue TestOnlyExclusiveJobsWaitAfterAFailover}, {test: broker/cluster TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved}, {test: broker/cluster TestJobControlOutlastsAFailover}, {test: internal/dev/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
   # queue-endings.md
   Q-70: {proof: [{test: broker/queue TestDefaultKeepYieldsToTheJobAndThePolicy}, {test: broker/queue TestRecordStaysForItsTime}, {test: broker/queue TestRecordsBeyondTheirLimitAreEvicted}, {test: broker/queue TestSlowJobKeepsItsRecord}, {scenario: queue/CONTROL-RECORDS}]}
   Q-71: {proof: [{test: broker/queue TestFullStorageDropsOnlyTheResult}, {test: broker/queue TestDefaultResultIsNotDroppedForItsOwnUpload}, {scenario: queue/CONTROL-RECORDS}]}
@@ -806,7 +806,7 @@ clauses:
   ST-40: {proof: [{test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNothingRunsInAFrozenFamily}, {test: broker/families TestFreezeWaitsUntilNoClientTrustsALease}, {test: broker/families TestAcknowledgedWritesOutlastFreezesUnderLoad}]}
   ST-41: {proof: [{test: broker/families TestFamilyWithoutRowsIsImportedAndThawed}, {test: broker/families TestImportWithoutRowsSurvivesAPowerCut}, {test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNewLeaderHasTheQueuesOfAnImportedFamily}]}
   ST-42: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}]}
-  ST-43: {proof: [{test: broker/families TestImportIsWholeOrAbsentAfterAPowerCut}, {test: broker/families TestUnfinishedImportIsInNoBackup}, {test: tools/internal/e2e/clustertest TestFamilyMovesBetweenClustersUnderLoad}]}
+  ST-43: {proof: [{test: broker/families TestImportIsWholeOrAbsentAfterAPowerCut}, {test: broker/families TestUnfinishedImportIsInNoBackup}, {test: internal/dev/e2e/clustertest TestFamilyMovesBetweenClustersUnderLoad}]}
   ST-44: {proof: [{test: broker/families TestBadImportChangesNothing}, {test: broker/families TestImportThatDoesNotFitChangesNothing}]}
   ST-45: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}, {test: broker/families TestOneFamilyIsRestoredFromAFullBackup}]}
   ST-46: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}, {test: broker/families TestSalvageFreezesAFamilyWithAnUnfinishedImport}]}
@@ -900,7 +900,7 @@ clauses:
   W-15: {proof: [{test: broker/transport/quic TestKeysAndTokensAreThoseOfTLS}, {test: broker/transport/quic TestNoSessionIsResumed}, {test: broker/transport/quic TestCertificateIsReloaded}, {test: conformance/cmd/fitz-conformance TestSuiteOverQUIC}]}
   W-16: {proof: [{test: broker/transport/quic TestOnlyAnExplicitCloseProvesThatThePeerHasGone}, {test: broker/transport/quic TestSilentLossKeepsLeasesAndACloseFreesThem}, {test: broker/transport/quic TestShutdownTellsClientsAndFreesThePort}]}
   W-17: {proof: [{test: broker/transport/quic TestHandshakesAreLimited}, {test: broker/transport/quic TestConnectionsAndStreamsCountAsConnections}, {test: broker/transport/quic TestStreamsAreLimited}, {test: broker/transport/quic TestConnectionWithoutAStreamIsClosed}, {test: broker/transport/quic TestStalledStreamsHoldUpNoOther}]}
-  W-18: {proof: [{test: tools/internal/e2e/quictest TestLeaseIsKeptWhileTheSourcePortChanges}, {test: tools/internal/e2e/quictest TestSessionContinuesOnANarrowerPath}]}
+  W-18: {proof: [{test: internal/dev/e2e/quictest TestLeaseIsKeptWhileTheSourcePortChanges}, {test: internal/dev/e2e/quictest TestSessionContinuesOnANarrowerPath}]}
   W-19: {proof: [{test: broker/transport/quic TestBlockedUDPIsOneClearErrorAndTheNextAddressIsTried}, {test: sdk-templates/go/fitz TestQUICAddresses}]}
   W-20: {proof: [{test: broker/internal/e2e TestUpgrades}, {test: broker/internal/e2e TestUpgradeAtAnyPath}]}
   W-21: {proof: [{test: broker/internal/e2e TestUpgrades}]}

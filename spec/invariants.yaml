@@ -68,7 +68,7 @@ invariants:
     state: enforced
     checks:
       - test: conformance/cmd/fitz-conformance TestSuiteOverUnixSocketsAndEmbedded
-      - test: tools/internal/e2e/clustertest TestOneServiceRunsInEveryTopology
+      - test: internal/dev/e2e/clustertest TestOneServiceRunsInEveryTopology
       - test: broker/embedded TestSDKLinksNoBrokerAndEmbeddedLinksNoRaft
   # A client that knows the parts depends on them.
   - number: 9

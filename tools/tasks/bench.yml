@@ -17,11 +17,11 @@ tasks:
         vars: {CLI_ARGS: -benchtime 1x}
 
   bench:peers:
-    desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 90 minutes); arguments after -- go to tools/peers
+    desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 90 minutes); arguments after -- go to internal/dev/peers
     preconditions:
       - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}
     cmds:
-      - go -C tools/peers build -ldflags "{{.LDFLAGS}}" -o "{{.ROOT_DIR}}/.task/bin/peers" .
+      - go -C internal/dev/peers build -ldflags "{{.LDFLAGS}}" -o "{{.ROOT_DIR}}/.task/bin/peers" .
       - |
         redis="{{.ROOT_DIR}}/.task/servers/redis-8.8"
         if [ ! -x "$redis/bin/redis-server" ] && command -v micromamba >/dev/null; then
@@ -62,7 +62,7 @@ tasks:
   bench:*:
     desc: Run one SDK's benchmarks (for example bench:typescript)
     cmds:
-      - go run ./tools/cmd/sdktest --bench {{index .MATCH 0}}
+      - go run ./internal/dev/cmd/sdktest --bench {{index .MATCH 0}}
 
   page:trace:
     desc: Benchmark the console in Chromium with 10,000 rows and 100 changes per second

@@ -107,31 +107,32 @@ parts:
   - {task: "conformance:follower", minutes: 1, holds: [conformance], ignores: *not-go}
   - {task: "conformance:mutants:quick", minutes: 3, holds: [conformance, cores], ignores: *not-go}
   - {task: "conformance:ginkgo:short", minutes: 0.5, ignores: *not-go, reads: [conformance/]}
-  - {task: "test:http:schemathesis", minutes: 2, ignores: *not-go, reads: [tools/internal/e2e/httpapitest/]}
+  - {task: "test:http:schemathesis", minutes: 2, ignores: *not-go, reads: [internal/dev/e2e/httpapitest/]}
   - {task: "test:http:java", minutes: 1.5, ignores: *not-python-or-go,
-    reads: [tools/internal/e2e/httpapitest/, docs/guides/http-workers.md]}
+    reads: [internal/dev/e2e/httpapitest/, docs/guides/http-workers.md]}
   - {task: "test:simulation", minutes: 1, ignores: *not-go, reads: [broker/cluster/]}
-  - {task: "test:kubernetes", minutes: 1.5, ignores: *not-go, reads: [tools/internal/e2e/kubetest/]}
+  - {task: "test:kubernetes", minutes: 1.5, ignores: *not-go, reads: [internal/dev/e2e/kubetest/]}
   - {task: "check:budget", minutes: 2, holds: [cores], ignores: [docs, sdks]}
   - {task: "test:windows:short", minutes: 3, holds: [cores], ignores: [docs, ci, sdks]}
   - {task: "check:connectors", minutes: 1, holds: [cores], ignores: *not-go, reads: [tools/connect/]}
   - {task: "check:zmq", minutes: 0.2, holds: [cores], reads: [tools/zmq/],
     ignores: &not-zmq [docs, ci, go-tests, go, sdks, spec/, broker/, codegen/, conformance/, generated/]}
-  - {task: "check:peers", minutes: 1, holds: [cores], ignores: *not-go, reads: [tools/peers/]}
+  - {task: "check:peers", minutes: 1, holds: [cores], ignores: *not-go, reads: [internal/dev/peers/]}
   - {task: "check:adapters", minutes: 0.5, holds: [cores], ignores: *not-go, reads: [sdk-templates/go/adapters/]}
   - {task: "test:adapters", minutes: 0.5, ignores: *not-go, reads: [sdk-templates/go/adapters/],
     owns: [sdk-templates/go/adapters/]}
   - {task: "test:connectors:ci", minutes: 1.5, ignores: *not-go, reads: [tools/connect/, "*/connectors.md",
     docs/guides/functions.md], owns: [tools/connect/]}
   - {task: "test:zmq", minutes: 0.6, ignores: *not-zmq, reads: [tools/zmq/], owns: [tools/zmq/]}
-  - {task: "test:peers:ci", minutes: 0.5, ignores: [ci, go-tests], reads: [tools/peers/], owns: [tools/peers/]}
+  - {task: "test:peers:ci", minutes: 0.5, ignores: [ci, go-tests], reads: [internal/dev/peers/], owns: [internal/dev/peers/]}
 
 # test:slow, test:programs and test:race also reuse the passes of single Go packages. The code that a package's tests
 # link always counts, as do its own files. Here is what else they ignore; the longest match decides, and without one
 # they ignore nothing.
 packages:
-  - below: [broker/, fitztest/, generated/go/, sdk-templates/go/, internal/cron/, internal/deploy/, tools/internal/,
-      tools/cmd/fleet/, tools/cmd/soak/, tools/cmd/fuzzall/, tools/cmd/fitz-up/]
+  - below: [broker/, fitztest/, generated/go/, sdk-templates/go/, internal/cron/, internal/deploy/, internal/job/,
+      internal/dev/e2e/, internal/dev/cmd/fleet/, internal/dev/cmd/soak/, internal/dev/cmd/fuzzall/, tools/internal/,
+      tools/cmd/fitz-up/]
     ignores: *not-go
     reads: [docs/reference/logs.md]
   - {below: [broker/cmd/fitzd/], ignores: *not-go, reads: [docs/operating/certificates.md, docs/operating/vault.md]}
@@ -143,7 +144,7 @@ packages:
     ignores: *not-go
     reads: [docs/protocol/, docs/conformance/]
   - {below: [tools/cmd/fitz/], ignores: *not-go, reads: [docs/guides/, docs/reference/commands/]}
-  - {below: [tools/internal/e2e/httpapitest/], ignores: *not-go, reads: [docs/guides/http.md, README.md]}
+  - {below: [internal/dev/e2e/httpapitest/], ignores: *not-go, reads: [docs/guides/http.md, README.md]}
   - {below: [deploy/], ignores: [ci, go-tests, sdks]}
   - {below: [codegen/], ignores: [docs, ci], reads: [docs/protocol/]}
   - below: [codegen/internal/breaking/, codegen/internal/wireshark/, codegen/selftest/] # they generate no SDK

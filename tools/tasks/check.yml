@@ -31,11 +31,11 @@ tasks:
       - GOOS=windows go -C tools/zmq vet -gcflags 'all=-N -l -dwarf=false' . ./zmtp
 
   check:peers:
-    desc: Run go vet and staticcheck on tools/peers
+    desc: Run go vet and staticcheck on internal/dev/peers
     env: {GOGC: 400}
     cmds:
       - task: build:staticcheck
-      - cd tools/peers && go vet ./... && ../../.task/bin/staticcheck ./...
+      - cd internal/dev/peers && go vet ./... && ../../.task/bin/staticcheck ./...
 
   check:adapters:
     desc: Run go vet and staticcheck on the Go adapters for Watermill and OpenTelemetry
@@ -53,7 +53,7 @@ tasks:
   check:sdks:
     desc: Build and lint each SDK whose toolchain is installed; select with -- python rust
     cmds:
-      - go run ./tools/cmd/sdktest --lint {{.CLI_ARGS | default "all"}}
+      - go run ./internal/dev/cmd/sdktest --lint {{.CLI_ARGS | default "all"}}
 
   check:format:
     desc: Check that Go files are formatted
@@ -114,7 +114,7 @@ tasks:
       - |
         tests=$(git ls-files --cached --others --exclude-standard '*_test.go' tools/tasks/budget.yaml)
         if [ ! -f .task/times.json ] || [ -n "$(find $tests -newer .task/times.json 2>/dev/null)" ]; then {{.TASK_EXE}} test:quick; fi
-      - go run ./tools/cmd/budget -times .task/times.json
+      - go run ./internal/dev/cmd/budget -times .task/times.json
 
   check:imports:
     desc: Check that each Go package, and each file of the Go SDK, uses only what its layer allows, and that no shipped program links test code
@@ -125,19 +125,19 @@ tasks:
   check:compat:
     desc: Check that the SDKs and programs keep what the last release documented, or that the changelog has the upgrade step (includes sdk:parity); select parts with -- --only go,programs
     cmds:
-      - go run ./tools/cmd/sdkparity --quiet {{.CLI_ARGS}}
+      - go run ./internal/dev/cmd/sdkparity --quiet {{.CLI_ARGS}}
 
   check:compat:behaviour:
     desc: Compare default limits, capacities, Python and TypeScript programs and Go client scenarios with those of the last release; select with -- --only PART --scenario 'ID*'
     env: {GOGC: 400}
     cmds:
-      - go run ./tools/cmd/sdkbehaviour {{.CLI_ARGS}}
+      - go run ./internal/dev/cmd/sdkbehaviour {{.CLI_ARGS}}
 
   check:selftest:
     desc: Verify that each check fails on a deliberately broken copy
     cmds:
       - task: check:selftest:spec
-      - go run ./tools/cmd/sdktest --selftest all
+      - go run ./internal/dev/cmd/sdktest --selftest all
 
   check:selftest:spec:
     desc: Verify that each rule of the spec fails on a deliberately broken copy
@@ -147,18 +147,18 @@ tasks:
   check:sdk:*:
     desc: Lint one SDK, and verify that its import rule can fail (for example check:sdk:rust)
     cmds:
-      - go run ./tools/cmd/sdktest --lint {{index .MATCH 0}}
-      - go run ./tools/cmd/sdktest --selftest {{index .MATCH 0}}
+      - go run ./internal/dev/cmd/sdktest --lint {{index .MATCH 0}}
+      - go run ./internal/dev/cmd/sdktest --selftest {{index .MATCH 0}}
 
   sdk:parity:
     desc: Print the matrix of names and defaults in all SDKs, with the checks of check:compat
     cmds:
-      - go run ./tools/cmd/sdkparity {{.CLI_ARGS}}
+      - go run ./internal/dev/cmd/sdkparity {{.CLI_ARGS}}
 
   check:reference:
     desc: Check that the TypeScript API reference builds without warnings
     cmds:
-      - go run ./tools/cmd/sdktest --build typescript
+      - go run ./internal/dev/cmd/sdktest --build typescript
       - cd sdk-templates/typescript/reference && npm ci --silent && npm run --silent build
 
   build:staticcheck:

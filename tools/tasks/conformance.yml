@@ -71,7 +71,7 @@ tasks:
       ORIGIN: env FITZ_WEBSOCKET_ORIGINS=http://localhost
     cmds:
       - task: conformance:build
-      - go run ./tools/cmd/sdktest --build typescript
+      - go run ./internal/dev/cmd/sdktest --build typescript
       - go build -ldflags=-X=github.com/fitzwire/fitz/internal/poison.linked=on -o .task/conformance/ ./broker/cmd/fitzd
       - go build -tags testclock -o .task/conformance/ ./broker/cmd/fitzd-test
       - >-
@@ -160,7 +160,7 @@ tasks:
     desc: Check that operations, options and domains added to a copy of the spec reach every SDK without an edit of it
     env: {FITZ_LANGUAGES: all}
     cmds:
-      - go run ./tools/cmd/sdktest --build all
+      - go run ./internal/dev/cmd/sdktest --build all
       - go build -o .task/conformance/ ./codegen/cmd/fitzgen ./conformance/cmd/fitz-conformance ./broker/cmd/fitzd
       - sh codegen/testdata/one-edit/run.sh
 

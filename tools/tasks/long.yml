@@ -67,13 +67,13 @@ tasks:
   long:roaming:
     desc: Keep a lease over QUIC for a minute while the client's address changes
     cmds:
-      - '{{.GO_TEST_LONG}} -count 1 -run ^TestLeaseIsKeptWhile ./tools/internal/e2e/quictest -roam-seconds 60'
+      - '{{.GO_TEST_LONG}} -count 1 -run ^TestLeaseIsKeptWhile ./internal/dev/e2e/quictest -roam-seconds 60'
 
   long:scale:
     desc: Test queues, schedules, stream consumers and cron expressions at full size
     cmds:
       - '{{.GO_TEST_LONG}} -count 1 ./broker/queue ./broker/schedule ./broker/consumer ./internal/cron -full'
-      - '{{.GO_TEST_LONG}} -count 1 -v ./tools/internal/e2e/backlogtest -full'
+      - '{{.GO_TEST_LONG}} -count 1 -v ./internal/dev/e2e/backlogtest -full'
 
   long:jobs:
     desc: Check what users expect of job control in WORKLOADS random histories (default 5000) for each model
@@ -92,7 +92,7 @@ tasks:
     cmds:
       - >-
         FITZ_SCHEDULES={{.SCHEDULES | default "500"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS={{.FUZZ_SECONDS | default "600"}}
-        go run ./tools/cmd/sdktest {{.CLI_ARGS | default "all"}}
+        go run ./internal/dev/cmd/sdktest {{.CLI_ARGS | default "all"}}
 
   long:crosstalk:
     desc: Check that each of REQUESTS requests (default 1000000) of one Go client gets its own reply
@@ -102,7 +102,7 @@ tasks:
   long:realtime:
     desc: Run the tests that wait in real time
     cmds:
-      - '{{.GO_TEST_LONG}} -count 1 ./tools/internal/e2e/realtime ./tools/internal/demo/fleet'
+      - '{{.GO_TEST_LONG}} -count 1 ./internal/dev/e2e/realtime ./tools/internal/demo/fleet'
 
   long:latency:
     desc: Compare a client's latency with and without misbehaving peers; needs an idle machine

@@ -28,7 +28,7 @@ tasks:
   test:stress:
     desc: Repeat Go tests COUNT times (default 20), a package's under load (-- ./broker/lease -run Renew) or else those that the latest change edited
     cmds:
-      - go run ./tools/cmd/stress -count {{.COUNT | default "20"}} -- {{.CLI_ARGS}}
+      - go run ./internal/dev/cmd/stress -count {{.COUNT | default "20"}} -- {{.CLI_ARGS}}
 
   test:full:
     desc: Run the remaining tests, which take hours on two cores (all mutants, long randomized and real-time runs, more seeds, benchmarks)
@@ -62,7 +62,7 @@ tasks:
     env: {GOGC: 400}
     vars:
       WINE: '{{.ROOT_DIR}}/tools/tasks/wine.sh'
-      TEST: go run -exec "'{{.WINE}}' --with" ./tools/cmd/gotest -- {{.TEST_FLAGS}} -count 1 -short
+      TEST: go run -exec "'{{.WINE}}' --with" ./internal/dev/cmd/gotest -- {{.TEST_FLAGS}} -count 1 -short
       BUILT: .task/programs/windows
     cmds:
       - |
@@ -74,8 +74,8 @@ tasks:
         "{{.WINE}}" --build ./broker/cmd/fitzd ./broker/cmd/fitzd-test ./tools/cmd/fitz \
           ./conformance/cmd/fitz-conformance ./generated/go/fitz/cmd/fitz-driver
         status=0
-        {{.TEST}} ./internal/namedpipe ./internal/osfile ./broker/store/disk ./tools/internal/cli/job \
-          ./tools/internal/e2e/windowstest {{.PACKAGES}} || status=1
+        {{.TEST}} ./internal/namedpipe ./internal/osfile ./broker/store/disk ./internal/job \
+          ./internal/dev/e2e/windowstest {{.PACKAGES}} || status=1
         {{if .PIPE_PACKAGES}}{{.TEST}} -run Pipe {{.PIPE_PACKAGES}} || status=1{{end}}
         for transport in --transport=tcp --over=pipe; do
           "{{.WINE}}" {{.BUILT}}/fitz-conformance.exe run $transport --quiet --subject client --labels on --auth anonymous \
@@ -87,28 +87,28 @@ tasks:
   test:http:schemathesis:
     desc: Check the HTTP API against its OpenAPI document with Schemathesis; needs Python (-- -examples 200)
     cmds:
-      - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestSchemathesis$ ./tools/internal/e2e/httpapitest {{.CLI_ARGS}}'
+      - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestSchemathesis$ ./internal/dev/e2e/httpapitest {{.CLI_ARGS}}'
 
   test:http:java:
     desc: Run the Java worker on clients generated from the current OpenAPI document and that of the last release; needs Java 25 and Maven 3.10
     cmds:
-      - go run ./tools/cmd/sdktest --build python
-      - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestJava ./tools/internal/e2e/httpapitest'
+      - go run ./internal/dev/cmd/sdktest --build python
+      - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestJava ./internal/dev/e2e/httpapitest'
 
   test:kubernetes:
     desc: Lint the Helm chart, and install, upgrade, roll back and reinstall it against a real API server; needs Linux and micromamba
     cmds:
-      - '{{.GO_TEST}} -count 1 -short -parallel 2 ./tools/internal/e2e/kubetest {{.CLI_ARGS}}'
+      - '{{.GO_TEST}} -count 1 -short -parallel 2 ./internal/dev/e2e/kubetest {{.CLI_ARGS}}'
 
   test:kubernetes:full:
     desc: Run the same with resizing, a node that is down, a newer data format, Argo CD's order and the chart's optional parts
     cmds:
-      - '{{.GO_TEST_LONG}} -count 1 -parallel 2 ./tools/internal/e2e/kubetest {{.CLI_ARGS}}'
+      - '{{.GO_TEST_LONG}} -count 1 -parallel 2 ./internal/dev/e2e/kubetest {{.CLI_ARGS}}'
 
   test:crate:
     desc: Run the ignored Rust tests, which use the crate from an empty project, and lint the target for cargo-fuzz
     cmds:
-      - go run ./tools/cmd/sdktest --build rust
+      - go run ./internal/dev/cmd/sdktest --build rust
       - cd sdk-templates/rust && cargo test --locked --all-features --tests -- --ignored
       # Clippy links nothing, so libFuzzer need not be built.
       - cd sdk-templates/rust/fuzz && CUSTOM_LIBFUZZER_PATH=/dev/null cargo clippy --quiet --locked -- -D warnings
@@ -116,7 +116,7 @@ tasks:
   test:celery:
     desc: Test Celery on Fitz through kills, restarts and failovers, and with kombu's and Celery's own tests; needs redis-server
     cmds:
-      - go run ./tools/cmd/sdktest --build python
+      - go run ./internal/dev/cmd/sdktest --build python
       - |
         status=0
         (cd sdk-templates/python && "{{.ROOT_DIR}}/.task/python/bin/python" -m pytest -ra --long -m long) || status=1
@@ -136,7 +136,7 @@ tasks:
     dir: sdk-templates/python
     vars: {PYTHON: '"{{.ROOT_DIR}}/.task/python/bin/python"', PACKAGES: '{{.ROOT_DIR}}/.task/celery-{{.CELERY}}-kombu-{{.KOMBU}}'}
     cmds:
-      - go -C ../.. run ./tools/cmd/sdktest --build python
+      - go -C ../.. run ./internal/dev/cmd/sdktest --build python
       - >-
         test -d "{{.PACKAGES}}/celery" ||
         {{.PYTHON}} -m pip install --quiet --disable-pip-version-check --no-deps --target "{{.PACKAGES}}" celery=={{.CELERY}} kombu=={{.KOMBU}}
@@ -159,7 +159,7 @@ tasks:
         status=0
         {{.GO_TEST_LONG}} -count 1 -run ^TestEachRuleIsNeeded$ ./broker/cluster -mutants || status=1
         {{.GO_TEST}} -count 1 -run ^TestUpCluster$ ./tools/cmd/fitz-up -cluster || status=1
-        {{.GO_TEST_LONG}} ./tools/internal/e2e/clustertest -full || status=1
+        {{.GO_TEST_LONG}} ./internal/dev/e2e/clustertest -full || status=1
         exit $status
 
   test:names:
@@ -193,7 +193,7 @@ tasks:
       - |
         status=0
         for nodes in 3 5; do
-          go test {{.LONG_FLAGS}} -count 1 -run '^TestRandomFaults$' -v ./tools/internal/e2e/clustertest -nodes $nodes \
+          go test {{.LONG_FLAGS}} -count 1 -run '^TestRandomFaults$' -v ./internal/dev/e2e/clustertest -nodes $nodes \
             -kinds {{.KINDS | default "all"}} -faults {{.FAULTS | default "100"}} -seed {{.SEED | default "0"}} || status=1
         done
         exit $status
@@ -212,34 +212,34 @@ tasks:
     desc: Build a release for this Linux platform into .task/release, install its packages and run the quick starts; -- -dist DIR tests an existing release
     cmds:
       - go test {{.LONG_FLAGS}} -count 1 -run '^TestRelease$' -v ./internal/dev/doctest -release {{.CLI_ARGS}}
-      - go test {{.LONG_FLAGS}} -count 1 -run '^TestPackages' -v ./tools/cmd/fitz-release -release
+      - go test {{.LONG_FLAGS}} -count 1 -run '^TestPackages' -v ./internal/dev/cmd/fitz-release -release
 
   test:packages:
     desc: Publish to npm and Python registries on loopback, install from them without Go, and run a broker and a unit test
     cmds:
-      - '{{.GO_TEST}} -count 1 -run ^TestPackages$ ./tools/cmd/fitz-release -packages'
+      - '{{.GO_TEST}} -count 1 -run ^TestPackages$ ./internal/dev/cmd/fitz-release -packages'
 
   test:peers:
-    desc: Vet and test tools/peers, and run each benchmark row briefly
+    desc: Vet and test internal/dev/peers, and run each benchmark row briefly
     cmds:
       - task: check:peers
       - task: test:peers:ci
       - task: bench:peers
         vars: {CLI_ARGS: "--rows '*' --round 20ms --rounds 2 --largest 10000 --gigabytes 0.01 --allow-slower --out .task/peers"}
-      - .task/python/bin/python -m pyright --project tools/peers/jobs # after the run, which installs nats-py
-      - cargo clippy --quiet --locked --target-dir .task/peers-rust --manifest-path tools/peers/jobs/rust/Cargo.toml -- -D warnings
+      - .task/python/bin/python -m pyright --project internal/dev/peers/jobs # after the run, which installs nats-py
+      - cargo clippy --quiet --locked --target-dir .task/peers-rust --manifest-path internal/dev/peers/jobs/rust/Cargo.toml -- -D warnings
 
   test:peers:ci:
-    desc: Run the unit tests of tools/peers
+    desc: Run the unit tests of internal/dev/peers
     cmds:
-      - '{{.GOTEST}} -C tools/peers -- {{.TEST_FLAGS}} ./...'
+      - '{{.GOTEST}} -C internal/dev/peers -- {{.TEST_FLAGS}} ./...'
 
   test:django:
     desc: Test and type-check the backend of Django's tasks API; arguments after -- go to pytest
     dir: sdk-templates/python
     vars: {VENV: '"{{.ROOT_DIR}}/.task/django"', PROJECT: test/django_project}
     cmds:
-      - go -C ../.. run ./tools/cmd/sdktest --build python
+      - go -C ../.. run ./internal/dev/cmd/sdktest --build python
       - |
         wanted=$(python3 --version; cat requirements.txt {{.PROJECT}}/requirements.txt)
         if [ "$wanted" != "$(cat {{.VENV}}/installed 2>/dev/null)" ]; then
@@ -261,7 +261,7 @@ tasks:
             exit 0
           fi
         done
-        go run ./tools/cmd/sdktest --build typescript
+        go run ./internal/dev/cmd/sdktest --build typescript
         node --test --test-timeout=600000 sdk-templates/typescript/dist/test/frameworks.js
 
   test:adapters:
@@ -314,7 +314,7 @@ tasks:
       - task: test:zmq
         vars: {CLI_ARGS: -count 10}
       - '{{.GOTEST}} -C tools/zmq -- {{.TEST_FLAGS}} -count 1 -run ^TestProgramOutsideTheCheckout$ ./examples/bounded -git'
-      - go run ./tools/cmd/fuzzall -C tools/zmq -fuzztime {{.FUZZTIME | default "5m"}}
+      - go run ./internal/dev/cmd/fuzzall -C tools/zmq -fuzztime {{.FUZZTIME | default "5m"}}
       - task: bench:zmq
         vars: {CLI_ARGS: -benchtime 1x}
 
@@ -360,7 +360,7 @@ tasks:
   unit:*:
     desc: Build one SDK and run its unit tests (for example unit:typescript)
     cmds:
-      - go run ./tools/cmd/sdktest {{index .MATCH 0}}
+      - go run ./internal/dev/cmd/sdktest {{index .MATCH 0}}
 
   guides:*:
     desc: Check that one SDK's examples print what the guides show (for example guides:typescript)
@@ -394,7 +394,7 @@ tasks:
     cmds:
       - |
         status=0
-        {{.GO_TEST_LONG}} -race -short ./tools/... || status=1
+        {{.GO_TEST_LONG}} -race -short ./tools/... ./internal/job ./internal/dev/cmd/... ./internal/dev/e2e/... || status=1
         {{.GOTEST}} -suite bulky -- {{.LONG_FLAGS}} || status=1
         exit $status
 
@@ -418,14 +418,14 @@ tasks:
     vars:
       FUZZTIME: '{{.FUZZTIME | default "2000x"}}'
     cmds:
-      - go run ./tools/cmd/fuzzall -fuzztime {{.FUZZTIME}}
+      - go run ./internal/dev/cmd/fuzzall -fuzztime {{.FUZZTIME}}
 
   fleet:
-    desc: Check that 2,000 real clients survive broker restarts, proxies, key rotation and dead links; arguments after -- go to tools/cmd/fleet
+    desc: Check that 2,000 real clients survive broker restarts, proxies, key rotation and dead links; arguments after -- go to internal/dev/cmd/fleet
     env: {FITZ_LANGUAGES: '{{.LANGUAGES | default "all"}}'}
     cmds:
       - mkdir -p .task/fleet
-      - go build -o .task/fleet/ ./broker/cmd/fitzd ./tools/cmd/fleet
+      - go build -o .task/fleet/ ./broker/cmd/fitzd ./internal/dev/cmd/fleet
       - .task/fleet/fleet {{.CLI_ARGS}}
 
   fleet:small:
@@ -442,8 +442,8 @@ tasks:
       - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 -run '^TestUpLanguages$' ./tools/cmd/fitz-up
 
   soak:
-    desc: Run a 30-minute soak test with kills and other faults, checking fitzd for leaks and data loss; arguments after -- go to tools/cmd/soak
+    desc: Run a 30-minute soak test with kills and other faults, checking fitzd for leaks and data loss; arguments after -- go to internal/dev/cmd/soak
     cmds:
       - mkdir -p .task/soak
-      - go build -o .task/soak/ ./broker/cmd/fitzd ./broker/cmd/fitzd-slow ./tools/cmd/soak
+      - go build -o .task/soak/ ./broker/cmd/fitzd ./broker/cmd/fitzd-slow ./internal/dev/cmd/soak
       - .task/soak/soak {{.CLI_ARGS}}

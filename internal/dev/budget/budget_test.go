@@ -116,8 +116,8 @@ func TestProgramsOfOtherSDKsTestsDoNotUseTheGoSDK(t *testing.T) {
 		Imports    []string
 	}
 	packages, err := golist.Packages[linked](t.Context(), root, "-deps", "-tags=testclock", "-json=ImportPath,Imports",
-		"./broker/cmd/...", "./conformance/cmd/...", "./tools/cmd/sdktest", "./tools/cmd/sdkparity",
-		"./tools/cmd/testbuild")
+		"./broker/cmd/...", "./conformance/cmd/...", "./internal/dev/cmd/sdktest", "./internal/dev/cmd/sdkparity",
+		"./internal/dev/cmd/testbuild")
 	if err != nil {
 		t.Fatal(err)
 	}

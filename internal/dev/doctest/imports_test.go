@@ -187,7 +187,7 @@ func forbiddenImports(tree fs.FS, folders []string, rules []importRule) (problem
 var shipped = []string{"broker/cmd/fitzd", "broker/embedded", "tools/cmd/fitz", "tools/connect/cmd/fitz-connect"}
 
 // unshipped are the packages that only develop and test Fitz.
-var unshipped = []string{"internal/dev/...", "internal/testenv/...", "tools/internal/e2e/..."}
+var unshipped = []string{"internal/dev/...", "internal/testenv/..."}
 
 // forbiddenDependencies returns an import chain to each banned package that a program links, directly or not. It reads
 // the files of all platforms and build tags.
@@ -265,13 +265,13 @@ func TestForbiddenDependenciesAreFound(t *testing.T) {
 		"broker/broker_windows.go":               importing(modulePath + "internal/testenv/settle"),
 		"internal/input/input.go":                importing("fmt"),
 		"tools/cmd/fitz/main.go":                 importing(modulePath + "internal/dev/languages"),
-		"tools/connect/cmd/fitz-connect/main.go": importing(modulePath + "tools/internal/e2e/pty"),
+		"tools/connect/cmd/fitz-connect/main.go": importing(modulePath + "internal/dev/e2e/pty"),
 	}
 	got, err := forbiddenDependencies(tree, []string{"."}, shipped, unshipped)
 	want := []string{
 		"broker/cmd/fitzd imports broker imports internal/testenv/settle",
 		"tools/cmd/fitz imports internal/dev/languages",
-		"tools/connect/cmd/fitz-connect imports tools/internal/e2e/pty",
+		"tools/connect/cmd/fitz-connect imports internal/dev/e2e/pty",
 	}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("%q, %v", got, err)

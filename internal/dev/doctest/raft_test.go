@@ -12,7 +12,7 @@ var confined = map[string][]string{
 	"go.etcd.io/raft/...":     {"broker/cluster/replica"},
 	"broker/cluster/replica":  {"broker/cluster", "broker/cluster/filesync"},
 	"broker/cluster/filesync": {"broker/cluster"},
-	"broker/cluster":          {"broker/internal/program"},
+	"broker/cluster":          {"broker/internal/program", "internal/dev/peers"},
 	"broker/internal/program": {"broker/cmd/..."},
 }
 

@@ -30,7 +30,7 @@ type Language struct {
 	Imports ImportRule
 
 	Driver []string // of the conformance suite; of Go the tools build their own
-	Fleet  []string // worker of tools/cmd/fleet; of Go that program itself
+	Fleet  []string // worker of internal/dev/cmd/fleet; of Go that program itself
 	Up     []string // worker of tools/cmd/fitz-up; of Go the command line tool
 
 	DriverEnv []string // added to the environment of Driver
@@ -38,7 +38,7 @@ type Language struct {
 	Example []string // program of a guide, after Build; $name is its name, such as kv or commit
 
 	Packing Packing  // Go has none: its package is the module
-	API     []string // in Folder, with the files of Pack as further arguments: prints what tools/cmd/sdkparity reads
+	API     []string // in Folder, with the files of Pack as further arguments: prints what internal/dev/cmd/sdkparity reads
 
 	APINeedsBuild bool // API runs only after Prepare
 }
@@ -86,7 +86,7 @@ var Table = []Language{
 		API: []string{"node", "api/main.js"},
 
 		Lint: [][]string{
-			{"npx", "biome", "check", "--config-path=biome.json", ".", "../../tools/peers/jobs/client.ts"},
+			{"npx", "biome", "check", "--config-path=biome.json", ".", "../../internal/dev/peers/jobs/client.ts"},
 			{"npx", "tsc", "-p", "broker"},
 		},
 		Imports: ImportRule{

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Require returns the path of a program, or skips the test if it is not installed. In CI, tools/cmd/parts counts that
+// Require returns the path of a program, or skips the test if it is not installed. In CI, internal/dev/cmd/parts counts that
 // skip as a failure. Require also searches /usr/sbin, where Debian installs servers.
 func Require(t testing.TB, name string) string {
 	t.Helper()

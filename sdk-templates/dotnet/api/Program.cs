@@ -1,4 +1,4 @@
-// Prints the API of packages in the form of tools/cmd/sdkparity. The first one that is named is that of the client.
+// Prints the API of packages in the form of internal/dev/cmd/sdkparity. The first one that is named is that of the client.
 
 using System.Collections;
 using System.IO.Compression;

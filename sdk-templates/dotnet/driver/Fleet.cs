@@ -6,7 +6,7 @@ using System.Text.Json.Nodes;
 
 namespace Fitzwire.Driver;
 
-/// <summary>A worker of `./task fleet`: go doc ./tools/cmd/fleet says what it does.</summary>
+/// <summary>A worker of `./task fleet`: go doc ./internal/dev/cmd/fleet says what it does.</summary>
 internal sealed class Fleet(string url, string tokenFile, int number, int clients)
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(10);

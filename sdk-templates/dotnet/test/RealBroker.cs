@@ -119,7 +119,7 @@ internal sealed class RealBroker : IDisposable
 
     /// <summary>Returns the path of a broker, whose build all tests share.</summary>
     private static string Build(string name) =>
-        Built.GetOrAdd(name, _ => Run("go", Vectors.Root, "run", "./tools/cmd/testbuild", $"broker/cmd/{name}").Trim());
+        Built.GetOrAdd(name, _ => Run("go", Vectors.Root, "run", "./internal/dev/cmd/testbuild", $"broker/cmd/{name}").Trim());
 
     /// <summary>Runs a program to its end, and returns its output.</summary>
     public static string Run(string program, string folder, params string[] args) => Run(program, folder, [], args);

@@ -1,5 +1,5 @@
 // Command api prints the API of the generated package, the typed handles, the adapters, the test kit and the embedded
-// broker, in the form of tools/cmd/sdkparity. It runs in the folder above its own.
+// broker, in the form of internal/dev/cmd/sdkparity. It runs in the folder above its own.
 package main
 
 import (

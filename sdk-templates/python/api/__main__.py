@@ -1,4 +1,4 @@
-"""Prints the API of a package in the form of tools/cmd/sdkparity: python api WHEEL"""
+"""Prints the API of a package in the form of internal/dev/cmd/sdkparity: python api WHEEL"""
 
 import ast
 import dataclasses

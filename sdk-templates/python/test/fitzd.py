@@ -18,7 +18,7 @@ ROOT = Path(__file__).resolve().parents[3]
 @cache
 def build(name: str = "fitzd") -> Path:
     """Returns the path of the shared build of fitzd, or of fitzd-test, whose clock is moved by hand."""
-    command = ["go", "run", "./tools/cmd/testbuild", f"broker/cmd/{name}"]
+    command = ["go", "run", "./internal/dev/cmd/testbuild", f"broker/cmd/{name}"]
     return Path(subprocess.check_output(command, cwd=ROOT, text=True).strip())
 
 

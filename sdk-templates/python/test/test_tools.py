@@ -12,7 +12,7 @@ import pytest
 
 HERE = Path(__file__).resolve().parents[1]
 # With the client of the comparative benchmarks, and the peers in the ZeroMQ library's tests.
-SOURCES = ". ../../tools/peers/jobs ../../tools/zmq"
+SOURCES = ". ../../internal/dev/peers/jobs ../../tools/zmq"
 
 
 @pytest.mark.parametrize("tool", [f"ruff check {SOURCES}", f"ruff format --check {SOURCES}", "pyright"])

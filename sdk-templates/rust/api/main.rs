@@ -1,4 +1,4 @@
-//! Prints the API of a package in the form of tools/cmd/sdkparity: fitz-api-rust CRATE
+//! Prints the API of a package in the form of internal/dev/cmd/sdkparity: fitz-api-rust CRATE
 //!
 //! Declarations are read from the pages of rustdoc, whose JSON needs a nightly compiler.
 

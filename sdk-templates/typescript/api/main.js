@@ -1,4 +1,4 @@
-// Prints the API of a package in the form of tools/cmd/sdkparity: node api/main.js TARBALL
+// Prints the API of a package in the form of internal/dev/cmd/sdkparity: node api/main.js TARBALL
 import { execFileSync } from 'node:child_process';
 import {
   existsSync,

@@ -1,4 +1,4 @@
-// A worker of `./task fleet`: go doc ./tools/cmd/fleet says what it does.
+// A worker of `./task fleet`: go doc ./internal/dev/cmd/fleet says what it does.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect, type InventoryObserver, type Lease } from '@fitzwire/client';
 

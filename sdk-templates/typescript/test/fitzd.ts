@@ -18,7 +18,7 @@ export interface RealBroker extends AsyncDisposable {
 
 /** Builds fitzd from its source, or fitzd-test, whose clock is moved by hand, and returns its path. */
 export function buildBroker(name: 'fitzd' | 'fitzd-test'): string {
-  const args = ['run', './tools/cmd/testbuild', `broker/cmd/${name}`];
+  const args = ['run', './internal/dev/cmd/testbuild', `broker/cmd/${name}`];
   const program = programs.get(name) ?? execFileSync('go', args, { cwd: root, encoding: 'utf8' }).trim();
   programs.set(name, program);
   return program;

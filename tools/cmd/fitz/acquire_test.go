@@ -14,7 +14,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/tools/internal/cli/job"
+	"github.com/fitzwire/fitz/internal/job"
 )
 
 const leased = "lease://r/a/k"

@@ -25,7 +25,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/envnames"
-	"github.com/fitzwire/fitz/tools/internal/cli/job"
+	"github.com/fitzwire/fitz/internal/job"
 )
 
 // The test binary is fitz itself, or a command that fitz runs, when one of these is set.
@@ -55,7 +55,7 @@ func TestMain(m *testing.M) {
 		}
 	}
 	// The guard of a command that a test ran in this process is waited for until the process exits.
-	const awaitGuard = "github.com/fitzwire/fitz/tools/internal/cli/job.(*guard).prepare.func1"
+	const awaitGuard = "github.com/fitzwire/fitz/internal/job.(*guard).prepare.func1"
 	// Wine may never return from sending a signal to a process that is exiting.
 	const sendEvent = "github.com/fitzwire/fitz/internal/testenv/console.runHandlers"
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(awaitGuard), goleak.IgnoreAnyFunction(sendEvent))

@@ -14,8 +14,8 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/internal/job"
 	"github.com/fitzwire/fitz/tools/internal/cli/display"
-	"github.com/fitzwire/fitz/tools/internal/cli/job"
 )
 
 // holding is one run of "lease acquire" or "kv hold". Its comments say lease for both.

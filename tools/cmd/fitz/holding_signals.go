@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/fitzwire/fitz/tools/internal/cli/job"
+	"github.com/fitzwire/fitz/internal/job"
 )
 
 // stopper decides what a signal to fitz does to a command under a lease or a held key.

@@ -14,7 +14,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/internal/input"
-	"github.com/fitzwire/fitz/tools/internal/cli/job"
+	"github.com/fitzwire/fitz/internal/job"
 )
 
 type workCmd struct {

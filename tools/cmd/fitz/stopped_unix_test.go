@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/fitzwire/fitz/tools/internal/cli/job"
+	"github.com/fitzwire/fitz/internal/job"
 )
 
 // A fitz that is stopped ends nothing, so that the command goes on without a lease: only the fencing token tells the resource. As soon as

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/fitzwire/fitz/tools/internal/e2e/pty"
+	"github.com/fitzwire/fitz/internal/dev/e2e/pty"
 )
 
 // terminal is a pseudo terminal whose output a test reads.

@@ -1,4 +1,4 @@
-//! A worker of `./task fleet`: `go doc ./tools/cmd/fleet` says what it does.
+//! A worker of `./task fleet`: `go doc ./internal/dev/cmd/fleet` says what it does.
 
 use std::io::{BufRead, Write};
 use std::sync::{Arc, Mutex};

@@ -13,7 +13,7 @@ fn cargo(arguments: &str) {
 fn the_source_is_formatted() {
     cargo("fmt --check --all");
     cargo("fmt --check --manifest-path fuzz/Cargo.toml");
-    cargo("fmt --check --manifest-path ../../tools/peers/jobs/rust/Cargo.toml");
+    cargo("fmt --check --manifest-path ../../internal/dev/peers/jobs/rust/Cargo.toml");
 }
 
 #[test]

@@ -27,7 +27,7 @@ pub static BINARY: LazyLock<PathBuf> = LazyLock::new(|| build("broker/cmd/fitzd"
 pub fn build(package: &str) -> PathBuf {
     let mut above = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
     let root = above.find(|folder| folder.join("go.mod").exists()).expect("it is a part of the repository");
-    run(Command::new("go").current_dir(root).args(["run", "./tools/cmd/testbuild", package])).trim().into()
+    run(Command::new("go").current_dir(root).args(["run", "./internal/dev/cmd/testbuild", package])).trim().into()
 }
 
 impl Fitzd {
