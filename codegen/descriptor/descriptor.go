@@ -23,6 +23,7 @@ type Protocol struct {
 	Defaults  []*Default // of clients
 
 	StoredSets []*StoredSet
+	Options    []*OptionsType // of hand-written methods
 
 	parts map[string]*Record // structs and unions by domain and name
 }

@@ -63,6 +63,9 @@ func New(spec *model.Spec) (*Protocol, error) {
 			return nil, err
 		}
 	}
+	if err := p.resolveOptions(); err != nil {
+		return nil, err
+	}
 	if err := p.refusals(); err != nil {
 		return p, err
 	}

@@ -27,6 +27,7 @@ func (l *loader) build() *model.Spec {
 	spec.Bounds = l.bounds()
 	spec.Routes = l.routes()
 	spec.SDK = l.sdk()
+	spec.Options = l.options()
 	spec.Broker = l.broker()
 	spec.Admin = l.admin()
 	spec.Metrics = l.metrics()

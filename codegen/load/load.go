@@ -41,7 +41,7 @@ type loader struct {
 }
 
 // kinds is the file kinds that an index names once, in the order of the index.
-var kinds = []string{"wire", "bounds", "errors", "routes", "sdk", "broker", "admin", "metrics", "invariants", "clauses"}
+var kinds = []string{"wire", "bounds", "errors", "routes", "sdk", "options", "broker", "admin", "metrics", "invariants", "clauses"}
 
 func (l *loader) read(indexPath string) error {
 	index, err := read(l.fsys, path.Clean(indexPath), "index", model.Pos{File: indexPath}, &l.list)

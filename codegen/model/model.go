@@ -39,6 +39,7 @@ type Spec struct {
 	CodeRanges []*CodeRange
 	Routes     Routes
 	SDK        SDK
+	Options    []*OptionsType
 	Broker     Broker
 	Admin      Admin
 	Metrics    []*MetricGroup

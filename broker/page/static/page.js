@@ -1613,7 +1613,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0xfb4c857c861a38ben;
+var specFingerprint = 0x5f13a388fdb3e355n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

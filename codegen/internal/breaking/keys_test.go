@@ -24,7 +24,7 @@ import (
 var harmless = map[string][]string{
 	"it describes the specification, not the protocol": {"index"},
 	"it shapes an SDK or a program, which check:compat compares": {
-		"sdk", "broker", "admin", "answer", "metrics", "errors.local", "bounds.bounds.least", "bounds.bounds.operator_may_change",
+		"sdk", "options", "broker", "admin", "answer", "metrics", "errors.local", "bounds.bounds.least", "bounds.bounds.operator_may_change",
 		"method", "domain.operations.method", "domain.client", "field.nullable", "field.fraction_of",
 		"domain.operations.other_methods", "domain.operations.sdk_name", "domain.structs.method",
 		"wire.capabilities.required", "domain.enums.values.fails_with"},

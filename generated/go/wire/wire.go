@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0xfb4c857c861a38be
+	SpecFingerprint uint64 = 0x5f13a388fdb3e355
 	HelloVersion           = 1
 )
 

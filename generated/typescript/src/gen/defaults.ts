@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0xfb4c857c861a38ben;
+export const specFingerprint = 0x5f13a388fdb3e355n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -18,5 +18,6 @@ files:
   domains:
     - domains/line.yaml
     - domains/door.yaml
+  options: options.yaml
 format: 3
 user_ranges: {domains: {from: 7, to: 8}, codes: {from: 7000, to: 8999}, capabilities: {from: 30, to: 31}}

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0xfb4c857c861a38be;
+    public const ulong SpecFingerprint = 0x5f13a388fdb3e355;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

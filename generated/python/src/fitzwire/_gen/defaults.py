@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.6.0"
-SPEC_FINGERPRINT: Final = 0xFB4C857C861A38BE
+SPEC_FINGERPRINT: Final = 0x5F13A388FDB3E355
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
