@@ -1,4 +1,5 @@
 # Where the SDKs differ on purpose. Names are those of the matrix. An entry that does not apply is a failure.
+# An option of spec/options.yaml needs no entry: its key sdks says which SDKs have it.
 #
 #   only      languages: the names that exactly these have. A type stands for its members too, which are compared among
 #             those languages unless it is written type.*
@@ -88,14 +89,6 @@
       kv_client.many: kv_client.get_many
       queue_client.unique: queue_client.get_unique
 
-- why: Rust drops a cancelled handler, so every return completes its job.
-  only: {go typescript python dotnet: [consume_options.complete_on_return]}
-
-- why: The zero value of an option is its default in Go, so an option that is on by default is negated there.
-  only:
-    go: [consume_options.no_traces]
-    typescript python rust dotnet: [consume_options.traces]
-
 - why: Rust's signatures fix a handler's error type and need Fn, so other error types and async closures with state
     need an adapter.
   only: {rust: [handler]}
@@ -106,7 +99,7 @@
            commit.append_with_headers]
 
 - why: Browsers slow down the timers of a page in the background.
-  only: {typescript: [acquire_options.allow_throttled_renewal, hold_options.allow_throttled_renewal]}
+  only: {typescript: [acquire_options.allow_throttled_renewal]}
 
 - why: Only JavaScript's JSON has no form for a 64-bit integer, so its results either convert it or leave it to a replacer.
   only: {typescript: [connect_options.keep_big_ints, json_safe]}

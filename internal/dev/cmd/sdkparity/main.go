@@ -57,6 +57,7 @@ type command struct {
 	version     string
 	exceptions  []byte
 	equivalents []byte
+	declared    declaredOptions
 	only        string
 	reuse       *reuse // nil reads every SDK
 	quiet       bool
@@ -77,6 +78,9 @@ func (c *command) dispatch(ctx context.Context, args []string) error {
 		c.withReference = true
 		var err error
 		if c.reuse, err = newReuse(ctx); err != nil {
+			return err
+		}
+		if c.declared, err = readDeclaredOptions(); err != nil {
 			return err
 		}
 		return c.run(ctx)
@@ -149,7 +153,7 @@ func (c *command) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m, err := compare(sdks, c.exceptions, len(sdks) == len(languages.Table))
+	m, err := compare(sdks, c.exceptions, c.declared, len(sdks) == len(languages.Table))
 	if err != nil {
 		return err
 	}

@@ -53,18 +53,22 @@ type row struct {
 type matrix struct {
 	languages  []string
 	exceptions []exception
+	declared   declaredOptions
 	rows       map[key]*row
 	keywords   map[string]bool // Python's keyword arguments, as type.method(keyword) in snake case
 	findings   []string
 }
 
 // compare makes the matrix. Only if it is complete, with all languages, does it show that an exception is not needed.
-func compare(apis []api, exceptions []byte, complete bool) (*matrix, error) {
-	m := &matrix{rows: map[key]*row{}, keywords: map[string]bool{}}
+func compare(apis []api, exceptions []byte, declared declaredOptions, complete bool) (*matrix, error) {
+	m := &matrix{declared: declared, rows: map[key]*row{}, keywords: map[string]bool{}}
 	decoder := yaml.NewDecoder(bytes.NewReader(exceptions))
 	decoder.KnownFields(true)
 	if err := decoder.Decode(&m.exceptions); err != nil {
 		return nil, fmt.Errorf("exceptions.yaml: %w", err)
+	}
+	if len(declared) > 0 {
+		m.exceptions = append(m.exceptions, declared.exceptions()...)
 	}
 	used := map[[2]string]bool{} // languages and name, as an exception has them
 	for _, a := range apis {
@@ -77,6 +81,10 @@ func compare(apis []api, exceptions []byte, complete bool) (*matrix, error) {
 		}
 	}
 	for _, k := range m.keys() {
+		if k.section == defaults && declared.isNegatedInGo(k) {
+			delete(m.rows, k) // Go's default is the opposite
+			continue
+		}
 		m.judge(k, used)
 	}
 	for _, e := range m.exceptions {

@@ -90,6 +90,9 @@ func (m *matrix) describeOption(k key, goType string, comments map[string]string
 	if lines, _ := r.linesIn(languages.Go, goType); len(lines) > 0 {
 		own = lines[0]
 	}
+	if o := m.declared.find(k, goType); o != nil {
+		return m.describeDeclared(o, own)
+	}
 	kind := m.typeOf(own)
 	for _, language := range m.languages {
 		if own.name == "" && kind == "" && len(r.lines[language]) > 0 {

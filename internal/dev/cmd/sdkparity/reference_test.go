@@ -33,7 +33,7 @@ func referenceMatrix(t *testing.T, old, new string) *matrix {
 		}
 		apis = append(apis, api{Name: sample[0], lines: lines})
 	}
-	m, err := compare(apis, []byte("[]"), true)
+	m, err := compare(apis, []byte("[]"), nil, true)
 	if err != nil {
 		t.Fatal(err)
 	}
