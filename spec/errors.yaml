@@ -116,10 +116,10 @@ errors:
   COMMIT_LEVEL_UNREACHABLE: {code: 8005, domain: commit, retry: never, outcome: rejected, class: LevelUnreachable, doc: "this broker cannot reach the level: stored needs a disk, and replicated a cluster"}
   COMMIT_UNAUTHORIZED: {code: 8009, domain: commit, retry: never, outcome: rejected, class: Unauthorized, doc: "no write permission on the lease"}
   REQUEST_CANCELLED: {code: 9001, domain: session, carried_by: "reply of a waiting request", retry: never, outcome: rejected, class: RequestCancelled, http_status: 503, doc: "cancelled by CANCEL"}
-  STORAGE_CORRUPT: {code: 9002, domain: session, carried_by: "reply of a request that reads stored data", retry: never, outcome: rejected, class: StorageCorrupt, http_status: 500, doc: "the stored data that the request needs is damaged"}
+  STORAGE_CORRUPT: {code: 9002, domain: session, carried_by: "reply of a request that reads stored data", retry: never, outcome: rejected, class: StorageCorrupt, http_status: 500, doc: "the stored data that the request needs is corrupt"}
   REPLY_TOO_LARGE: {code: 9003, domain: session, carried_by: "reply of a user's own domain", retry: never, outcome: unknown, class: ServerError, http_status: 500, doc: "the handler's reply or push exceeds a size limit; the request may have been applied"}
   SUB_SLOW_CONSUMER: {code: 9101, domain: session, carried_by: "SUB_ENDED", retry: immediate, class: SubscriptionLost, doc: "the subscriber did not read its notifications fast enough"}
-  SUB_BROKER_ERROR: {code: 9102, domain: session, carried_by: "SUB_ENDED", retry: backoff, class: SubscriptionLost, doc: "a domain failed or was stopped (E-12) and dropped the registration"}
+  SUB_BROKER_ERROR: {code: 9102, domain: session, carried_by: "SUB_ENDED", retry: backoff, class: SubscriptionLost, doc: "a domain failed or was stopped, and dropped the registration"}
   GOAWAY_SHUTDOWN: {code: 9201, domain: session, carried_by: "GOAWAY", retry: reconnect, class: ConnectionDraining, doc: "the broker is shutting down"}
   GOAWAY_DRAIN: {code: 9202, domain: session, carried_by: "GOAWAY", retry: reconnect, class: ConnectionDraining, doc: "the broker is draining for a replacement or rebalance"}
   TOKEN_NOT_ACCEPTED: {code: 9203, domain: session, carried_by: "GOAWAY", retry: reauth, outcome: rejected, class: AuthError, doc: "the JWT is invalid for a reason that has no code of its own"}
@@ -130,7 +130,7 @@ errors:
   ATTACHMENT_BAD_REQUEST: {code: 10001, domain: attachment, carried_by: "reply of a request that names or reads a payload", retry: never, outcome: rejected, class: AttachmentError, doc: "malformed request, invalid route, a block out of order, or a payload that its message cannot have"}
   ATTACHMENT_BUSY: {code: 10002, domain: attachment, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "the broker is overloaded, or too many transfers are open"}
   ATTACHMENT_NOT_FOUND: {code: 10003, domain: attachment, carried_by: "reply of a request that names or reads a payload", retry: never, outcome: rejected, class: AttachmentError, http_status: 404, doc: "the payload is unknown in this tenant, unfinished, removed, or was cut by a restart"}
-  ATTACHMENT_CORRUPT: {code: 10004, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 500, doc: "a block does not match its checksum, or the stored file is damaged or missing"}
+  ATTACHMENT_CORRUPT: {code: 10004, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 500, doc: "a block does not match its checksum, or the stored file is corrupt or missing"}
   ATTACHMENT_TOO_LARGE: {code: 10005, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 413, doc: "the payload exceeds its size limit"}
   ATTACHMENT_FULL: {code: 10006, domain: attachment, retry: backoff, outcome: rejected, class: AttachmentError, http_status: 429, doc: "the disk, the tenant's quota or its limit on attachments is full"}
   ATTACHMENT_ABORTED: {code: 10007, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 410, doc: "the other end cancelled the pipe, disconnected or stayed idle"}
@@ -191,7 +191,7 @@ classes:
   AttachmentError: {parent: ServerError, doc: A transfer of an attachment or a large body failed.}
   LevelUnreachable: {parent: CommitError, doc: The broker cannot reach the acknowledgement level.}
   KvVersionConflict: {parent: KvError, doc: A key does not have the expected version.}
-  StorageCorrupt: {parent: ServerError, doc: The broker's stored data is damaged.}
+  StorageCorrupt: {parent: ServerError, doc: The broker's stored data is corrupt.}
   SelectorInvalid: {parent: ServerError, doc: A selector is invalid.}
   SubscriptionLimit: {parent: ServerError, doc: The subscription limit is reached.}
   CursorInvalid: {parent: ServerError, doc: "A cursor is no longer usable, with its reason."}

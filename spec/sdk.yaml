@@ -128,7 +128,7 @@ telemetry:                          # what traces, metrics and events are called
     subscription: {name: subscription, doc: Read from a subscription or close it.}
     lease_acquire: {name: lease.acquire, doc: "Acquire a lease, including the time spent waiting."}
     lease_extend: {name: lease.extend, doc: Extend a lease.}
-    lease_release: {name: lease.release, doc: Give a lease back.}
+    lease_release: {name: lease.release, doc: Release a lease.}
     lease_list: {name: lease.list, doc: Ask for one page of a listing.}
     lease_subscribe: {name: lease.subscribe, doc: Register for changes.}
     lease_observe: {name: lease.observe, doc: Observe the leases that match a selector.}

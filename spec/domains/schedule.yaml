@@ -158,7 +158,7 @@ operations:
 
   list_v2:
     message: 707
-    doc: Read one page of definitions behind another.
+    doc: Read one page of definitions.
     access: {level: read, as: everything}
     audit: none
     sdk_name: list

@@ -12,9 +12,9 @@ field_sets:
       - {name: queue, type: string, bound: route_bytes_max, doc: "The route of the queue, which also names the consumer."}
       - {name: selector, type: selector, bound: route_bytes_max, doc: The streams.}
       - {name: order, type: consumer_order, default: stream, presence: flag, doc: "Whether the jobs of each stream run one at a time, in order."}
-      - {name: types, type: list<string>, bound: stream_filter_values_max, bytes: stream_filter_bytes_max, presence: flag, doc: Only records whose discriminator is one of these make a job.}
-      - {name: except_types, type: list<string>, bound: stream_filter_clauses_max, bytes: stream_filter_bytes_max, presence: flag, doc: Records whose discriminator is one of these make no job.}
-      - {name: type_prefix, type: string, bound: stream_discriminator_bytes_max, presence: flag, doc: Only records whose discriminator starts with this make a job.}
+      - {name: types, type: list<string>, bound: stream_filter_values_max, bytes: stream_filter_bytes_max, presence: flag, doc: Only records whose type is one of these make a job.}
+      - {name: except_types, type: list<string>, bound: stream_filter_clauses_max, bytes: stream_filter_bytes_max, presence: flag, doc: Records whose type is one of these make no job.}
+      - {name: type_prefix, type: string, bound: stream_discriminator_bytes_max, presence: flag, doc: Only records whose type starts with this make a job.}
       - {name: window, type: u32, min: 1, max: stream_consumer_window_max, default: 10000, presence: flag, doc: The consumer stops reading while its queue has this many unfinished jobs.}
   consumer_start:
     doc: Where a consumer reads next.
@@ -542,7 +542,7 @@ operations:
     method:
       doc: >-
         Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its default. The
-        position and the existing jobs stay, so the new selector must count offsets in the same stream, area, realm or family.
+        position and the existing jobs stay, so the new selector must count offsets in the same stream, area, realm or tenant.
     request:
       - {include: consumer_definition}
     reply: []
@@ -620,9 +620,9 @@ operations:
     reply:
       - {name: selector, type: string, bound: route_bytes_max, doc: The streams.}
       - {name: order, type: consumer_order, doc: Whether the jobs of each stream run in order.}
-      - {name: types, type: list<string>, bound: stream_filter_values_max, bytes: stream_filter_bytes_max, doc: "The discriminators that make a job, or none for all."}
-      - {name: except_types, type: list<string>, bound: stream_filter_clauses_max, bytes: stream_filter_bytes_max, doc: The discriminators that make no job.}
-      - {name: type_prefix, type: string, bound: stream_discriminator_bytes_max, doc: What a discriminator must start with.}
+      - {name: types, type: list<string>, bound: stream_filter_values_max, bytes: stream_filter_bytes_max, doc: "The types that make a job, or none for all."}
+      - {name: except_types, type: list<string>, bound: stream_filter_clauses_max, bytes: stream_filter_bytes_max, doc: The types that make no job.}
+      - {name: type_prefix, type: string, bound: stream_discriminator_bytes_max, doc: What a type must start with.}
       - {name: window, type: u32, doc: The most unfinished jobs.}
       - {name: state, type: consumer_state, doc: "Whether it reads, or why it has stopped."}
       - {name: position, type: u64, doc: The first offset of the selector's scope that it has not examined.}

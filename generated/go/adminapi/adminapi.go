@@ -554,7 +554,7 @@ type DivergedJobs struct {
 
 // QueuePolicy is an object: the settings of a queue. An absent one has its default.
 type QueuePolicy struct {
-	// Whether nothing is delivered. Sending, running jobs and expiry go on.
+	// Whether nothing is delivered. Sending, running jobs and expiry continue.
 	Paused bool `json:"paused,omitempty"`
 	// The most jobs that run at once across all consumers, or 0 for no limit.
 	Concurrency uint32 `json:"concurrency,omitempty"`

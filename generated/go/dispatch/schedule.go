@@ -29,7 +29,7 @@ type ScheduleHandler interface {
 	// CreateBatch: store several definitions, all or none. Access is needed to every route.
 	// The request is well-formed; its routes, access and bounds are left to the handler.
 	CreateBatch(s peer.Session, call peer.Call, req wire.ScheduleCreateBatchRequestView, beyondBound error)
-	// ListV2: read one page of definitions behind another.
+	// ListV2: read one page of definitions.
 	ListV2(s peer.Session, call peer.Call, req wire.ScheduleListV2RequestView)
 	// Define: store a definition with its options, in place of any with the same route.
 	Define(s peer.Session, call peer.Call, route pattern.Route, req wire.ScheduleDefineRequestView)

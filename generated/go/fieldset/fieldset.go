@@ -368,7 +368,7 @@ func (s *JobOptions) ToScheduleStoredOptions(m *wire.ScheduleStoredOptions) {
 
 // PolicySettings are the fields of the set policy_settings. The zero value has none.
 type PolicySettings struct {
-	// Whether nothing is delivered. Sending, running jobs and expiry go on.
+	// Whether nothing is delivered. Sending, running jobs and expiry continue.
 	Paused bool
 	// The most jobs that run at once across all consumers, or 0 for no limit.
 	Concurrency uint32

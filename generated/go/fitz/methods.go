@@ -1244,11 +1244,11 @@ type StreamConsumerInfo struct {
 	Selector string
 	// Whether the jobs of each stream run in order.
 	Order StreamConsumerOrder
-	// The discriminators that make a job, or none for all.
+	// The types that make a job, or none for all.
 	Types []string
-	// The discriminators that make no job.
+	// The types that make no job.
 	ExceptTypes []string
-	// What a discriminator must start with.
+	// What a type must start with.
 	TypePrefix string
 	// The most unfinished jobs.
 	Window uint32
@@ -2067,7 +2067,7 @@ func (c *QueueClient) KeyLimits(ctx context.Context, route string, o *QueueKeyLi
 
 // QueueConfigureOptions are the options of Configure. Nil and the zero value mean the defaults.
 type QueueConfigureOptions struct {
-	// Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.
+	// Whether nothing is delivered. Sending, running jobs and expiry continue. The default is unset.
 	Paused *bool
 	// The most jobs that run at once across all consumers, or 0 for no limit. The default is unset.
 	Concurrency *uint32
@@ -2904,7 +2904,7 @@ func (c *QueueClient) Signal(ctx context.Context, route string, messageID uint64
 type QueueRetryDeadOptions struct {
 }
 
-// RetryDead requeues a dead letter at its place in its group, with all its attempts, and returns once that is
+// RetryDead requeues a dead letter at its position in its group, with all its attempts, and returns once that is
 // durable. If it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It
 // rejects a superseded or replaced dead letter.
 //
@@ -3079,14 +3079,14 @@ func (c *StreamClient) Locate(ctx context.Context, selector string, o *LocateOpt
 type StreamCreateConsumerOptions struct {
 	// Whether the jobs of each stream run one at a time, in order. The default is stream.
 	Order StreamConsumerOrder
-	// Only records whose discriminator is one of these make a job. It holds at most 256 items
-	// (stream_filter_values_max). The default is empty.
+	// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+	// default is empty.
 	Types []string
-	// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-	// The default is empty.
+	// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+	// default is empty.
 	ExceptTypes []string
-	// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-	// (stream_discriminator_bytes_max). The default is empty.
+	// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max). The
+	// default is empty.
 	TypePrefix string
 	// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
 	// (stream_consumer_window_max). The default is 10000, and zero selects it.
@@ -3145,14 +3145,14 @@ func (c *StreamClient) CreateConsumer(ctx context.Context, queue string, selecto
 type StreamUpdateConsumerOptions struct {
 	// Whether the jobs of each stream run one at a time, in order. The default is stream.
 	Order StreamConsumerOrder
-	// Only records whose discriminator is one of these make a job. It holds at most 256 items
-	// (stream_filter_values_max). The default is empty.
+	// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+	// default is empty.
 	Types []string
-	// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-	// The default is empty.
+	// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+	// default is empty.
 	ExceptTypes []string
-	// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-	// (stream_discriminator_bytes_max). The default is empty.
+	// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max). The
+	// default is empty.
 	TypePrefix string
 	// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
 	// (stream_consumer_window_max). The default is 10000, and zero selects it.
@@ -3161,7 +3161,7 @@ type StreamUpdateConsumerOptions struct {
 
 // UpdateConsumer replaces the selector, filter, order and window of a consumer. An option that is left out returns
 // to its default. The position and the existing jobs stay, so the new selector must count offsets in the same
-// stream, area, realm or family.
+// stream, area, realm or tenant.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 // stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
@@ -3318,14 +3318,14 @@ func (c *StreamClient) SetRetention(ctx context.Context, route string, o *Stream
 type StreamWatchConsumerOptions struct {
 	// Whether the jobs of each stream run one at a time, in order. The default is stream.
 	Order StreamConsumerOrder
-	// Only records whose discriminator is one of these make a job. It holds at most 256 items
-	// (stream_filter_values_max). The default is empty.
+	// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+	// default is empty.
 	Types []string
-	// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-	// The default is empty.
+	// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+	// default is empty.
 	ExceptTypes []string
-	// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-	// (stream_discriminator_bytes_max). The default is empty.
+	// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max). The
+	// default is empty.
 	TypePrefix string
 	// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
 	// (stream_consumer_window_max). The default is 10000, and zero selects it.

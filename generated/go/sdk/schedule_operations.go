@@ -128,7 +128,7 @@ var ScheduleListV2Operation = Operation{
 	Type:     wire.TypeScheduleListV2,
 }
 
-// ScheduleListV2: read one page of definitions behind another. The broker may reject it with schedule.parse_error,
+// ScheduleListV2: read one page of definitions. The broker may reject it with schedule.parse_error,
 // schedule.unauthorized, schedule.backend_error. (H-05)
 func ScheduleListV2(ctx context.Context, c Caller, request *wire.ScheduleListV2Request) (reply wire.ScheduleListV2Reply, err error) {
 	err = c.Exchange(ctx, &ScheduleListV2Operation, "", request, &reply)

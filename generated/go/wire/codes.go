@@ -115,10 +115,10 @@ const (
 	CodeCommitLevelUnreachable             Code = 8005  // this broker cannot reach the level: stored needs a disk, and replicated a cluster
 	CodeCommitUnauthorized                 Code = 8009  // no write permission on the lease
 	CodeRequestCancelled                   Code = 9001  // cancelled by CANCEL
-	CodeStorageCorrupt                     Code = 9002  // the stored data that the request needs is damaged
+	CodeStorageCorrupt                     Code = 9002  // the stored data that the request needs is corrupt
 	CodeReplyTooLarge                      Code = 9003  // the handler's reply or push exceeds a size limit; the request may have been applied
 	CodeSubSlowConsumer                    Code = 9101  // the subscriber did not read its notifications fast enough
-	CodeSubBrokerError                     Code = 9102  // a domain failed or was stopped (E-12) and dropped the registration
+	CodeSubBrokerError                     Code = 9102  // a domain failed or was stopped, and dropped the registration
 	CodeGoawayShutdown                     Code = 9201  // the broker is shutting down
 	CodeGoawayDrain                        Code = 9202  // the broker is draining for a replacement or rebalance
 	CodeTokenNotAccepted                   Code = 9203  // the JWT is invalid for a reason that has no code of its own
@@ -129,7 +129,7 @@ const (
 	CodeAttachmentBadRequest               Code = 10001 // malformed request, invalid route, a block out of order, or a payload that its message cannot have
 	CodeAttachmentBusy                     Code = 10002 // the broker is overloaded, or too many transfers are open
 	CodeAttachmentNotFound                 Code = 10003 // the payload is unknown in this tenant, unfinished, removed, or was cut by a restart
-	CodeAttachmentCorrupt                  Code = 10004 // a block does not match its checksum, or the stored file is damaged or missing
+	CodeAttachmentCorrupt                  Code = 10004 // a block does not match its checksum, or the stored file is corrupt or missing
 	CodeAttachmentTooLarge                 Code = 10005 // the payload exceeds its size limit
 	CodeAttachmentFull                     Code = 10006 // the disk, the tenant's quota or its limit on attachments is full
 	CodeAttachmentAborted                  Code = 10007 // the other end cancelled the pipe, disconnected or stayed idle
@@ -275,10 +275,10 @@ var Codes = []CodeInfo{
 	{Code: CodeCommitLevelUnreachable, Name: "COMMIT_LEVEL_UNREACHABLE", Text: "commit.level_unreachable", Domain: "commit", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LevelUnreachable", Doc: "this broker cannot reach the level: stored needs a disk, and replicated a cluster"},
 	{Code: CodeCommitUnauthorized, Name: "COMMIT_UNAUTHORIZED", Text: "commit.unauthorized", Domain: "commit", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "no write permission on the lease"},
 	{Code: CodeRequestCancelled, Name: "REQUEST_CANCELLED", Text: "request.cancelled", Domain: "session", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RequestCancelled", Doc: "cancelled by CANCEL"},
-	{Code: CodeStorageCorrupt, Name: "STORAGE_CORRUPT", Text: "storage.corrupt", Domain: "session", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StorageCorrupt", Doc: "the stored data that the request needs is damaged"},
+	{Code: CodeStorageCorrupt, Name: "STORAGE_CORRUPT", Text: "storage.corrupt", Domain: "session", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StorageCorrupt", Doc: "the stored data that the request needs is corrupt"},
 	{Code: CodeReplyTooLarge, Name: "REPLY_TOO_LARGE", Text: "reply.too_large", Domain: "session", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "ServerError", Doc: "the handler's reply or push exceeds a size limit; the request may have been applied"},
 	{Code: CodeSubSlowConsumer, Name: "SUB_SLOW_CONSUMER", Text: "sub.slow_consumer", Domain: "session", Retry: RetryImmediate, Class: "SubscriptionLost", Doc: "the subscriber did not read its notifications fast enough"},
-	{Code: CodeSubBrokerError, Name: "SUB_BROKER_ERROR", Text: "sub.broker_error", Domain: "session", Retry: RetryBackoff, Class: "SubscriptionLost", Doc: "a domain failed or was stopped (E-12) and dropped the registration"},
+	{Code: CodeSubBrokerError, Name: "SUB_BROKER_ERROR", Text: "sub.broker_error", Domain: "session", Retry: RetryBackoff, Class: "SubscriptionLost", Doc: "a domain failed or was stopped, and dropped the registration"},
 	{Code: CodeGoawayShutdown, Name: "GOAWAY_SHUTDOWN", Text: "goaway.shutdown", Domain: "session", Retry: RetryReconnect, Class: "ConnectionDraining", Doc: "the broker is shutting down"},
 	{Code: CodeGoawayDrain, Name: "GOAWAY_DRAIN", Text: "goaway.drain", Domain: "session", Retry: RetryReconnect, Class: "ConnectionDraining", Doc: "the broker is draining for a replacement or rebalance"},
 	{Code: CodeTokenNotAccepted, Name: "TOKEN_NOT_ACCEPTED", Text: "token.not_accepted", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT is invalid for a reason that has no code of its own"},
@@ -289,7 +289,7 @@ var Codes = []CodeInfo{
 	{Code: CodeAttachmentBadRequest, Name: "ATTACHMENT_BAD_REQUEST", Text: "attachment.bad_request", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "malformed request, invalid route, a block out of order, or a payload that its message cannot have"},
 	{Code: CodeAttachmentBusy, Name: "ATTACHMENT_BUSY", Text: "attachment.busy", Domain: "attachment", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "the broker is overloaded, or too many transfers are open"},
 	{Code: CodeAttachmentNotFound, Name: "ATTACHMENT_NOT_FOUND", Text: "attachment.not_found", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the payload is unknown in this tenant, unfinished, removed, or was cut by a restart"},
-	{Code: CodeAttachmentCorrupt, Name: "ATTACHMENT_CORRUPT", Text: "attachment.corrupt", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "a block does not match its checksum, or the stored file is damaged or missing"},
+	{Code: CodeAttachmentCorrupt, Name: "ATTACHMENT_CORRUPT", Text: "attachment.corrupt", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "a block does not match its checksum, or the stored file is corrupt or missing"},
 	{Code: CodeAttachmentTooLarge, Name: "ATTACHMENT_TOO_LARGE", Text: "attachment.too_large", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the payload exceeds its size limit"},
 	{Code: CodeAttachmentFull, Name: "ATTACHMENT_FULL", Text: "attachment.full", Domain: "attachment", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the disk, the tenant's quota or its limit on attachments is full"},
 	{Code: CodeAttachmentAborted, Name: "ATTACHMENT_ABORTED", Text: "attachment.aborted", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the other end cancelled the pipe, disconnected or stayed idle"},

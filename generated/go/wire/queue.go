@@ -7692,7 +7692,7 @@ func (v *QueueKeyLimitsReplyView) read(r *codec.Reader) {
 type QueueConfigureRequest struct {
 	// The queue. It need not exist; at most route_bytes_max bytes.
 	Route string
-	// Whether nothing is delivered. Sending, running jobs and expiry go on; on the wire only with HasPaused.
+	// Whether nothing is delivered. Sending, running jobs and expiry continue; on the wire only with HasPaused.
 	Paused    bool
 	HasPaused bool
 	// The most jobs that run at once across all consumers, or 0 for no limit; on the wire only with HasConcurrency.

@@ -2923,7 +2923,7 @@ var layoutQueueConfigureRequest = codec.Layout{
 			Name:     "paused",
 			Field:    &fieldQueueConfigureRequest_Paused,
 			Type:     codec.TypeBool,
-			Doc:      "Whether nothing is delivered. Sending, running jobs and expiry go on.",
+			Doc:      "Whether nothing is delivered. Sending, running jobs and expiry continue.",
 			Presence: codec.Flagged,
 		},
 		{

@@ -1366,7 +1366,7 @@ func (*ScheduleCreateBatchReplyView) read(r *codec.Reader) {
 	r.Const(&statusScheduleCreateBatchReply, uint64(r.U8(&statusScheduleCreateBatchReply)), statusSuccess)
 }
 
-// ScheduleListV2Request asks for schedule.list_v2 (message 707). Read one page of definitions behind another.
+// ScheduleListV2Request asks for schedule.list_v2 (message 707). Read one page of definitions.
 //
 // Rules: H-05.
 type ScheduleListV2Request struct {

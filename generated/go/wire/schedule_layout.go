@@ -469,7 +469,7 @@ var layoutScheduleCreateBatchReply = codec.Layout{
 
 var layoutScheduleListV2Request = codec.Layout{
 	Name:  "schedule.list_v2",
-	Doc:   "Read one page of definitions behind another.",
+	Doc:   "Read one page of definitions.",
 	Code:  uint32(CodeScheduleParseError),
 	Value: &valueScheduleListV2Request,
 	Fields: []codec.LayoutField{
@@ -494,7 +494,7 @@ var layoutScheduleListV2Request = codec.Layout{
 
 var layoutScheduleListV2Reply = codec.Layout{
 	Name:  "schedule.list_v2.reply",
-	Doc:   "Read one page of definitions behind another.",
+	Doc:   "Read one page of definitions.",
 	Value: &valueScheduleListV2Reply,
 	Fields: []codec.LayoutField{
 		{

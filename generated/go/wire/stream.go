@@ -5019,16 +5019,16 @@ type StreamCreateConsumerRequest struct {
 	// Whether the jobs of each stream run one at a time, in order; on the wire only with HasOrder.
 	Order    StreamConsumerOrder
 	HasOrder bool
-	// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+	// Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
 	// stream_filter_bytes_max bytes, on the wire only with HasTypes.
 	Types    []string
 	HasTypes bool
-	// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+	// Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
 	// stream_filter_bytes_max bytes, on the wire only with HasExceptTypes.
 	ExceptTypes    []string
 	HasExceptTypes bool
-	// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes, on the
-	// wire only with HasTypePrefix.
+	// Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes, on the wire only
+	// with HasTypePrefix.
 	TypePrefix    string
 	HasTypePrefix bool
 	// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max, on the
@@ -5249,16 +5249,16 @@ type StreamUpdateConsumerRequest struct {
 	// Whether the jobs of each stream run one at a time, in order; on the wire only with HasOrder.
 	Order    StreamConsumerOrder
 	HasOrder bool
-	// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+	// Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
 	// stream_filter_bytes_max bytes, on the wire only with HasTypes.
 	Types    []string
 	HasTypes bool
-	// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+	// Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
 	// stream_filter_bytes_max bytes, on the wire only with HasExceptTypes.
 	ExceptTypes    []string
 	HasExceptTypes bool
-	// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes, on the
-	// wire only with HasTypePrefix.
+	// Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes, on the wire only
+	// with HasTypePrefix.
 	TypePrefix    string
 	HasTypePrefix bool
 	// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max, on the
@@ -5798,12 +5798,12 @@ type StreamConsumerInfoReply struct {
 	Selector string
 	// Whether the jobs of each stream run in order.
 	Order StreamConsumerOrder
-	// The discriminators that make a job, or none for all; at most stream_filter_values_max items, at most
-	// stream_filter_bytes_max bytes.
+	// The types that make a job, or none for all; at most stream_filter_values_max items, at most stream_filter_bytes_max
+	// bytes.
 	Types []string
-	// The discriminators that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes.
+	// The types that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes.
 	ExceptTypes []string
-	// What a discriminator must start with; at most stream_discriminator_bytes_max bytes.
+	// What a type must start with; at most stream_discriminator_bytes_max bytes.
 	TypePrefix string
 	// The most unfinished jobs.
 	Window uint32
@@ -6157,16 +6157,16 @@ type StreamWatchConsumerRequest struct {
 	// Whether the jobs of each stream run one at a time, in order; on the wire only with HasOrder.
 	Order    StreamConsumerOrder
 	HasOrder bool
-	// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+	// Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
 	// stream_filter_bytes_max bytes, on the wire only with HasTypes.
 	Types    []string
 	HasTypes bool
-	// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+	// Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
 	// stream_filter_bytes_max bytes, on the wire only with HasExceptTypes.
 	ExceptTypes    []string
 	HasExceptTypes bool
-	// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes, on the
-	// wire only with HasTypePrefix.
+	// Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes, on the wire only
+	// with HasTypePrefix.
 	TypePrefix    string
 	HasTypePrefix bool
 	// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max, on the

@@ -106,10 +106,10 @@ const (
 	CodeCommitLevelUnreachable             Code = "commit.level_unreachable"              // this broker cannot reach the level: stored needs a disk, and replicated a cluster
 	CodeCommitUnauthorized                 Code = "commit.unauthorized"                   // no write permission on the lease
 	CodeRequestCancelled                   Code = "request.cancelled"                     // cancelled by CANCEL
-	CodeStorageCorrupt                     Code = "storage.corrupt"                       // the stored data that the request needs is damaged
+	CodeStorageCorrupt                     Code = "storage.corrupt"                       // the stored data that the request needs is corrupt
 	CodeReplyTooLarge                      Code = "reply.too_large"                       // the handler's reply or push exceeds a size limit; the request may have been applied
 	CodeSubSlowConsumer                    Code = "sub.slow_consumer"                     // the subscriber did not read its notifications fast enough
-	CodeSubBrokerError                     Code = "sub.broker_error"                      // a domain failed or was stopped (E-12) and dropped the registration
+	CodeSubBrokerError                     Code = "sub.broker_error"                      // a domain failed or was stopped, and dropped the registration
 	CodeGoawayShutdown                     Code = "goaway.shutdown"                       // the broker is shutting down
 	CodeGoawayDrain                        Code = "goaway.drain"                          // the broker is draining for a replacement or rebalance
 	CodeTokenNotAccepted                   Code = "token.not_accepted"                    // the JWT is invalid for a reason that has no code of its own
@@ -120,7 +120,7 @@ const (
 	CodeAttachmentBadRequest               Code = "attachment.bad_request"                // malformed request, invalid route, a block out of order, or a payload that its message cannot have
 	CodeAttachmentBusy                     Code = "attachment.busy"                       // the broker is overloaded, or too many transfers are open
 	CodeAttachmentNotFound                 Code = "attachment.not_found"                  // the payload is unknown in this tenant, unfinished, removed, or was cut by a restart
-	CodeAttachmentCorrupt                  Code = "attachment.corrupt"                    // a block does not match its checksum, or the stored file is damaged or missing
+	CodeAttachmentCorrupt                  Code = "attachment.corrupt"                    // a block does not match its checksum, or the stored file is corrupt or missing
 	CodeAttachmentTooLarge                 Code = "attachment.too_large"                  // the payload exceeds its size limit
 	CodeAttachmentFull                     Code = "attachment.full"                       // the disk, the tenant's quota or its limit on attachments is full
 	CodeAttachmentAborted                  Code = "attachment.aborted"                    // the other end cancelled the pipe, disconnected or stayed idle
@@ -198,7 +198,7 @@ const (
 	ClassAttachmentError    Class = "AttachmentError"    // A transfer of an attachment or a large body failed.
 	ClassLevelUnreachable   Class = "LevelUnreachable"   // The broker cannot reach the acknowledgement level.
 	ClassKvVersionConflict  Class = "KvVersionConflict"  // A key does not have the expected version.
-	ClassStorageCorrupt     Class = "StorageCorrupt"     // The broker's stored data is damaged.
+	ClassStorageCorrupt     Class = "StorageCorrupt"     // The broker's stored data is corrupt.
 	ClassSelectorInvalid    Class = "SelectorInvalid"    // A selector is invalid.
 	ClassSubscriptionLimit  Class = "SubscriptionLimit"  // The subscription limit is reached.
 	ClassCursorInvalid      Class = "CursorInvalid"      // A cursor is no longer usable, with its reason.
@@ -287,7 +287,7 @@ const (
 	OpSubscription         = "subscription"           // Read from a subscription or close it.
 	OpLeaseAcquire         = "lease.acquire"          // Acquire a lease, including the time spent waiting.
 	OpLeaseExtend          = "lease.extend"           // Extend a lease.
-	OpLeaseRelease         = "lease.release"          // Give a lease back.
+	OpLeaseRelease         = "lease.release"          // Release a lease.
 	OpLeaseList            = "lease.list"             // Ask for one page of a listing.
 	OpLeaseSubscribe       = "lease.subscribe"        // Register for changes.
 	OpLeaseObserve         = "lease.observe"          // Observe the leases that match a selector.
@@ -375,7 +375,7 @@ const (
 	OpScheduleCreate       = "schedule.create"        // Store a definition, in place of one with the same route.
 	OpScheduleCancel       = "schedule.cancel"        // Remove a definition. One that does not exist counts as removed.
 	OpScheduleCreateMany   = "schedule.create_many"   // Store several definitions, all or none. Access is needed to every route.
-	OpScheduleList         = "schedule.list"          // Read one page of definitions behind another.
+	OpScheduleList         = "schedule.list"          // Read one page of definitions.
 	OpScheduleDefine       = "schedule.define"        // Store a definition with its options, in place of any with the same route.
 	OpScheduleDescribe     = "schedule.describe"      // Read one page of definitions with their options and state.
 )

@@ -1765,11 +1765,11 @@ pub struct StreamConsumerInfo {
     pub selector: String,
     /// Whether the jobs of each stream run in order.
     pub order: StreamConsumerOrder,
-    /// The discriminators that make a job, or none for all.
+    /// The types that make a job, or none for all.
     pub types: Vec<String>,
-    /// The discriminators that make no job.
+    /// The types that make no job.
     pub except_types: Vec<String>,
-    /// What a discriminator must start with.
+    /// What a type must start with.
     pub type_prefix: String,
     /// The most unfinished jobs.
     pub window: u32,
@@ -3000,7 +3000,7 @@ pub struct QueueConfigureOptions {
 }
 
 impl QueueConfigureOptions {
-    /// Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.
+    /// Whether nothing is delivered. Sending, running jobs and expiry continue. The default is unset.
     #[must_use]
     pub fn paused(mut self, paused: bool) -> Self {
         self.paused = Some(paused);
@@ -4144,8 +4144,8 @@ pub struct QueueRetryDeadOptions {
 }
 
 impl crate::QueueClient {
-    /// Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
-    /// became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
+    /// Requeues a dead letter at its position in its group, with all its attempts, and returns once that is durable. If
+    /// it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
     /// superseded or replaced dead letter.
     ///
     /// route: The queue.
@@ -4396,24 +4396,24 @@ impl StreamCreateConsumerOptions {
         self
     }
 
-    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
-    /// (stream_filter_values_max). The default is empty.
+    /// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+    /// default is empty.
     #[must_use]
     pub fn types(mut self, types: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.types = types.into_iter().map(Into::into).collect::<Vec<String>>();
         self
     }
 
-    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-    /// The default is empty.
+    /// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+    /// default is empty.
     #[must_use]
     pub fn except_types(mut self, except_types: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.except_types = except_types.into_iter().map(Into::into).collect::<Vec<String>>();
         self
     }
 
-    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-    /// (stream_discriminator_bytes_max). The default is empty.
+    /// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max).
+    /// The default is empty.
     #[must_use]
     pub fn type_prefix(mut self, type_prefix: impl Into<String>) -> Self {
         self.type_prefix = type_prefix.into();
@@ -4497,24 +4497,24 @@ impl StreamUpdateConsumerOptions {
         self
     }
 
-    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
-    /// (stream_filter_values_max). The default is empty.
+    /// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+    /// default is empty.
     #[must_use]
     pub fn types(mut self, types: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.types = types.into_iter().map(Into::into).collect::<Vec<String>>();
         self
     }
 
-    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-    /// The default is empty.
+    /// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+    /// default is empty.
     #[must_use]
     pub fn except_types(mut self, except_types: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.except_types = except_types.into_iter().map(Into::into).collect::<Vec<String>>();
         self
     }
 
-    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-    /// (stream_discriminator_bytes_max). The default is empty.
+    /// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max).
+    /// The default is empty.
     #[must_use]
     pub fn type_prefix(mut self, type_prefix: impl Into<String>) -> Self {
         self.type_prefix = type_prefix.into();
@@ -4533,7 +4533,7 @@ impl StreamUpdateConsumerOptions {
 impl crate::StreamClient {
     /// Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
     /// default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
-    /// area, realm or family.
+    /// area, realm or tenant.
     ///
     /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
     ///
@@ -4746,24 +4746,24 @@ impl StreamWatchConsumerOptions {
         self
     }
 
-    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
-    /// (stream_filter_values_max). The default is empty.
+    /// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+    /// default is empty.
     #[must_use]
     pub fn types(mut self, types: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.types = types.into_iter().map(Into::into).collect::<Vec<String>>();
         self
     }
 
-    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-    /// The default is empty.
+    /// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+    /// default is empty.
     #[must_use]
     pub fn except_types(mut self, except_types: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.except_types = except_types.into_iter().map(Into::into).collect::<Vec<String>>();
         self
     }
 
-    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-    /// (stream_discriminator_bytes_max). The default is empty.
+    /// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max).
+    /// The default is empty.
     #[must_use]
     pub fn type_prefix(mut self, type_prefix: impl Into<String>) -> Self {
         self.type_prefix = type_prefix.into();

@@ -87,7 +87,7 @@ pub mod operation {
     pub const LEASE_ACQUIRE: &str = "lease.acquire";
     /// Extend a lease.
     pub const LEASE_EXTEND: &str = "lease.extend";
-    /// Give a lease back.
+    /// Release a lease.
     pub const LEASE_RELEASE: &str = "lease.release";
     /// Ask for one page of a listing.
     pub const LEASE_LIST: &str = "lease.list";
@@ -263,7 +263,7 @@ pub mod operation {
     pub const SCHEDULE_CANCEL: &str = "schedule.cancel";
     /// Store several definitions, all or none. Access is needed to every route.
     pub const SCHEDULE_CREATE_MANY: &str = "schedule.create_many";
-    /// Read one page of definitions behind another.
+    /// Read one page of definitions.
     pub const SCHEDULE_LIST: &str = "schedule.list";
     /// Store a definition with its options, in place of any with the same route.
     pub const SCHEDULE_DEFINE: &str = "schedule.define";

@@ -3290,7 +3290,7 @@ impl Record for QueueKeyLimitsReply {
 pub struct QueueConfigureRequest {
     /// The queue. It need not exist; at most route_bytes_max bytes.
     pub route: String,
-    /// Whether nothing is delivered. Sending, running jobs and expiry go on.
+    /// Whether nothing is delivered. Sending, running jobs and expiry continue.
     pub paused: Option<bool>,
     /// The most jobs that run at once across all consumers, or 0 for no limit.
     pub concurrency: Option<u32>,

@@ -556,7 +556,7 @@ impl Record for ScheduleCreateBatchReply {
     }
 }
 
-/// Read one page of definitions behind another.
+/// Read one page of definitions.
 /// Rules: H-05.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleListV2Request {
@@ -586,7 +586,7 @@ impl Record for ScheduleListV2Request {
     }
 }
 
-/// Read one page of definitions behind another.
+/// Read one page of definitions.
 /// Rules: H-05.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleListV2Reply {

@@ -1999,13 +1999,13 @@ pub struct StreamCreateConsumerRequest {
     pub selector: String,
     /// Whether the jobs of each stream run one at a time, in order.
     pub order: Option<StreamConsumerOrder>,
-    /// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    /// Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
     /// stream_filter_bytes_max bytes.
     pub types: Option<Vec<String>>,
-    /// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    /// Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
     /// stream_filter_bytes_max bytes.
     pub except_types: Option<Vec<String>>,
-    /// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes.
+    /// Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes.
     pub type_prefix: Option<String>,
     /// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max.
     pub window: Option<u32>,
@@ -2092,13 +2092,13 @@ pub struct StreamUpdateConsumerRequest {
     pub selector: String,
     /// Whether the jobs of each stream run one at a time, in order.
     pub order: Option<StreamConsumerOrder>,
-    /// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    /// Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
     /// stream_filter_bytes_max bytes.
     pub types: Option<Vec<String>>,
-    /// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    /// Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
     /// stream_filter_bytes_max bytes.
     pub except_types: Option<Vec<String>>,
-    /// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes.
+    /// Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes.
     pub type_prefix: Option<String>,
     /// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max.
     pub window: Option<u32>,
@@ -2294,13 +2294,12 @@ pub struct StreamConsumerInfoReply {
     pub selector: String,
     /// Whether the jobs of each stream run in order.
     pub order: StreamConsumerOrder,
-    /// The discriminators that make a job, or none for all; at most stream_filter_values_max items, at most
+    /// The types that make a job, or none for all; at most stream_filter_values_max items, at most
     /// stream_filter_bytes_max bytes.
     pub types: Vec<String>,
-    /// The discriminators that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max
-    /// bytes.
+    /// The types that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes.
     pub except_types: Vec<String>,
-    /// What a discriminator must start with; at most stream_discriminator_bytes_max bytes.
+    /// What a type must start with; at most stream_discriminator_bytes_max bytes.
     pub type_prefix: String,
     /// The most unfinished jobs.
     pub window: u32,
@@ -2452,13 +2451,13 @@ pub struct StreamWatchConsumerRequest {
     pub selector: String,
     /// Whether the jobs of each stream run one at a time, in order.
     pub order: Option<StreamConsumerOrder>,
-    /// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    /// Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
     /// stream_filter_bytes_max bytes.
     pub types: Option<Vec<String>>,
-    /// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    /// Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
     /// stream_filter_bytes_max bytes.
     pub except_types: Option<Vec<String>>,
-    /// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes.
+    /// Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes.
     pub type_prefix: Option<String>,
     /// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max.
     pub window: Option<u32>,

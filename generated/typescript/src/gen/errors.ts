@@ -334,7 +334,7 @@ export class KvVersionConflictError extends KvError {
   static override readonly class: ErrorClass = 'KvVersionConflict';
 }
 
-/** The broker's stored data is damaged. */
+/** The broker's stored data is corrupt. */
 export class StorageCorruptError extends ServerError {
   static override readonly class: ErrorClass = 'StorageCorrupt';
 }

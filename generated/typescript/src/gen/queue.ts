@@ -3020,7 +3020,7 @@ function readQueueKeyLimitsReply(r: Reader): QueueKeyLimitsReply {
 export interface QueueConfigureRequest {
   /** The queue. It need not exist; at most route_bytes_max bytes. */
   readonly route: string;
-  /** Whether nothing is delivered. Sending, running jobs and expiry go on. */
+  /** Whether nothing is delivered. Sending, running jobs and expiry continue. */
   readonly paused?: boolean | undefined;
   /** The most jobs that run at once across all consumers, or 0 for no limit. */
   readonly concurrency?: number | undefined;

@@ -1469,7 +1469,7 @@ export interface QueueKeyLimitsOptions extends CallOptions {
 
 /** The options of queue.configure. */
 export interface QueueConfigureOptions extends CallOptions {
-  /** Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset. */
+  /** Whether nothing is delivered. Sending, running jobs and expiry continue. The default is unset. */
   readonly paused?: boolean | undefined;
   /** The most jobs that run at once across all consumers, or 0 for no limit. The default is unset. */
   readonly concurrency?: number | undefined;
@@ -2397,7 +2397,7 @@ export class QueueMethods {
   }
 
   /**
-   * Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
+   * Requeues a dead letter at its position in its group, with all its attempts, and returns once that is durable. If it
    * became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
    * superseded or replaced dead letter.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,

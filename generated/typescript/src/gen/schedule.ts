@@ -509,7 +509,7 @@ function readScheduleCreateBatchReply(r: Reader): ScheduleCreateBatchReply {
 }
 
 /**
- * Read one page of definitions behind another.
+ * Read one page of definitions.
  * Rules: H-05.
  */
 export interface ScheduleListV2Request {
@@ -535,7 +535,7 @@ function readScheduleListV2Request(r: Reader): ScheduleListV2Request {
 }
 
 /**
- * Read one page of definitions behind another.
+ * Read one page of definitions.
  * Rules: H-05.
  */
 export interface ScheduleListV2Reply {
@@ -980,7 +980,7 @@ export const scheduleCreateBatch: Operation<ScheduleCreateBatchRequest, Schedule
 };
 
 /**
- * Read one page of definitions behind another.
+ * Read one page of definitions.
  * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
  * Rules: H-05.
  */

@@ -1738,16 +1738,16 @@ export interface StreamCreateConsumerRequest {
   /** Whether the jobs of each stream run one at a time, in order. */
   readonly order?: StreamConsumerOrder | undefined;
   /**
-   * Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+   * Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
    * stream_filter_bytes_max bytes.
    */
   readonly types?: readonly string[] | undefined;
   /**
-   * Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+   * Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
    * stream_filter_bytes_max bytes.
    */
   readonly exceptTypes?: readonly string[] | undefined;
-  /** Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes. */
+  /** Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes. */
   readonly typePrefix?: string | undefined;
   /** The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max. */
   readonly window?: number | undefined;
@@ -1828,16 +1828,16 @@ export interface StreamUpdateConsumerRequest {
   /** Whether the jobs of each stream run one at a time, in order. */
   readonly order?: StreamConsumerOrder | undefined;
   /**
-   * Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+   * Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
    * stream_filter_bytes_max bytes.
    */
   readonly types?: readonly string[] | undefined;
   /**
-   * Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+   * Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
    * stream_filter_bytes_max bytes.
    */
   readonly exceptTypes?: readonly string[] | undefined;
-  /** Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes. */
+  /** Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes. */
   readonly typePrefix?: string | undefined;
   /** The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max. */
   readonly window?: number | undefined;
@@ -2016,16 +2016,13 @@ export interface StreamConsumerInfoReply {
   /** Whether the jobs of each stream run in order. */
   readonly order: StreamConsumerOrder;
   /**
-   * The discriminators that make a job, or none for all; at most stream_filter_values_max items, at most
-   * stream_filter_bytes_max bytes.
-   */
-  readonly types: readonly string[];
-  /**
-   * The discriminators that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max
+   * The types that make a job, or none for all; at most stream_filter_values_max items, at most stream_filter_bytes_max
    * bytes.
    */
+  readonly types: readonly string[];
+  /** The types that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes. */
   readonly exceptTypes: readonly string[];
-  /** What a discriminator must start with; at most stream_discriminator_bytes_max bytes. */
+  /** What a type must start with; at most stream_discriminator_bytes_max bytes. */
   readonly typePrefix: string;
   /** The most unfinished jobs. */
   readonly window: number;
@@ -2172,16 +2169,16 @@ export interface StreamWatchConsumerRequest {
   /** Whether the jobs of each stream run one at a time, in order. */
   readonly order?: StreamConsumerOrder | undefined;
   /**
-   * Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+   * Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
    * stream_filter_bytes_max bytes.
    */
   readonly types?: readonly string[] | undefined;
   /**
-   * Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+   * Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
    * stream_filter_bytes_max bytes.
    */
   readonly exceptTypes?: readonly string[] | undefined;
-  /** Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes. */
+  /** Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes. */
   readonly typePrefix?: string | undefined;
   /** The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max. */
   readonly window?: number | undefined;

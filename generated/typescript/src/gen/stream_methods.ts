@@ -84,11 +84,11 @@ export interface StreamConsumerInfo {
   readonly selector: string;
   /** Whether the jobs of each stream run in order. */
   readonly order: StreamConsumerOrder;
-  /** The discriminators that make a job, or none for all. */
+  /** The types that make a job, or none for all. */
   readonly types: readonly string[];
-  /** The discriminators that make no job. */
+  /** The types that make no job. */
   readonly exceptTypes: readonly string[];
-  /** What a discriminator must start with. */
+  /** What a type must start with. */
   readonly typePrefix: string;
   /** The most unfinished jobs. */
   readonly window: number;
@@ -171,18 +171,18 @@ export interface StreamCreateConsumerOptions extends CallOptions {
   /** Whether the jobs of each stream run one at a time, in order. The default is stream. */
   readonly order?: StreamConsumerOrder | undefined;
   /**
-   * Only records whose discriminator is one of these make a job. It holds at most 256 items (stream_filter_values_max).
-   * The default is empty.
+   * Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+   * default is empty.
    */
   readonly types?: readonly string[] | undefined;
   /**
-   * Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
-   * default is empty.
+   * Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The default
+   * is empty.
    */
   readonly exceptTypes?: readonly string[] | undefined;
   /**
-   * Only records whose discriminator starts with this make a job. The limit is 512 bytes
-   * (stream_discriminator_bytes_max). The default is empty.
+   * Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max). The
+   * default is empty.
    */
   readonly typePrefix?: string | undefined;
   /**
@@ -204,18 +204,18 @@ export interface StreamUpdateConsumerOptions extends CallOptions {
   /** Whether the jobs of each stream run one at a time, in order. The default is stream. */
   readonly order?: StreamConsumerOrder | undefined;
   /**
-   * Only records whose discriminator is one of these make a job. It holds at most 256 items (stream_filter_values_max).
-   * The default is empty.
+   * Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+   * default is empty.
    */
   readonly types?: readonly string[] | undefined;
   /**
-   * Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
-   * default is empty.
+   * Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The default
+   * is empty.
    */
   readonly exceptTypes?: readonly string[] | undefined;
   /**
-   * Only records whose discriminator starts with this make a job. The limit is 512 bytes
-   * (stream_discriminator_bytes_max). The default is empty.
+   * Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max). The
+   * default is empty.
    */
   readonly typePrefix?: string | undefined;
   /**
@@ -262,18 +262,18 @@ export interface StreamWatchConsumerOptions extends CallOptions {
   /** Whether the jobs of each stream run one at a time, in order. The default is stream. */
   readonly order?: StreamConsumerOrder | undefined;
   /**
-   * Only records whose discriminator is one of these make a job. It holds at most 256 items (stream_filter_values_max).
-   * The default is empty.
+   * Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+   * default is empty.
    */
   readonly types?: readonly string[] | undefined;
   /**
-   * Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
-   * default is empty.
+   * Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The default
+   * is empty.
    */
   readonly exceptTypes?: readonly string[] | undefined;
   /**
-   * Only records whose discriminator starts with this make a job. The limit is 512 bytes
-   * (stream_discriminator_bytes_max). The default is empty.
+   * Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max). The
+   * default is empty.
    */
   readonly typePrefix?: string | undefined;
   /**
@@ -364,7 +364,7 @@ export class StreamMethods {
   /**
    * Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its default.
    * The position and the existing jobs stay, so the new selector must count offsets in the same stream, area, realm or
-   * family.
+   * tenant.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
    * stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
    * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).

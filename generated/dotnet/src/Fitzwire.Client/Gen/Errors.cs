@@ -321,7 +321,7 @@ public static class ErrorCodes
     /// <summary>Cancelled by CANCEL.</summary>
     public const string RequestCancelled = "request.cancelled";
 
-    /// <summary>The stored data that the request needs is damaged.</summary>
+    /// <summary>The stored data that the request needs is corrupt.</summary>
     public const string StorageCorrupt = "storage.corrupt";
 
     /// <summary>The handler's reply or push exceeds a size limit; the request may have been applied.</summary>
@@ -330,7 +330,7 @@ public static class ErrorCodes
     /// <summary>The subscriber did not read its notifications fast enough.</summary>
     public const string SubSlowConsumer = "sub.slow_consumer";
 
-    /// <summary>A domain failed or was stopped (E-12) and dropped the registration.</summary>
+    /// <summary>A domain failed or was stopped, and dropped the registration.</summary>
     public const string SubBrokerError = "sub.broker_error";
 
     /// <summary>The broker is shutting down.</summary>
@@ -367,7 +367,7 @@ public static class ErrorCodes
     /// <summary>The payload is unknown in this tenant, unfinished, removed, or was cut by a restart.</summary>
     public const string AttachmentNotFound = "attachment.not_found";
 
-    /// <summary>A block does not match its checksum, or the stored file is damaged or missing.</summary>
+    /// <summary>A block does not match its checksum, or the stored file is corrupt or missing.</summary>
     public const string AttachmentCorrupt = "attachment.corrupt";
 
     /// <summary>The payload exceeds its size limit.</summary>
@@ -794,7 +794,7 @@ public class KvVersionConflictException : KvException
     public override string ErrorClass => "KvVersionConflict";
 }
 
-/// <summary>The broker's stored data is damaged.</summary>
+/// <summary>The broker's stored data is corrupt.</summary>
 public class StorageCorruptException : ServerException
 {
     internal StorageCorruptException(ErrorInfo info)

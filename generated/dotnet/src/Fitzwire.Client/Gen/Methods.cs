@@ -843,13 +843,13 @@ public sealed record StreamConsumerInfo
     /// <summary>Whether the jobs of each stream run in order.</summary>
     public required StreamConsumerOrder Order { get; init; }
 
-    /// <summary>The discriminators that make a job, or none for all.</summary>
+    /// <summary>The types that make a job, or none for all.</summary>
     public required IReadOnlyList<string> Types { get; init; }
 
-    /// <summary>The discriminators that make no job.</summary>
+    /// <summary>The types that make no job.</summary>
     public required IReadOnlyList<string> ExceptTypes { get; init; }
 
-    /// <summary>What a discriminator must start with.</summary>
+    /// <summary>What a type must start with.</summary>
     public required string TypePrefix { get; init; }
 
     /// <summary>The most unfinished jobs.</summary>
@@ -1743,7 +1743,9 @@ public partial class QueueClient
 /// <summary>The options of queue.configure.</summary>
 public sealed record QueueConfigureOptions
 {
-    /// <summary>Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.</summary>
+    /// <summary>
+    /// Whether nothing is delivered. Sending, running jobs and expiry continue. The default is unset.
+    /// </summary>
     public bool? Paused { get; init; }
 
     /// <summary>The most jobs that run at once across all consumers, or 0 for no limit. The default is unset.</summary>
@@ -2773,8 +2775,8 @@ public sealed record QueueRetryDeadOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
-    /// became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
+    /// Requeues a dead letter at its position in its group, with all its attempts, and returns once that is durable. If
+    /// it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
     /// superseded or replaced dead letter.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_dead, queue.retry_blocked, queue.backend_error.
@@ -3004,20 +3006,20 @@ public sealed record StreamCreateConsumerOptions
     public StreamConsumerOrder? Order { get; init; }
 
     /// <summary>
-    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
-    /// (stream_filter_values_max). The default is empty.
+    /// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+    /// default is empty.
     /// </summary>
     public IReadOnlyList<string> Types { get; init; } = [];
 
     /// <summary>
-    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-    /// The default is empty.
+    /// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+    /// default is empty.
     /// </summary>
     public IReadOnlyList<string> ExceptTypes { get; init; } = [];
 
     /// <summary>
-    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-    /// (stream_discriminator_bytes_max). The default is empty.
+    /// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max).
+    /// The default is empty.
     /// </summary>
     public string TypePrefix { get; init; } = "";
 
@@ -3084,20 +3086,20 @@ public sealed record StreamUpdateConsumerOptions
     public StreamConsumerOrder? Order { get; init; }
 
     /// <summary>
-    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
-    /// (stream_filter_values_max). The default is empty.
+    /// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+    /// default is empty.
     /// </summary>
     public IReadOnlyList<string> Types { get; init; } = [];
 
     /// <summary>
-    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-    /// The default is empty.
+    /// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+    /// default is empty.
     /// </summary>
     public IReadOnlyList<string> ExceptTypes { get; init; } = [];
 
     /// <summary>
-    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-    /// (stream_discriminator_bytes_max). The default is empty.
+    /// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max).
+    /// The default is empty.
     /// </summary>
     public string TypePrefix { get; init; } = "";
 
@@ -3113,7 +3115,7 @@ public partial class StreamClient
     /// <summary>
     /// Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
     /// default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
-    /// area, realm or family.
+    /// area, realm or tenant.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
     /// </summary>
@@ -3298,20 +3300,20 @@ public sealed record StreamWatchConsumerOptions
     public StreamConsumerOrder? Order { get; init; }
 
     /// <summary>
-    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
-    /// (stream_filter_values_max). The default is empty.
+    /// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+    /// default is empty.
     /// </summary>
     public IReadOnlyList<string> Types { get; init; } = [];
 
     /// <summary>
-    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-    /// The default is empty.
+    /// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+    /// default is empty.
     /// </summary>
     public IReadOnlyList<string> ExceptTypes { get; init; } = [];
 
     /// <summary>
-    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-    /// (stream_discriminator_bytes_max). The default is empty.
+    /// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max).
+    /// The default is empty.
     /// </summary>
     public string TypePrefix { get; init; } = "";
 

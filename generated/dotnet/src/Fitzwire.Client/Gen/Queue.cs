@@ -3990,7 +3990,7 @@ internal sealed record QueueConfigureRequest
     /// <summary>The queue. It need not exist; at most route_bytes_max bytes.</summary>
     public required string Route { get; init; }
 
-    /// <summary>Whether nothing is delivered. Sending, running jobs and expiry go on.</summary>
+    /// <summary>Whether nothing is delivered. Sending, running jobs and expiry continue.</summary>
     public bool? Paused { get; init; }
 
     /// <summary>The most jobs that run at once across all consumers, or 0 for no limit.</summary>

@@ -644,7 +644,7 @@ internal static partial class Codecs
 }
 
 /// <summary>
-/// Read one page of definitions behind another.
+/// Read one page of definitions.
 /// Rules: H-05.
 /// </summary>
 internal sealed record ScheduleListV2Request
@@ -681,7 +681,7 @@ internal static partial class Codecs
 }
 
 /// <summary>
-/// Read one page of definitions behind another.
+/// Read one page of definitions.
 /// Rules: H-05.
 /// </summary>
 internal sealed record ScheduleListV2Reply
@@ -1239,7 +1239,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// Read one page of definitions behind another.
+    /// Read one page of definitions.
     /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
     /// Rules: H-05.
     /// </summary>

@@ -2272,19 +2272,19 @@ internal sealed record StreamCreateConsumerRequest
     public StreamConsumerOrder? Order { get; init; }
 
     /// <summary>
-    /// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    /// Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
     /// stream_filter_bytes_max bytes.
     /// </summary>
     public IReadOnlyList<string>? Types { get; init; }
 
     /// <summary>
-    /// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    /// Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
     /// stream_filter_bytes_max bytes.
     /// </summary>
     public IReadOnlyList<string>? ExceptTypes { get; init; }
 
     /// <summary>
-    /// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes.
+    /// Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes.
     /// </summary>
     public string? TypePrefix { get; init; }
 
@@ -2400,19 +2400,19 @@ internal sealed record StreamUpdateConsumerRequest
     public StreamConsumerOrder? Order { get; init; }
 
     /// <summary>
-    /// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    /// Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
     /// stream_filter_bytes_max bytes.
     /// </summary>
     public IReadOnlyList<string>? Types { get; init; }
 
     /// <summary>
-    /// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    /// Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
     /// stream_filter_bytes_max bytes.
     /// </summary>
     public IReadOnlyList<string>? ExceptTypes { get; init; }
 
     /// <summary>
-    /// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes.
+    /// Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes.
     /// </summary>
     public string? TypePrefix { get; init; }
 
@@ -2658,18 +2658,17 @@ internal sealed record StreamConsumerInfoReply
     public required StreamConsumerOrder Order { get; init; }
 
     /// <summary>
-    /// The discriminators that make a job, or none for all; at most stream_filter_values_max items, at most
+    /// The types that make a job, or none for all; at most stream_filter_values_max items, at most
     /// stream_filter_bytes_max bytes.
     /// </summary>
     public required IReadOnlyList<string> Types { get; init; }
 
     /// <summary>
-    /// The discriminators that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max
-    /// bytes.
+    /// The types that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes.
     /// </summary>
     public required IReadOnlyList<string> ExceptTypes { get; init; }
 
-    /// <summary>What a discriminator must start with; at most stream_discriminator_bytes_max bytes.</summary>
+    /// <summary>What a type must start with; at most stream_discriminator_bytes_max bytes.</summary>
     public required string TypePrefix { get; init; }
 
     /// <summary>The most unfinished jobs.</summary>
@@ -2857,19 +2856,19 @@ internal sealed record StreamWatchConsumerRequest
     public StreamConsumerOrder? Order { get; init; }
 
     /// <summary>
-    /// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    /// Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
     /// stream_filter_bytes_max bytes.
     /// </summary>
     public IReadOnlyList<string>? Types { get; init; }
 
     /// <summary>
-    /// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    /// Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
     /// stream_filter_bytes_max bytes.
     /// </summary>
     public IReadOnlyList<string>? ExceptTypes { get; init; }
 
     /// <summary>
-    /// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes.
+    /// Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes.
     /// </summary>
     public string? TypePrefix { get; init; }
 

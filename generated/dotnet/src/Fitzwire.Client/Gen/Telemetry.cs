@@ -30,7 +30,7 @@ public static class FitzTelemetry
     /// <summary>Extend a lease.</summary>
     public const string LeaseExtendOperation = "lease.extend";
 
-    /// <summary>Give a lease back.</summary>
+    /// <summary>Release a lease.</summary>
     public const string LeaseReleaseOperation = "lease.release";
 
     /// <summary>Ask for one page of a listing.</summary>
@@ -294,7 +294,7 @@ public static class FitzTelemetry
     /// <summary>Store several definitions, all or none. Access is needed to every route.</summary>
     public const string ScheduleCreateManyOperation = "schedule.create_many";
 
-    /// <summary>Read one page of definitions behind another.</summary>
+    /// <summary>Read one page of definitions.</summary>
     public const string ScheduleListOperation = "schedule.list";
 
     /// <summary>Store a definition with its options, in place of any with the same route.</summary>

@@ -162,7 +162,7 @@ class KvVersionConflict(KvError):
 
 
 class StorageCorrupt(ServerError):
-    """The broker's stored data is damaged."""
+    """The broker's stored data is corrupt."""
 
 
 class SelectorInvalid(ServerError):

@@ -3199,7 +3199,7 @@ class QueueConfigureRequest:
     route: str
     """The queue. It need not exist; at most route_bytes_max bytes."""
     paused: bool | None = None
-    """Whether nothing is delivered. Sending, running jobs and expiry go on."""
+    """Whether nothing is delivered. Sending, running jobs and expiry continue."""
     concurrency: int | None = None
     """The most jobs that run at once across all consumers, or 0 for no limit."""
     rate: int | None = None

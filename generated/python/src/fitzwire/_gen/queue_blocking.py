@@ -245,7 +245,7 @@ class BlockingQueueMethods(Domain):
         the grant #*.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue. It need not exist.
-        paused: Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.
+        paused: Whether nothing is delivered. Sending, running jobs and expiry continue. The default is unset.
         concurrency: The most jobs that run at once across all consumers, or 0 for no limit. The default is unset.
         rate: The most deliveries in each rate_period across all consumers, or 0 for no limit. The maximum is 1000000
         (queue_rate_max). The default is unset.
@@ -540,9 +540,9 @@ class BlockingQueueMethods(Domain):
         return self._connection.run(lambda _client: _client.queue.signal(route=route, message_id=message_id, name=name, value=value, key=key))
 
     def retry_dead(self, route: str, message_id: int | str) -> None:
-        """Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If
-        it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
-        superseded or replaced dead letter.
+        """Requeues a dead letter at its position in its group, with all its attempts, and returns once that is durable.
+        If it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It
+        rejects a superseded or replaced dead letter.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_dead, queue.retry_blocked, queue.backend_error.
         route: The queue.

@@ -1600,7 +1600,7 @@ class QueueMethods:
         the grant #*.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue. It need not exist.
-        paused: Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.
+        paused: Whether nothing is delivered. Sending, running jobs and expiry continue. The default is unset.
         concurrency: The most jobs that run at once across all consumers, or 0 for no limit. The default is unset.
         rate: The most deliveries in each rate_period across all consumers, or 0 for no limit. The maximum is 1000000
         (queue_rate_max). The default is unset.
@@ -2079,9 +2079,9 @@ class QueueMethods:
         return _queue_signal_receipt_decode(await _ask_uploading(self._engine, QUEUE_SIGNAL, _request, "value", WireQueueValueFile, lambda _request: self._engine.ask(QUEUE_SIGNAL, _request)))
 
     async def retry_dead(self, route: str, message_id: int | str) -> None:
-        """Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If
-        it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It rejects a
-        superseded or replaced dead letter.
+        """Requeues a dead letter at its position in its group, with all its attempts, and returns once that is durable.
+        If it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It
+        rejects a superseded or replaced dead letter.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_dead, queue.retry_blocked, queue.backend_error.
         route: The queue.

@@ -533,7 +533,7 @@ def read_schedule_create_batch_reply(r: Reader) -> ScheduleCreateBatchReply:
 
 @dataclass(slots=True, kw_only=True)
 class ScheduleListV2Request:
-    """Read one page of definitions behind another.
+    """Read one page of definitions.
     Rules: H-05.
     """
 
@@ -560,7 +560,7 @@ def read_schedule_list_v2_request(r: Reader) -> ScheduleListV2Request:
 
 @dataclass(slots=True, kw_only=True)
 class ScheduleListV2Reply:
-    """Read one page of definitions behind another.
+    """Read one page of definitions.
     Rules: H-05.
     """
 
@@ -1020,7 +1020,7 @@ SCHEDULE_LIST_V2: Final[Operation[ScheduleListV2Request, ScheduleListV2Reply]] =
     request=Codec(write=write_schedule_list_v2_request, read=read_schedule_list_v2_request),
     reply=Codec(write=write_schedule_list_v2_reply, read=read_schedule_list_v2_reply),
 )
-"""Read one page of definitions behind another.
+"""Read one page of definitions.
 The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
 Rules: H-05.
 """

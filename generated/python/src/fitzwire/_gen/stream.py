@@ -1875,15 +1875,15 @@ class StreamCreateConsumerRequest:
     order: StreamConsumerOrder | None = None
     """Whether the jobs of each stream run one at a time, in order."""
     types: tuple[str, ...] | None = None
-    """Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    """Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
     stream_filter_bytes_max bytes.
     """
     except_types: tuple[str, ...] | None = None
-    """Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    """Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
     stream_filter_bytes_max bytes.
     """
     type_prefix: str | None = None
-    """Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes."""
+    """Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes."""
     window: int | None = None
     """The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max."""
     start: StreamConsumerStart | None = None
@@ -1974,15 +1974,15 @@ class StreamUpdateConsumerRequest:
     order: StreamConsumerOrder | None = None
     """Whether the jobs of each stream run one at a time, in order."""
     types: tuple[str, ...] | None = None
-    """Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    """Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
     stream_filter_bytes_max bytes.
     """
     except_types: tuple[str, ...] | None = None
-    """Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    """Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
     stream_filter_bytes_max bytes.
     """
     type_prefix: str | None = None
-    """Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes."""
+    """Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes."""
     window: int | None = None
     """The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max."""
 
@@ -2174,15 +2174,13 @@ class StreamConsumerInfoReply:
     order: StreamConsumerOrder
     """Whether the jobs of each stream run in order."""
     types: tuple[str, ...]
-    """The discriminators that make a job, or none for all; at most stream_filter_values_max items, at most
+    """The types that make a job, or none for all; at most stream_filter_values_max items, at most
     stream_filter_bytes_max bytes.
     """
     except_types: tuple[str, ...]
-    """The discriminators that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max
-    bytes.
-    """
+    """The types that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes."""
     type_prefix: str
-    """What a discriminator must start with; at most stream_discriminator_bytes_max bytes."""
+    """What a type must start with; at most stream_discriminator_bytes_max bytes."""
     window: int
     """The most unfinished jobs."""
     state: StreamConsumerState
@@ -2345,15 +2343,15 @@ class StreamWatchConsumerRequest:
     order: StreamConsumerOrder | None = None
     """Whether the jobs of each stream run one at a time, in order."""
     types: tuple[str, ...] | None = None
-    """Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    """Only records whose type is one of these make a job; at most stream_filter_values_max items, at most
     stream_filter_bytes_max bytes.
     """
     except_types: tuple[str, ...] | None = None
-    """Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    """Records whose type is one of these make no job; at most stream_filter_clauses_max items, at most
     stream_filter_bytes_max bytes.
     """
     type_prefix: str | None = None
-    """Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes."""
+    """Only records whose type starts with this make a job; at most stream_discriminator_bytes_max bytes."""
     window: int | None = None
     """The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max."""
     start: StreamConsumerStart | None = None

@@ -57,11 +57,11 @@ class BlockingStreamMethods(Domain):
         queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
         selector: The streams.
         order: Whether the jobs of each stream run one at a time, in order. The default is stream.
-        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        types: Only records whose type is one of these make a job. It holds at most 256 items
         (stream_filter_values_max). The default is empty.
-        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        except_types: Records whose type is one of these make no job. It holds at most 64 items
         (stream_filter_clauses_max). The default is empty.
-        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        type_prefix: Only records whose type starts with this make a job. The limit is 512 bytes
         (stream_discriminator_bytes_max). The default is empty.
         window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
         (stream_consumer_window_max). The default is 10000, and zero selects it.
@@ -76,17 +76,17 @@ class BlockingStreamMethods(Domain):
     def update_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] | None = (), except_types: Iterable[str] | None = (), type_prefix: str | None = "", window: int | None = 0) -> None:
         """Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
         default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
-        area, realm or family.
+        area, realm or tenant.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
         queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
         selector: The streams.
         order: Whether the jobs of each stream run one at a time, in order. The default is stream.
-        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        types: Only records whose type is one of these make a job. It holds at most 256 items
         (stream_filter_values_max). The default is empty.
-        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        except_types: Records whose type is one of these make no job. It holds at most 64 items
         (stream_filter_clauses_max). The default is empty.
-        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        type_prefix: Only records whose type starts with this make a job. The limit is 512 bytes
         (stream_discriminator_bytes_max). The default is empty.
         window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
         (stream_consumer_window_max). The default is 10000, and zero selects it.
@@ -154,11 +154,11 @@ class BlockingStreamMethods(Domain):
         wait: How long to wait. It is a whole number of seconds and is never rounded. The broker lowers it to at most
         300 s (stream_consumer_wait_secs_max).
         order: Whether the jobs of each stream run one at a time, in order. The default is stream.
-        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        types: Only records whose type is one of these make a job. It holds at most 256 items
         (stream_filter_values_max). The default is empty.
-        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        except_types: Records whose type is one of these make no job. It holds at most 64 items
         (stream_filter_clauses_max). The default is empty.
-        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        type_prefix: Only records whose type starts with this make a job. The limit is 512 bytes
         (stream_discriminator_bytes_max). The default is empty.
         window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
         (stream_consumer_window_max). The default is 10000, and zero selects it.

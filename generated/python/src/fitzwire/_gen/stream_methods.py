@@ -101,11 +101,11 @@ class StreamConsumerInfo:
     order: StreamConsumerOrder
     """Whether the jobs of each stream run in order."""
     types: Sequence[str]
-    """The discriminators that make a job, or none for all."""
+    """The types that make a job, or none for all."""
     except_types: Sequence[str]
-    """The discriminators that make no job."""
+    """The types that make no job."""
     type_prefix: str
-    """What a discriminator must start with."""
+    """What a type must start with."""
     window: int
     """The most unfinished jobs."""
     state: StreamConsumerState
@@ -221,11 +221,11 @@ class StreamMethods:
         queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
         selector: The streams.
         order: Whether the jobs of each stream run one at a time, in order. The default is stream.
-        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        types: Only records whose type is one of these make a job. It holds at most 256 items
         (stream_filter_values_max). The default is empty.
-        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        except_types: Records whose type is one of these make no job. It holds at most 64 items
         (stream_filter_clauses_max). The default is empty.
-        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        type_prefix: Only records whose type starts with this make a job. The limit is 512 bytes
         (stream_discriminator_bytes_max). The default is empty.
         window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
         (stream_consumer_window_max). The default is 10000, and zero selects it.
@@ -250,17 +250,17 @@ class StreamMethods:
     async def update_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] | None = (), except_types: Iterable[str] | None = (), type_prefix: str | None = "", window: int | None = 0) -> None:
         """Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
         default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
-        area, realm or family.
+        area, realm or tenant.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
         queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
         selector: The streams.
         order: Whether the jobs of each stream run one at a time, in order. The default is stream.
-        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        types: Only records whose type is one of these make a job. It holds at most 256 items
         (stream_filter_values_max). The default is empty.
-        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        except_types: Records whose type is one of these make no job. It holds at most 64 items
         (stream_filter_clauses_max). The default is empty.
-        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        type_prefix: Only records whose type starts with this make a job. The limit is 512 bytes
         (stream_discriminator_bytes_max). The default is empty.
         window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
         (stream_consumer_window_max). The default is 10000, and zero selects it.
@@ -359,11 +359,11 @@ class StreamMethods:
         wait: How long to wait. It is a whole number of seconds and is never rounded. The broker lowers it to at most
         300 s (stream_consumer_wait_secs_max).
         order: Whether the jobs of each stream run one at a time, in order. The default is stream.
-        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        types: Only records whose type is one of these make a job. It holds at most 256 items
         (stream_filter_values_max). The default is empty.
-        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        except_types: Records whose type is one of these make no job. It holds at most 64 items
         (stream_filter_clauses_max). The default is empty.
-        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        type_prefix: Only records whose type starts with this make a job. The limit is 512 bytes
         (stream_discriminator_bytes_max). The default is empty.
         window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
         (stream_consumer_window_max). The default is 10000, and zero selects it.
