@@ -45,7 +45,7 @@ func (f *file) subscriptions() {
 	f.doc("", "Opens a generated subscription. Its items have the form that the driver protocol gives them.")
 	f.P("export interface NamedSubscription {")
 	f.P("  open(client: %s, selector: string, options: %s): Promise<AsyncIterable<{ readonly kind: 'notice' } | %s>>;",
-		f.useType("../client.js", "Client"), f.useType("../core/options.js", "SubscribeOptions"),
+		f.useType("../client.js", "Client"), f.useType(optionsModule, "SubscribeOptions"),
 		f.useType("../core/subscription.js", "NoticeGap"))
 	f.P("  show(item: { readonly kind: 'notice' }): unknown;")
 	f.P("}")

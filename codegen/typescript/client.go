@@ -79,9 +79,10 @@ func (f *file) subscribingMembers(s *descriptor.Subscription) {
 	f.P("")
 	f.doc("  ", doc, s.Refusals())
 	f.P("  async %s(selector: string, options: %s = {}): Promise<%s<%s>> {", methodName(s.Operation),
-		f.useType("../core/options.js", "SubscribeOptions"), f.useType("../core/subscription.js", "EventSubscription"),
+		f.useType(optionsModule, "SubscribeOptions"), f.useType("../core/subscription.js", "EventSubscription"),
 		f.structType(s.Item, asOutput))
-	f.P("    %s(options, ['buffer', 'noEcho', 'signal']);", f.use("../core/unknown.js", "checkOptions"))
+	f.P("    %s(options, %s);", f.use("../core/unknown.js", "checkOptions"),
+		f.use(optionsModule, optionNamesOf("subscribe_options")))
 	f.P("    return await %s(this.#engine, $source, selector, options);", f.use("../core/subscription.js", "subscribeTo"))
 	f.P("  }")
 }

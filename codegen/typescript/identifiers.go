@@ -30,7 +30,7 @@ func escapeIf(taken bool, name string) string {
 }
 
 // sharedModules are the generated modules that belong to no domain.
-var sharedModules = strings.Fields("bounds calls conventions defaults errors messages names registry routes telemetry")
+var sharedModules = strings.Fields("bounds calls conventions defaults driver_options errors messages names options registry routes telemetry")
 
 // moduleName is the name of the module with a domain's records and operations.
 func moduleName(d *descriptor.Domain) string {

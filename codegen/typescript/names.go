@@ -107,15 +107,15 @@ func (f *file) errors() error {
 	for _, c := range f.Classes {
 		classes = append(classes, c.Name)
 	}
-	f.textType("RefusalCode", "Code of a refusal by the broker.", codes)
-	f.textType("ConditionCode", "Code of what the SDK finds by itself.", conditions)
+	f.textType("RefusalCode", "The code of an error response of the broker.", codes)
+	f.textType("ConditionCode", "The code of an error that the SDK detects.", conditions)
 	f.P("")
 	f.P("export type ErrorCode = RefusalCode | ConditionCode;")
 	f.P("")
-	f.P("/** When a failed operation may be tried again. */")
+	f.P("/** Whether and when a failed operation may be retried. */")
 	f.P("export type Retry = %s;", union(retries))
 	f.P("")
-	f.P("/** What a failed operation did; empty where there was none. */")
+	f.P("/** What a failed operation did. It is empty if the error belongs to no operation. */")
 	f.P("export type Outcome = %s;", union(outcomes))
 	f.textType("ErrorClass", "Name of a class of errors in every SDK.", classes)
 	if err := f.errorClasses(); err != nil {
@@ -132,14 +132,14 @@ func (f *file) errors() error {
 	f.meaningFunctions()
 	f.refusalTable()
 	f.P("")
-	f.P("/** What the SDK finds by itself. */")
+	f.P("/** The errors that the SDK detects, by their codes. */")
 	f.P("export const conditions: Readonly<Record<ConditionCode, Meaning>> = {")
 	for _, l := range f.Local {
 		f.P("  %s: %s,", quoted(l.Name), meaning(l.Name, l.Class, l.Retry, l.Outcome))
 	}
 	f.P("};")
 	f.P("")
-	f.P("/** Classes of refusals without a code, by domain (E-05). */")
+	f.P("/** The classes of error responses that have no code, by domain. */")
 	f.P("export const domainErrors: Readonly<Record<string, typeof FitzError>> = {")
 	for _, d := range f.CodeRanges {
 		if class := source.Pascal(d.Name) + "Error"; f.Class(class) != nil {
@@ -182,7 +182,7 @@ func meaning(code, class, retry, outcome string) string {
 // refusalTable writes the broker's codes as runs of consecutive numbers.
 func (f *file) refusalTable() {
 	f.P("")
-	f.P("/** Codes of refusals by their number on the wire. */")
+	f.P("/** The broker's errors, by their numbers in the protocol. */")
 	f.P("export const refusals: Readonly<Record<number, Meaning>> = numbered({")
 	for i, e := range f.Errors {
 		if i == 0 || f.Errors[i-1].Code != e.Code-1 {

@@ -43,7 +43,7 @@ func (f *file) operation(op *descriptor.Operation) {
 		}
 	}
 	f.P("")
-	f.doc("", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
+	f.doc("", descriptor.Sentence(op.Doc), op.Refusals())
 	f.P("export const %s: %s = {", name, typ)
 	f.P("  name: %s,", quoted(op.Text()))
 	f.P("  domain: %s,", quoted(op.Domain.Name))
@@ -190,7 +190,7 @@ func openArg(r *descriptor.Record) string {
 // message writes a message that is no request.
 func (f *file) message(r *descriptor.Record) {
 	f.P("")
-	f.doc("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
+	f.doc("", descriptor.Sentence(r.Doc))
 	f.P("export const %s: %s<%s> = %s %s(%d, write%s, read%s%s);", constantName(r.Domain, r.Name), f.useType("../base/operation.js", "Message"), typeName(r),
 		pure, f.use("../base/operation.js", "message"), r.Message.Number, typeName(r), typeName(r), openArg(r))
 }

@@ -76,7 +76,7 @@ func (f *file) record(r *descriptor.Record) {
 	}
 	name, kind := typeName(r), formOf(r)
 	f.P("")
-	f.doc("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
+	f.doc("", descriptor.Sentence(r.Doc))
 	f.P("export interface %s {", name)
 	if kind != "" {
 		f.P("  readonly kind: %s;", quoted(kind))
@@ -138,7 +138,7 @@ func (f *file) union(r *descriptor.Record) {
 		forms = append(forms, typeName(form.Record))
 	}
 	f.P("")
-	f.doc("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
+	f.doc("", descriptor.Sentence(r.Doc))
 	f.P("export type %s = %s;", name, strings.Join(forms, " | "))
 	f.P("")
 	f.P("export function write%s(w: %s, v: %s): void {", name, f.codecType("Writer"), name)

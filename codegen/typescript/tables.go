@@ -166,7 +166,7 @@ func (f *file) refusals() {
 	f.P("/** The first byte of a coded envelope. */")
 	f.P("export const codedStatus = %d;", f.Envelopes[0].Status.Status)
 	f.P("")
-	f.P("/** Reads a refusal in any of its forms (E-02). Undefined when the value is none. */")
+	f.P("/** Reads an error response in any of its forms. It returns undefined if the value is none. */")
 	f.P("export function decodeRefusal(value: Uint8Array): %s | undefined {", f.codecType("Refusal"))
 	var forms []string
 	for _, e := range f.Envelopes {

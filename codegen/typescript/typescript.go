@@ -40,6 +40,8 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 			add(d.Name+"_client.ts", func(f *file) error { return f.client(d) })
 		}
 	}
+	add("options.ts", (*file).handOptions)
+	add("driver_options.ts", (*file).driverOptions)
 	add("calls.ts", (*file).calls)
 	add("names.ts", (*file).names)
 	add("registry.ts", (*file).registry)

@@ -121,6 +121,32 @@ func TestStoringMethodCountsItsWrite(t *testing.T) {
 	}
 }
 
+// An option of a hand-written method needs no hand-written code to be declared, checked and read by the driver.
+func TestDeclaredOptionIsGenerated(t *testing.T) {
+	spec := project(t)
+	consume := spec.Options[0]
+	consume.Options = append(consume.Options,
+		&model.Option{Named: model.Named{Name: "linger", Doc: "How long it lingers."}, Type: "seconds", Max: "8"},
+		&model.Option{Named: model.Named{Name: "epoch", Doc: "The epoch."}, Type: "number", Max: "9"})
+	text, err := printed(t, spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{
+		"How long it lingers.",
+		"readonly lingerMs?: number | undefined;",
+		"'lingerMs', 'epoch', 'signal'] as const;",
+		"checkSeconds('lingerMs', options.lingerMs, 0, 8)",
+		"checkRange('epoch', bigintOf('epoch', options.epoch), 0n, 9n)",
+		"{ lingerMs: Number(v['linger_ms']) }",
+		"  'linger_ms',\n",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the output lacks %q", want)
+		}
+	}
+}
+
 // The template and the git manifest export every generated client by a wildcard, and the package by name.
 func TestPackageExportsGeneratedClients(t *testing.T) {
 	spec := project(t)

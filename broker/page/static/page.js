@@ -138,8 +138,6 @@ var leaseAcquiredAtBytesMax = 64;
 var leaseOwnerRecvBytesMax = 1024;
 var leaseListPageMax = 500;
 var leaseListPageBytesMax = 6e4;
-var obsViewItemsMax = 1e5;
-var obsChangeBuffer = 256;
 var noticeBodyMax = 65519;
 var writerWaitMsMax = 3e5;
 var attachmentBlockBytes = 61440;
@@ -153,15 +151,15 @@ var FitzError = class extends Error {
   static class = "FitzError";
   /** What happened, for example `lease.held` or `conn.lost`. */
   code;
-  /** When a failed operation may be tried again. */
+  /** Whether and when the failed operation may be retried. */
   retry;
   /** `rejected`: nothing was applied; `unknown`: it may have been applied. */
   outcome;
   /** The message without operation and code. */
   text;
-  /** Number of the code of a refusal by the broker. */
+  /** The error's number in the protocol, if it is an error response of the broker. */
   number;
-  /** Whether the broker refused; otherwise the SDK found the error by itself. */
+  /** Whether the broker rejected the request. Otherwise the SDK detected the error. */
   fromBroker;
   /** Operation that failed, for example `lease.acquire`. */
   operation;
@@ -665,7 +663,7 @@ var domainErrors = {
 
 // ../../generated/typescript/src/base/codec.ts
 var CodecError = class extends Error {
-  /** Where the mistake is in the value, in bytes (D-10). */
+  /** The byte offset in the value at which decoding failed. */
   offset;
   constructor(problem, offset) {
     super(`${problem} at byte ${offset}`);
@@ -1624,7 +1622,6 @@ var requestTimeoutMs = 1e4;
 var maxFrame = 1048576;
 var inFlight = 256;
 var queue = 1024;
-var subscriptionBuffer = 1024;
 var bodyMax = 16777216;
 var transfers = 16;
 var acquireWaitMs = 3e4;
@@ -1639,9 +1636,6 @@ var reconnectBackoff = { firstMs: 250, capMs: 5e3, factor: 2 };
 var reconnectBackoffResetMs = 3e4;
 var retryBackoff = { firstMs: 100, capMs: 1e3, factor: 2 };
 var retryAttempts = 3;
-var reconcileMinMs = 5e3;
-var reconcileMaxMs = 6e4;
-var reconcileJitter = 0.2;
 var tokenBackoff = { firstMs: 1e3, capMs: 3e4, factor: 2 };
 var outageLogAfterMs = 1e4;
 var outageLogIntervalMs = 6e4;
@@ -1651,7 +1645,6 @@ var contentionBackoff = { firstMs: 2, capMs: 100, factor: 2 };
 var queueLogIntervalMs = 1e4;
 var redialFraction = 4;
 var redialMinMs = 100;
-var observerPage = 500;
 
 // ../../generated/typescript/src/core/short_address.ts
 function cleanAddress(text) {
@@ -1911,6 +1904,10 @@ function checkNumber(name, value, min, max) {
   if (Number.isInteger(value) && value >= min && value <= max) return value;
   throw invalid(`${name} must be a whole number from ${min} to ${max}, not ${value}`);
 }
+function checkPositive(name, value, max) {
+  if (typeof value === "number" && value > 0 && value <= max) return value;
+  throw invalid(`${name} must be above 0${max < Infinity ? ` and at most ${max}` : ""}, not ${value}`);
+}
 function checkToken(token) {
   const fits = typeof token === "string" && new TextEncoder().encode(token).length <= tokenBytesMax;
   if (fits && token.isWellFormed()) return token;
@@ -1930,15 +1927,9 @@ function checkTtl(ttlMs) {
   checkSeconds("ttlMs", ttlMs, 1, leaseTtlSecsMax);
 }
 function checkSeconds(name, ms, min, max) {
-  if (Number.isInteger(ms) && ms % 1e3 === 0 && ms >= min * 1e3 && ms <= max * 1e3) return;
+  if (Number.isInteger(ms) && ms % 1e3 === 0 && ms >= min * 1e3 && ms <= max * 1e3) return ms;
   if (ms === void 0) throw invalid(`${name} is missing`);
   throw invalid(`${name} must be whole seconds from ${min} s to ${max} s, not ${ms} ms`);
-}
-var bufferMax = 1 << 16;
-var subscribeDefaults = { buffer: subscriptionBuffer, noEcho: false };
-function bufferOf({ buffer, noEcho }, domain2) {
-  if (noEcho && domain2 !== "notice") throw invalid("noEcho: only a subscription to notices has this option");
-  return checkNumber("buffer", buffer ?? subscribeDefaults.buffer, 1, bufferMax);
 }
 
 // ../../generated/typescript/src/base/logging.ts
@@ -2188,6 +2179,225 @@ function recordClass(type) {
   return classes[type];
 }
 
+// ../../generated/typescript/src/core/window.ts
+var turnMessages = 256;
+var turnMs = 5;
+function windowOf(engine) {
+  engine.window ??= new Window(engine);
+  return engine.window;
+}
+var Window = class {
+  /** Sessions that have ended with unconfirmed publishes. */
+  losses = 0;
+  #engine;
+  #line = /* @__PURE__ */ new Set();
+  #counts;
+  #turn;
+  constructor(engine) {
+    this.#engine = engine;
+    onAbort(engine.life, () => this.#endTurn());
+  }
+  /** Returns the session for what is new, if there is one with room. Throws when the client is closed. */
+  vacant() {
+    const { closed, usable } = this.#engine;
+    if (closed !== void 0) throw closed;
+    return usable !== void 0 && this.hasRoom(usable) && !usable.endIfSilent() ? usable : void 0;
+  }
+  hasRoom(session) {
+    const counts = this.#of(session);
+    if (counts.sent - counts.received < sdkPublishWindowBytes) return true;
+    void this.#barrier(counts);
+    return false;
+  }
+  /** Sends a message and counts it, with or without room. */
+  charge(session, message2, publish = false) {
+    session.tell(message2);
+    const counts = this.#count(session, message2.length);
+    counts.told = counts.sent;
+    if (publish) counts.published = counts.sent;
+  }
+  /** Counts a large request that was sent. */
+  chargeRequest(session, bytes) {
+    this.#count(session, bytes);
+  }
+  /** Returns how many bytes of a session were counted so far. */
+  sentIn(session) {
+    return this.#counts?.session === session ? this.#counts.sent : 0;
+  }
+  /** Notes that the broker has shown that it has so many of them. */
+  received(session, bytes) {
+    const counts = this.#counts;
+    if (counts?.session !== session || bytes <= counts.received) return;
+    counts.received = bytes;
+    this.wake();
+  }
+  #count(session, bytes) {
+    const counts = this.#of(session);
+    counts.sent += bytes + sdkPublishOverhead;
+    if (counts.sent - counts.received >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
+    return counts;
+  }
+  /** Repeats an attempt at every `wake` until it returns true. Returns what withdraws it. */
+  join(attempt) {
+    this.#line.add(attempt);
+    return () => void this.#line.delete(attempt);
+  }
+  /**
+   * Repeats an attempt to send until it returns true or throws. Nothing new overtakes it, because it is made as soon as
+   * there is a session or room.
+   */
+  async wait(bytes, attempt, signal, mostMs = Infinity) {
+    const engine = this.#engine;
+    const excess = engine.isFull(bytes);
+    const leave2 = engine.enqueue(bytes);
+    const sent = new Deferred();
+    const withdraw = this.join(() => {
+      try {
+        if (!attempt()) return false;
+        sent.resolve();
+      } catch (error) {
+        sent.reject(error);
+      }
+      return true;
+    });
+    const giveUp = (reason) => {
+      withdraw();
+      sent.reject(reason);
+    };
+    const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
+    const stopTimer = engine.clock.setTimer(Math.min(mostMs, engine.limits.requestTimeoutMs), () => {
+      if (excess) giveUp(overloaded());
+      else if (engine.usable === void 0) giveUp(engine.noSession());
+      else giveUp(failure("request.timeout", "earlier messages are not confirmed", void 0, "rejected"));
+    });
+    const stopDemand = engine.demand(giveUp);
+    try {
+      await sent.promise;
+    } finally {
+      stopTimer();
+      stopSignal();
+      stopDemand?.();
+      leave2();
+    }
+  }
+  /** Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next. */
+  wake() {
+    for (const attempt of this.#line) if (attempt()) this.#line.delete(attempt);
+  }
+  /** A loop that awaits only fulfilled promises would keep renewals and reading from running. */
+  pace() {
+    const now = this.#engine.clock.now();
+    this.#turn ??= { began: now, over: new Deferred(), stop: nextTurn(() => this.#endTurn()), count: 0 };
+    const turn = this.#turn;
+    return ++turn.count >= turnMessages || now - turn.began >= turnMs ? turn.over.promise : void 0;
+  }
+  #endTurn() {
+    this.#turn?.stop();
+    this.#turn?.over.resolve();
+    this.#turn = void 0;
+  }
+  #of(session) {
+    if (this.#counts?.session === session) return this.#counts;
+    const counts = { session, sent: 0, told: 0, published: 0, confirmed: 0, received: 0 };
+    void session.ended.promise.then(() => {
+      if (counts.confirmed < counts.published) this.losses++;
+      counts.barrier?.resolve();
+    });
+    this.#counts = counts;
+    return counts;
+  }
+  /** Waits for the barrier that is under way, or sends one (N-10). Any reply will do. */
+  #barrier(counts) {
+    if (counts.barrier !== void 0) return counts.barrier.promise;
+    const { session, sent } = counts;
+    const barrier = new Deferred();
+    counts.barrier = barrier;
+    const arrived = () => {
+      counts.confirmed = sent;
+      counts.received = Math.max(counts.received, sent);
+      counts.barrier = void 0;
+      barrier.resolve();
+      this.wake();
+    };
+    session.post({ ...this.#engine.wiring.barrier, barrier: true, arrived });
+    return barrier.promise;
+  }
+  /** Waits until all is confirmed up to where a mark is now, or the session has ended. */
+  async confirm(mark) {
+    const counts = this.#counts;
+    if (counts === void 0) return;
+    const sent = counts[mark];
+    while (counts.confirmed < sent && counts.session.over === void 0) await this.#barrier(counts);
+  }
+};
+var encoder2 = new TextEncoder();
+function bytesOf(body, name = "body") {
+  if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body;
+  if (typeof body === "string" && body.isWellFormed()) return encoder2.encode(body);
+  const hint = typeof body === "object" ? ", not an object: encode it first, for example with JSON.stringify" : "";
+  throw invalid(`${name} must be a Uint8Array, or a string${hint || " without unpaired surrogates"}`);
+}
+
+// ../../generated/typescript/src/core/method.ts
+function checked(operation, route, read2) {
+  try {
+    return read2();
+  } catch (error) {
+    throw named(operation, route, error);
+  }
+}
+var backgroundSignals = /* @__PURE__ */ new WeakSet();
+function ask(engine, op, route, make, signal) {
+  const background = signal !== void 0 && backgroundSignals.has(signal);
+  return engine.operation(op, route, () => engine.exchange(op, make(), signal), background);
+}
+function encodeWord(name, word, numbers2) {
+  if (Object.hasOwn(numbers2, word)) return numbers2[word];
+  throw invalid(`${name} must be one of ${Object.keys(numbers2).join(", ")}, not ${word}`);
+}
+
+// ../../generated/typescript/src/gen/options.ts
+var subscribeOptionNames = ["buffer", "noEcho", "signal"];
+var subscribeDefaults = {
+  buffer: 1024,
+  noEcho: false
+};
+function checkSubscribeOptions(options) {
+  return {
+    buffer: checkNumber("buffer", options.buffer ?? subscribeDefaults.buffer, 1, 65536),
+    noEcho: Boolean(options.noEcho ?? subscribeDefaults.noEcho)
+  };
+}
+var listOptionNames = ["pageSize", "cursor", "signal"];
+function checkListOptions(options) {
+  return {
+    pageSize: options.pageSize === void 0 ? void 0 : checkNumber("pageSize", options.pageSize, 1, 500),
+    cursor: options.cursor === void 0 ? void 0 : options.cursor
+  };
+}
+var observeOptionNames = ["expectedTtlMs", "reconcileMinMs", "reconcileMaxMs", "reconcileJitter", "pageSize", "changeBuffer", "includeRenewals", "maxItems"];
+var observeDefaults = {
+  reconcileMinMs: 5e3,
+  reconcileMaxMs: 6e4,
+  reconcileJitter: 0.2,
+  pageSize: 500,
+  changeBuffer: 256,
+  includeRenewals: false,
+  maxItems: 1e5
+};
+function checkObserveOptions(options) {
+  return {
+    expectedTtlMs: options.expectedTtlMs === void 0 ? void 0 : checkNumber("expectedTtlMs", options.expectedTtlMs, 1e3, 31536e6),
+    reconcileMinMs: checkNumber("reconcileMinMs", options.reconcileMinMs ?? observeDefaults.reconcileMinMs, 1e3, 36e5),
+    reconcileMaxMs: checkNumber("reconcileMaxMs", options.reconcileMaxMs ?? observeDefaults.reconcileMaxMs, 1e3, 864e5),
+    reconcileJitter: checkPositive("reconcileJitter", options.reconcileJitter ?? observeDefaults.reconcileJitter, 0.5),
+    pageSize: checkNumber("pageSize", options.pageSize ?? observeDefaults.pageSize, 1, 500),
+    changeBuffer: checkNumber("changeBuffer", options.changeBuffer ?? observeDefaults.changeBuffer, 1, 65536),
+    includeRenewals: Boolean(options.includeRenewals ?? observeDefaults.includeRenewals),
+    maxItems: checkNumber("maxItems", options.maxItems ?? observeDefaults.maxItems, 1, 1e7)
+  };
+}
+
 // ../../generated/typescript/src/core/registration.ts
 var Registration = class {
   feed;
@@ -2356,164 +2566,10 @@ function idOf(push) {
     return void 0;
   }
 }
-
-// ../../generated/typescript/src/core/window.ts
-var turnMessages = 256;
-var turnMs = 5;
-function windowOf(engine) {
-  engine.window ??= new Window(engine);
-  return engine.window;
-}
-var Window = class {
-  /** Sessions that have ended with unconfirmed publishes. */
-  losses = 0;
-  #engine;
-  #line = /* @__PURE__ */ new Set();
-  #counts;
-  #turn;
-  constructor(engine) {
-    this.#engine = engine;
-    onAbort(engine.life, () => this.#endTurn());
-  }
-  /** Returns the session for what is new, if there is one with room. Throws when the client is closed. */
-  vacant() {
-    const { closed, usable } = this.#engine;
-    if (closed !== void 0) throw closed;
-    return usable !== void 0 && this.hasRoom(usable) && !usable.endIfSilent() ? usable : void 0;
-  }
-  hasRoom(session) {
-    const counts = this.#of(session);
-    if (counts.sent - counts.received < sdkPublishWindowBytes) return true;
-    void this.#barrier(counts);
-    return false;
-  }
-  /** Sends a message and counts it, with or without room. */
-  charge(session, message2, publish = false) {
-    session.tell(message2);
-    const counts = this.#count(session, message2.length);
-    counts.told = counts.sent;
-    if (publish) counts.published = counts.sent;
-  }
-  /** Counts a large request that was sent. */
-  chargeRequest(session, bytes) {
-    this.#count(session, bytes);
-  }
-  /** Returns how many bytes of a session were counted so far. */
-  sentIn(session) {
-    return this.#counts?.session === session ? this.#counts.sent : 0;
-  }
-  /** Notes that the broker has shown that it has so many of them. */
-  received(session, bytes) {
-    const counts = this.#counts;
-    if (counts?.session !== session || bytes <= counts.received) return;
-    counts.received = bytes;
-    this.wake();
-  }
-  #count(session, bytes) {
-    const counts = this.#of(session);
-    counts.sent += bytes + sdkPublishOverhead;
-    if (counts.sent - counts.received >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
-    return counts;
-  }
-  /** Repeats an attempt at every `wake` until it returns true. Returns what withdraws it. */
-  join(attempt) {
-    this.#line.add(attempt);
-    return () => void this.#line.delete(attempt);
-  }
-  /**
-   * Repeats an attempt to send until it returns true or throws. Nothing new overtakes it, because it is made as soon as
-   * there is a session or room.
-   */
-  async wait(bytes, attempt, signal, mostMs = Infinity) {
-    const engine = this.#engine;
-    const excess = engine.isFull(bytes);
-    const leave2 = engine.enqueue(bytes);
-    const sent = new Deferred();
-    const withdraw = this.join(() => {
-      try {
-        if (!attempt()) return false;
-        sent.resolve();
-      } catch (error) {
-        sent.reject(error);
-      }
-      return true;
-    });
-    const giveUp = (reason) => {
-      withdraw();
-      sent.reject(reason);
-    };
-    const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
-    const stopTimer = engine.clock.setTimer(Math.min(mostMs, engine.limits.requestTimeoutMs), () => {
-      if (excess) giveUp(overloaded());
-      else if (engine.usable === void 0) giveUp(engine.noSession());
-      else giveUp(failure("request.timeout", "earlier messages are not confirmed", void 0, "rejected"));
-    });
-    const stopDemand = engine.demand(giveUp);
-    try {
-      await sent.promise;
-    } finally {
-      stopTimer();
-      stopSignal();
-      stopDemand?.();
-      leave2();
-    }
-  }
-  /** Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next. */
-  wake() {
-    for (const attempt of this.#line) if (attempt()) this.#line.delete(attempt);
-  }
-  /** A loop that awaits only fulfilled promises would keep renewals and reading from running. */
-  pace() {
-    const now = this.#engine.clock.now();
-    this.#turn ??= { began: now, over: new Deferred(), stop: nextTurn(() => this.#endTurn()), count: 0 };
-    const turn = this.#turn;
-    return ++turn.count >= turnMessages || now - turn.began >= turnMs ? turn.over.promise : void 0;
-  }
-  #endTurn() {
-    this.#turn?.stop();
-    this.#turn?.over.resolve();
-    this.#turn = void 0;
-  }
-  #of(session) {
-    if (this.#counts?.session === session) return this.#counts;
-    const counts = { session, sent: 0, told: 0, published: 0, confirmed: 0, received: 0 };
-    void session.ended.promise.then(() => {
-      if (counts.confirmed < counts.published) this.losses++;
-      counts.barrier?.resolve();
-    });
-    this.#counts = counts;
-    return counts;
-  }
-  /** Waits for the barrier that is under way, or sends one (N-10). Any reply will do. */
-  #barrier(counts) {
-    if (counts.barrier !== void 0) return counts.barrier.promise;
-    const { session, sent } = counts;
-    const barrier = new Deferred();
-    counts.barrier = barrier;
-    const arrived = () => {
-      counts.confirmed = sent;
-      counts.received = Math.max(counts.received, sent);
-      counts.barrier = void 0;
-      barrier.resolve();
-      this.wake();
-    };
-    session.post({ ...this.#engine.wiring.barrier, barrier: true, arrived });
-    return barrier.promise;
-  }
-  /** Waits until all is confirmed up to where a mark is now, or the session has ended. */
-  async confirm(mark) {
-    const counts = this.#counts;
-    if (counts === void 0) return;
-    const sent = counts[mark];
-    while (counts.confirmed < sent && counts.session.over === void 0) await this.#barrier(counts);
-  }
-};
-var encoder2 = new TextEncoder();
-function bytesOf(body, name = "body") {
-  if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body;
-  if (typeof body === "string" && body.isWellFormed()) return encoder2.encode(body);
-  const hint = typeof body === "object" ? ", not an object: encode it first, for example with JSON.stringify" : "";
-  throw invalid(`${name} must be a Uint8Array, or a string${hint || " without unpaired surrogates"}`);
+function bufferOf(options, domain2) {
+  const { buffer, noEcho } = checkSubscribeOptions(options);
+  if (noEcho && domain2 !== "notice") throw invalid("noEcho: only a subscription to notices has this option");
+  return buffer;
 }
 
 // ../../generated/typescript/src/core/session.ts
@@ -3760,24 +3816,6 @@ function signalOf(options, entry) {
 }
 function checkNoOptions(argument) {
   if (argument?.constructor?.name === "Object") checkOptions(argument, []);
-}
-
-// ../../generated/typescript/src/core/method.ts
-function checked(operation, route, read2) {
-  try {
-    return read2();
-  } catch (error) {
-    throw named(operation, route, error);
-  }
-}
-var backgroundSignals = /* @__PURE__ */ new WeakSet();
-function ask(engine, op, route, make, signal) {
-  const background = signal !== void 0 && backgroundSignals.has(signal);
-  return engine.operation(op, route, () => engine.exchange(op, make(), signal), background);
-}
-function encodeWord(name, word, numbers2) {
-  if (Object.hasOwn(numbers2, word)) return numbers2[word];
-  throw invalid(`${name} must be one of ${Object.keys(numbers2).join(", ")}, not ${word}`);
 }
 
 // ../../generated/typescript/src/gen/commit.ts
@@ -5037,7 +5075,7 @@ var Lease = class {
   static heldOf(lease) {
     return lease.#held;
   }
-  /** What is held. */
+  /** The lease's route. */
   get route() {
     return this.#held.key.route;
   }
@@ -5046,7 +5084,7 @@ var Lease = class {
     return this.#held.key.owner;
   }
   /**
-   * A number that grows with every grant of the route, also across broker restarts. A resource that refuses smaller
+   * A number that grows whenever the route gets a holder, also across broker restarts. A resource that rejects smaller
    * ones than it has seen is safe from holders that do not know yet that they lost the lease.
    */
   get fencingToken() {
@@ -5065,9 +5103,9 @@ var Lease = class {
     return this.#held.cancelled === void 0 ? this.#held.remainingMs : 0;
   }
   /**
-   * Aborts when the lease ends: with a LeaseLostError as its reason, or with an AbortError when it was released. That is
-   * before the broker can give the lease to somebody else because the ttl is over or because it has heard nothing of the
-   * session for too long, and never waits for the network (L-95, L-96).
+   * Aborts when the lease ends: with a LeaseLostError as its reason, or with an AbortError when it was released. That
+   * is before the broker can give the lease to somebody else because the ttl is over or because it has heard nothing of
+   * the session for too long, and never waits for the network.
    *
    * Reading it tells the client that work runs under the lease. A close or drain then aborts the signal, and renews the
    * lease until you release it or the shutdown's time is up. So release the lease even if it is lost, and
@@ -5102,8 +5140,8 @@ var Lease = class {
     });
   }
   /**
-   * Ends the lease. It has ended here at once, and the promise waits for the answer of the broker; when the signal aborts
-   * first, the release goes on. It does nothing for a lease that has ended already (L-107). A lease whose signal a
+   * Ends the lease. It has ended here at once, and the promise waits for the answer of the broker; when the signal
+   * aborts first, the release continues. It does nothing for a lease that has ended already. A lease whose signal a
    * shutdown or a stopping broker has aborted has not ended: the client waits for this call.
    */
   async release(options = {}) {
@@ -5285,13 +5323,9 @@ var Pager = class {
     for await (const page of this.#pages()) yield* page.items;
   }
 };
-async function* leasePages(engine, via, selector, { pageSize, cursor: start, signal }) {
-  let limit = 0;
-  try {
-    if (pageSize !== void 0) limit = checkNumber("pageSize", pageSize, 1, leaseListPageMax);
-  } catch (error) {
-    throw named("lease.list", selector, error);
-  }
+async function* leasePages(engine, via, selector, options) {
+  const { signal } = options;
+  const { pageSize: limit = 0, cursor: start } = checked("lease.list", selector, () => checkListOptions(options));
   for (let after = start; ; ) {
     const list = async () => {
       const request = { selector, limit, ...after === void 0 ? {} : { cursor: after } };
@@ -5372,7 +5406,7 @@ var Inventory = class {
   version;
   /** Identity of the broker process that was listed. */
   brokerLifetime;
-  /** Wall clock. */
+  /** When the inventory was taken, by the wall clock. */
   takenAt;
   /** Something may have changed since that was not seen. */
   stale;
@@ -5420,14 +5454,14 @@ var Selector = class _Selector {
       throw named("selector", text, invalid(error));
     }
   }
-  /** The text that was parsed. It is the identity of a subscription and never rewritten (R-16). */
+  /** The string that was parsed. It identifies a subscription, and is never rewritten. */
   get text() {
     return this.#pattern.text;
   }
   toString() {
     return this.text;
   }
-  /** Whether a concrete route is one of those that are selected. A text that is no route is not. */
+  /** Whether a concrete route is one of those that are selected. It is false for a string that is no route. */
   matches(route) {
     try {
       return this.#pattern.matches(parseRoute(this.#grammar, route));
@@ -5442,38 +5476,15 @@ var Selector = class _Selector {
 };
 
 // ../../generated/typescript/src/lease/observer.ts
-var hourMs = 36e5;
-var observeDefaults = {
-  reconcileMinMs,
-  reconcileMaxMs,
-  reconcileJitter,
-  pageSize: observerPage,
-  changeBuffer: obsChangeBuffer,
-  includeRenewals: false,
-  maxItems: obsViewItemsMax
-};
-function complete(options) {
-  const get = (name) => options[name] ?? observeDefaults[name];
-  const minMs = checkNumber("reconcileMinMs", get("reconcileMinMs"), 1e3, hourMs);
-  const maxMs = checkNumber("reconcileMaxMs", get("reconcileMaxMs"), minMs, 24 * hourMs);
-  const jitter = get("reconcileJitter");
-  if (!(jitter > 0 && jitter <= 0.5)) throw invalid(`reconcileJitter must be above 0 and at most 0.5, not ${jitter}`);
-  const expected = options.expectedTtlMs;
-  if (expected !== void 0) checkNumber("expectedTtlMs", expected, 1e3, leaseTtlSecsMax * 1e3);
-  return {
-    /** Time between two listings without its jitter (OB-40). */
-    intervalMs: expected === void 0 ? maxMs : Math.min(Math.max(expected / 2, minMs), maxMs),
-    jitter,
-    pageSize: checkNumber("pageSize", get("pageSize"), 1, leaseListPageMax),
-    changeBuffer: checkNumber("changeBuffer", get("changeBuffer"), 1, 1 << 16),
-    includeRenewals: get("includeRenewals"),
-    maxItems: checkNumber("maxItems", get("maxItems"), 1, 1e7)
-  };
+function intervalOf({ expectedTtlMs = Infinity, reconcileMinMs: min, reconcileMaxMs: max }) {
+  if (max < min) throw invalid(`reconcileMaxMs must be at least reconcileMinMs (${min}), not ${max}`);
+  return Math.min(Math.max(expectedTtlMs / 2, min), max);
 }
 var InventoryObserver = class {
   selector;
   #engine;
   #options;
+  #intervalMs;
   #life = new AbortController();
   // its reason is why the observer has ended
   #readers = /* @__PURE__ */ new Set();
@@ -5517,7 +5528,8 @@ var InventoryObserver = class {
   constructor(engine, selector, options) {
     this.#engine = engine;
     try {
-      this.#options = complete(options);
+      this.#options = checkObserveOptions(options);
+      this.#intervalMs = intervalOf(this.#options);
       checkSubject(leaseList, selector);
       this.selector = Selector.parse(selector);
       engine.enqueue(0)();
@@ -5572,7 +5584,7 @@ var InventoryObserver = class {
         this.#wanted = new Deferred();
         try {
           await this.#list(session, gap.signal);
-          waitMs = engine.spread(this.#options.intervalMs, this.#options.jitter);
+          waitMs = engine.spread(this.#intervalMs, this.#options.reconcileJitter);
           failures = 0;
         } catch (error) {
           gap.signal.throwIfAborted();
@@ -5601,7 +5613,7 @@ var InventoryObserver = class {
   #fail(error) {
     if (this.#over) return;
     this.#now = { ...this.#now, lastError: error };
-    const overdue = this.#engine.clock.now() - this.#syncedAt >= 3 * this.#options.intervalMs;
+    const overdue = this.#engine.clock.now() - this.#syncedAt >= 3 * this.#intervalMs;
     this.#move(this.#live && overdue ? "no_recent_pass" : this.#now.reason);
     const refused2 = error instanceof FitzError && error.fromBroker && !isTransient(error);
     if (refused2 && this.#version === 0 || codeOf(error) === "obs.view_too_large" || error instanceof SubscriptionLimitError) {
@@ -5766,8 +5778,8 @@ var InventoryObserver = class {
   }
   /**
    * Yields what changes, beginning with a reset to the current inventory as soon as there is one. Every loop gets every
-   * change; one that falls behind loses what it has not read and gets a reset instead. The loop ends when the observer is
-   * closed, and rejects when the observer has ended by itself.
+   * change; one that is too slow loses what it has not read and gets a reset instead. The loop ends when the observer
+   * is closed, and rejects when the observer has failed.
    */
   changes(options = {}) {
     const signal = signalOf(options);
@@ -5820,7 +5832,7 @@ var InventoryObserver = class {
   }
   /**
    * Waits for the first complete inventory. Rejects with the reason for which the observer has ended; when the signal
-   * aborts, the observer goes on.
+   * aborts, the observer continues.
    */
   async ready(options = {}) {
     const signal = signalOf(options);
@@ -5865,7 +5877,7 @@ var Subscription = class {
     this.selector = selector;
     this.#changes = changes;
   }
-  /** Returns the next change, or waits for it. Behind the last one it rejects with what ended the subscription. */
+  /** Returns the next change, or waits for it. After the last one it rejects with what ended the subscription. */
   next() {
     return this.#changes.next();
   }
@@ -5924,12 +5936,11 @@ var LeaseClient = class extends LeaseMethods {
     this.#engine = engine;
   }
   /**
-   * Takes the lease of a concrete route, and waits in line while another owner holds it. When the signal aborts, no lease
-   * is left behind.
+   * Takes the lease of a concrete route, and waits while another owner holds it. When the signal aborts, no lease is
+   * left behind.
    *
-   * Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is released
-   * or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in the wait queue
-   * (L-101).
+   * Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
+   * released or lost. A wait of more than 30 s is served by asking again, which keeps the position in the wait queue.
    *
    * While the broker stops in order, it waits for the next session. In Node, it rejects with `conn.goaway` instead if
    * it is called from a function of `run` that the client is waiting for.
@@ -5950,8 +5961,8 @@ var LeaseClient = class extends LeaseMethods {
   }
   /**
    * Takes the lease, calls fn with a signal that aborts when the lease ends or the signal of the options aborts, and
-   * releases the lease when fn has ended. Rejects with the error of fn, or with a LeaseLostError when the lease was lost
-   * and fn has no error of its own (L-105, L-106).
+   * releases the lease when fn has ended. Rejects with the error of fn, or with a LeaseLostError when the lease was
+   * lost and fn has no error of its own.
    *
    * When the client closes or drains, the signal aborts as for a lost lease, with the reason `client_closed`. The lease
    * is renewed until fn has ended or the shutdown's time is up, so that the next holder does not start before.
@@ -6001,7 +6012,7 @@ var LeaseClient = class extends LeaseMethods {
   }
   /** Lists the leases that match a selector. Nothing is sent before the first loop. */
   list(selector, options = {}) {
-    checkOptions(options, ["pageSize", "cursor", "signal"]);
+    checkOptions(options, listOptionNames);
     return new Pager(() => leasePages(this.#engine, this.#engine, String(selector), options));
   }
   /**
@@ -6012,7 +6023,7 @@ var LeaseClient = class extends LeaseMethods {
    * does both.
    */
   async subscribe(selector, options = {}) {
-    checkOptions(options, ["buffer", "noEcho", "signal"]);
+    checkOptions(options, subscribeOptionNames);
     const engine = this.#engine;
     const { signal } = options;
     return await engine.operation(leaseSubscribe, selector, async () => {
@@ -6032,19 +6043,10 @@ var LeaseClient = class extends LeaseMethods {
   }
   /**
    * Starts an observer, which lives until it is closed. It waits for nothing: a bad selector or option throws here, a
-   * selector that the broker refuses is reported by `ready`.
+   * selector that the broker rejects is reported by `ready`.
    */
   observe(selector, options = {}) {
-    checkOptions(options, [
-      "expectedTtlMs",
-      "reconcileMinMs",
-      "reconcileMaxMs",
-      "reconcileJitter",
-      "pageSize",
-      "changeBuffer",
-      "includeRenewals",
-      "maxItems"
-    ]);
+    checkOptions(options, observeOptionNames);
     return new InventoryObserver(this.#engine, selector, options);
   }
   async #acquire(route, waitMs, options, signal, began = this.#engine.clock.now(), callers = this.#engine.service(Holders).callers()) {
@@ -6975,13 +6977,13 @@ var Client = class {
     return this.engine.status;
   }
   /**
-   * Yields the current state and then every change, until the client is closed. A reader that falls behind misses the
+   * Yields the current state and then every change, until the client is closed. A reader that is too slow misses the
    * oldest changes and sees how many.
    */
   statusChanges(options = {}) {
     return this.engine.statusChanges(signalOf(options));
   }
-  /** What the client is at work on. */
+  /** Returns counts of the client's current and past work. */
   stats() {
     const { engine } = this;
     const session = engine.live;
@@ -7013,10 +7015,10 @@ var Client = class {
   /**
    * Closes the client in order: its workers and consumers are drained, then the holders are cancelled and awaited, and
    * then its outboxes are drained. A holder is a function of `lease.run`, or a lease or held key whose `signal` you
-   * have read. After that nothing new begins, which fails with `conn.closed`; requests, calls, transfers and
-   * transactions in flight are waited for, but no acquire in line and no receive that waits, and then the other leases
-   * and held keys are released. When the signal aborts, what still runs is given up. Without a signal, a function gets
-   * four times the close timeout to return, and a handle gets the close timeout to be released.
+   * have read. After that, new calls fail with `conn.closed`. It waits for requests, calls, transfers and transactions
+   * in flight, but not for a queued acquire or a waiting receive, and then releases the other leases and held keys.
+   * When the signal aborts, whatever still runs is cancelled. Without a signal, a function gets four times the close
+   * timeout to return, and a handle gets the close timeout to be released.
    */
   async drain(options = {}) {
     await drain(this.engine, signalOf(options));
@@ -7146,13 +7148,13 @@ function latency(seconds) {
   return seconds >= 1e-3 || seconds === 0 ? `${count(seconds * 1e3)} ms` : `${Math.round(seconds * 1e6)} \xB5s`;
 }
 function size(bytes) {
-  const units2 = ["B", "KiB", "MiB", "GiB", "TiB"];
-  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units2.length - 1);
-  return `${count(bytes / 1024 ** power)} ${units2[power]}`;
+  const units3 = ["B", "KiB", "MiB", "GiB", "TiB"];
+  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units3.length - 1);
+  return `${count(bytes / 1024 ** power)} ${units3[power]}`;
 }
 function duration(seconds) {
-  const units2 = { d: 86400, h: 3600, min: 60 };
-  const [unit, length] = Object.entries(units2).find(([, length2]) => seconds >= 2 * length2) ?? ["s", 1];
+  const units3 = { d: 86400, h: 3600, min: 60 };
+  const [unit, length] = Object.entries(units3).find(([, length2]) => seconds >= 2 * length2) ?? ["s", 1];
   return `${Math.floor(seconds / length)} ${unit}`;
 }
 var times = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23" });
@@ -10265,9 +10267,9 @@ var settings = {
   endings: ["Stream of endings", "none"]
 };
 var names3 = Object.keys(settings);
-var units = { d: 864e5, h: 36e5, m: 6e4, s: 1e3, ms: 1 };
+var units2 = { d: 864e5, h: 36e5, m: 6e4, s: 1e3, ms: 1 };
 function span(ms) {
-  const [unit, length] = Object.entries(units).find(([, length2]) => ms % length2 === 0) ?? ["ms", 1];
+  const [unit, length] = Object.entries(units2).find(([, length2]) => ms % length2 === 0) ?? ["ms", 1];
   return `${ms / length}${unit}`;
 }
 function written(policy, name) {
@@ -10291,7 +10293,7 @@ function parse(name, text) {
 function parseDuration(title, text) {
   const [, number, unit = ""] = /^(\d+) *(ms|[smhd])$/.exec(text) ?? [];
   if (number === void 0) throw new Error(`${title} must be a duration such as 500ms, 30s, 5m, 12h or 7d`);
-  return String(Number(number) * (units[unit] ?? 1));
+  return String(Number(number) * (units2[unit] ?? 1));
 }
 function rateText(policy, name = "rate") {
   return `${count(policy[name] ?? 0)} per ${span(policy[`${name}_period_ms`] ?? 1e3)}`;
@@ -11430,8 +11432,8 @@ var EventSubscription = class {
     }
   }
   /**
-   * Returns the next item or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
-   * the client was closed, or with the refusal that keeps the subscription from coming back.
+   * Returns the next item or gap, or waits for it. After the last one it rejects with a SubscriptionLostError when the
+   * client was closed, or with the broker's error if the subscription cannot be restored.
    */
   async next() {
     const result = await this.#items.next();
@@ -11585,9 +11587,9 @@ var NoticeClient = class extends NoticeMethods {
     this.#publisher = engine.service(Publisher);
   }
   /**
-   * Hands a notice to the session. It does not wait for the broker, unless that is far behind; `flush` reports whether
-   * it took the notice. The body is copied at once, a text as UTF-8. Notices are sent in the order of their calls; that
-   * of a call which rejects was not sent.
+   * Hands a notice to the session. It does not wait for the broker, unless too much is still unsent; `flush` reports
+   * whether it took the notice. The body is copied at once, a string as UTF-8. Notices are sent in the order of their
+   * calls; that of a call which rejects was not sent.
    *
    * A notice that the broker rejects is logged. If a permission was missing, the next publish to that route rejects with
    * `notice.unauthorized`, unless `flush` has returned the rejection. The one after it is sent again.
@@ -11601,8 +11603,8 @@ var NoticeClient = class extends NoticeMethods {
     });
   }
   /**
-   * Waits until the broker has taken or refused every notice that was published before, and returns the refusals since
-   * the last flush. It rejects once with `conn.lost` when a session has ended before that was known.
+   * Waits until the broker has accepted or rejected every notice that was published before, and returns the rejections
+   * since the last `flush`. It rejects once with `conn.lost` when a session has ended before that was known.
    */
   async flush(options = {}) {
     checkOptions(options, ["signal"]);
@@ -11612,11 +11614,11 @@ var NoticeClient = class extends NoticeMethods {
   /**
    * Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
    *
-   * When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
-   * itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
+   * When the reader is too slow the oldest notices are dropped. After a reconnect the subscription is restored
+   * automatically. Both leave a gap. What the broker drops for a slow connection is a gap too.
    */
   async subscribe(pattern, options = {}) {
-    checkOptions(options, ["buffer", "noEcho", "signal"]);
+    checkOptions(options, subscribeOptionNames);
     return await subscribe(this.#engine, options.noEcho ? noEchoSource : source, pattern, options);
   }
 };

@@ -21,24 +21,24 @@ import { upload } from './transfer/upload.js';
 
 /** What a client is at work on at one moment. The counts from `sessions` on are sums since it was made. */
 export interface ClientStats {
-  /** Requests that are sent and whose last reply has not arrived, those that were given up included. */
+  /** Requests that are sent and whose last reply has not arrived, including cancelled and timed-out ones. */
   readonly pending: number;
   readonly givenUp: number;
   /** Requests that wait to be sent. */
   readonly queued: number;
   readonly leases: number;
-  /** Acquires that are under way or wait in the line of this client. */
+  /** Acquires that are in flight, or queued in this client. */
   readonly acquiring: number;
-  /** As the broker knows them: subscriptions and observers of one selector share one. */
+  /** Registrations at the broker. The subscriptions and observers of one selector share one. */
   readonly registrations: number;
   /** Changes that open subscriptions have and their readers have not. */
   readonly buffered: number;
   readonly sessions: number;
-  /** Records that the client does not know and has ignored (W-05). */
+  /** Records that the client does not know and has ignored. */
   readonly unknownRecords: number;
-  /** Replies of requests that were given up (W-58). */
+  /** Replies that arrived after their requests were cancelled or had timed out. */
   readonly lateReplies: number;
-  /** Messages that outboxes have given up although they may be in their queues. */
+  /** Messages that outboxes have abandoned although they may be in their queues. */
   readonly outboxUnknown: number;
   /** Messages that were still unsent when their outboxes ended. */
   readonly outboxUnsent: number;
@@ -136,14 +136,14 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Yields the current state and then every change, until the client is closed. A reader that falls behind misses the
+   * Yields the current state and then every change, until the client is closed. A reader that is too slow misses the
    * oldest changes and sees how many.
    */
   statusChanges(options: CallOptions = {}): AsyncIterableIterator<ConnStatus> {
     return this.engine.statusChanges(signalOf(options));
   }
 
-  /** What the client is at work on. */
+  /** Returns counts of the client's current and past work. */
   stats(): ClientStats {
     const { engine } = this;
     const session = engine.live;
@@ -186,10 +186,10 @@ export class Client implements AsyncDisposable {
   /**
    * Closes the client in order: its workers and consumers are drained, then the holders are cancelled and awaited, and
    * then its outboxes are drained. A holder is a function of `lease.run`, or a lease or held key whose `signal` you
-   * have read. After that nothing new begins, which fails with `conn.closed`; requests, calls, transfers and
-   * transactions in flight are waited for, but no acquire in line and no receive that waits, and then the other leases
-   * and held keys are released. When the signal aborts, what still runs is given up. Without a signal, a function gets
-   * four times the close timeout to return, and a handle gets the close timeout to be released.
+   * have read. After that, new calls fail with `conn.closed`. It waits for requests, calls, transfers and transactions
+   * in flight, but not for a queued acquire or a waiting receive, and then releases the other leases and held keys.
+   * When the signal aborts, whatever still runs is cancelled. Without a signal, a function gets four times the close
+   * timeout to return, and a handle gets the close timeout to be released.
    */
   async drain(options: CallOptions = {}): Promise<void> {
     await drain(this.engine, signalOf(options));
@@ -197,9 +197,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Releases the client's leases, held keys and consumers' messages, flushes its outboxes if it is connected, and ends
-   * its subscriptions and its session, all within the close timeout. It can be called again; calls that are running fail
-   * with `conn.closed`.
+   * Releases the client's leases, held keys and consumers' messages, sends what its outboxes hold if it is connected,
+   * and ends its subscriptions and its session, all within the close timeout. It can be called again; calls that are
+   * running fail with `conn.closed`.
    *
    * If outboxes have abandoned messages that their `drain` has not counted, the first call rejects with
    * `outbox.abandoned` once the client is closed. So do `drain`, `runUntilSignal` and the end of `await using`.

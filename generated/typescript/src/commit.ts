@@ -7,12 +7,11 @@
  * @module
  */
 
-export {
-  Commit,
-  type CommitAppendOptions,
-  type CommitDeleteOptions,
-  type CommitIncrementOptions,
-  type CommitInsertOptions,
-  type CommitPutOptions,
-  type CommitSendOptions,
-} from './commit/client.js';
+export { Commit, type CommitSendOptions } from './commit/client.js';
+export type {
+  CommitAppendOptions,
+  CommitDeleteOptions,
+  CommitIncrementOptions,
+  CommitInsertOptions,
+  CommitPutOptions,
+} from './gen/options.js';

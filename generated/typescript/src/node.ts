@@ -28,8 +28,8 @@ onListening((signal) => setMaxListeners(0, signal));
 /** How a client is made in Node. */
 export interface NodeConnectOptions extends ConnectOptions {
   /**
-   * File that holds the token of each session, in place of `token`. White space around the token does not count.
-   * Without either option, the default is the environment variable FITZ_TOKEN_FILE.
+   * File that holds the token of each session, instead of `token`. White space around the token does not count. Without
+   * either option, the default is the environment variable FITZ_TOKEN_FILE.
    */
   readonly tokenFile?: string;
   readonly tls?: TlsOptions;
@@ -42,12 +42,13 @@ export interface NodeConnectOptions extends ConnectOptions {
  * on this machine. `host:port` without a scheme means TCP, or WebSocket if it has a path or the port 4190, and TLS if
  * the option `tls` is given. On Windows, `pipe://NAME` is a named pipe; Node lets its server impersonate the client.
  *
- * For a cluster, give a name that resolves to all nodes, or several urls with commas between them: the client tries every
- * address. `fitzs://sha256:HEX@host:port` trusts the broker whose public key has that hash, in place of a CA.
+ * For a cluster, give a name that resolves to all nodes, or several urls with commas between them: the client tries
+ * every address. `fitzs://sha256:HEX@host:port` trusts the broker whose public key has that hash, instead of a CA.
  *
- * One attempt is made, so that a mistake shows at once; `waitForBroker` makes more. Afterwards the client connects again
- * until it is closed, or a JWT that was given as a string has expired. Rejects with `config.invalid` for a bad url,
- * option or file, `auth.rejected` when the broker refuses the token, and `conn.refused` when there is no session.
+ * One attempt is made, so that a wrong setting shows at once; `waitForBroker` makes more. Afterwards the client
+ * connects again until it is closed, or a JWT that was given as a string has expired. Rejects with `config.invalid` for
+ * a bad url, option or file, `auth.rejected` when the broker rejects the token, and `conn.refused` when there is no
+ * session.
  */
 export async function connect(url?: string, options: NodeConnectOptions = {}): Promise<Client> {
   const client = newClient(url, options);

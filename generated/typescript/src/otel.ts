@@ -47,7 +47,7 @@ const otherRoutes = '_OTHER';
 /** Options of `openTelemetry`. */
 export interface OpenTelemetryOptions {
   /**
-   * Leaves the route out of every span's name: `fitz.queue.send` in place of `fitz.queue.send queue://shop/jobs/mail`.
+   * Leaves the route out of every span's name: `fitz.queue.send` instead of `fitz.queue.send queue://shop/jobs/mail`.
    * The route remains an attribute of the span, but is left out of metrics too. The default is false.
    */
   readonly omitRouteInSpanNames?: boolean | undefined;

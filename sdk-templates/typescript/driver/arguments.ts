@@ -1,16 +1,16 @@
+import { optionArguments } from '../src/gen/driver_options.js';
 import { Failure } from './failure.js';
 
 const text = '';
 const number = 0;
 const flag = false;
 
-/** The arguments of all commands, each with a value of its type. */
+/** The commands' arguments, each with a value of its type. Those that only generated functions read are not listed. */
 const known = {
   url: text,
   mode: text,
   route: text,
   selector: text,
-  cursor: text,
   cursorOf: text,
   dir: text,
   bytes: text,
@@ -27,31 +27,22 @@ const known = {
   manualRenew: flag,
   heed: flag,
   paused: flag,
-  includeRenewals: flag,
   id: number,
   n: number,
   inFlight: number,
   queue: number,
   statusEvents: number,
   pageSize: number,
-  buffer: number,
-  changeBuffer: number,
-  maxItems: number,
   queueBytes: number,
   maxFrame: number,
-  reconcileJitter: number,
   connectTimeoutMs: number,
   requestTimeoutMs: number,
   closeTimeoutMs: number,
   ttlMs: number,
   waitMs: number,
-  expectedTtlMs: number,
-  reconcileMinMs: number,
-  reconcileMaxMs: number,
   wallShiftMs: number,
   toMs: number,
   timeoutMs: number,
-  concurrency: number,
   request: number,
   crash: flag,
   method: text,
@@ -61,33 +52,23 @@ const known = {
   end: text,
   message: text,
   offset: text,
-  from: text,
   metadata: text,
   type: text,
-  typePrefix: text,
   cron: text,
   readOnly: flag,
   buffered: flag,
-  noEcho: flag,
   reverse: flag,
   stuck: flag,
   naive: flag,
-  completeOnReturn: flag,
-  stopWhenStuck: flag,
   jump: flag,
   events: flag,
   opentelemetry: flag,
-  inDoubt: text,
   serviceName: text,
   follow: flag,
   single: flag,
-  count: number,
   delayMs: number,
   reservationMs: number,
-  prefetch: number,
   reason: text,
-  undecodable: flag,
-  wholeQueue: flag,
   name: text,
   step: text,
   allowFailure: flag,
@@ -98,14 +79,9 @@ const known = {
   version: text,
   ifVersion: text,
   expectedOffset: text,
-  dataId: text,
   lease: text,
   fencingToken: text,
   lifetime: text,
-  fromEnd: flag,
-  failOnRemoved: flag,
-  skipRemoved: flag,
-  sinceMs: number,
   maxAttempts: number,
   expiresAfterMs: number,
   bodyMax: number,
@@ -115,23 +91,15 @@ const known = {
   zeros: number,
   discard: flag,
   download: flag,
-  attachments: flag,
   queueRoute: text,
-  order: text,
-  window: number,
   amount: text,
   keys: [] as string[],
   level: text,
-  full: text,
-  maxMessages: number,
-  maxBytes: number,
   number: text,
   attachment: {} as { id: string; size: number | string },
   headers: {} as Record<string, string>,
   fence: {} as Record<string, unknown>,
   parts: [] as Record<string, unknown>[],
-  types: [] as string[],
-  exceptTypes: [] as string[],
   entries: [] as Record<string, unknown>[],
   values: {} as Record<string, unknown>,
   options: {} as Record<string, unknown>,
@@ -147,7 +115,10 @@ export function argumentsOf(args: Record<string, unknown>): Arguments {
     const camel = key.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
     // The queue of client.connect is a number, and that of stream.consume is a route.
     const name = key === 'queue' && 'selector' in args ? 'queueRoute' : camel;
-    if (!(name in known)) throw new Failure(`no command has the argument ${key}`);
+    if (!(name in known)) {
+      if (optionArguments.includes(key)) continue;
+      throw new Failure(`no command has the argument ${key}`);
+    }
     const type = typeof known[name as keyof typeof known];
     if (value !== null) out[name] = type === 'number' ? Number(value) : type === 'string' ? String(value) : value;
   }

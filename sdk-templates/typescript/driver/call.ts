@@ -51,6 +51,8 @@ export interface Line {
 export class Call {
   readonly driver: Driver;
   readonly args: Arguments;
+  /** The arguments as the runner has sent them, from which generated functions read the options. */
+  readonly json: Readonly<Record<string, unknown>>;
   /** Name of the handle that it makes. */
   readonly as: string;
   /** Name of the handle that it is done to. */
@@ -59,7 +61,8 @@ export class Call {
 
   constructor(driver: Driver, line: Line, signal: AbortSignal) {
     this.driver = driver;
-    this.args = argumentsOf(line.args ?? {});
+    this.json = line.args ?? {};
+    this.args = argumentsOf(this.json);
     this.#signal = signal;
     this.as = line.as ?? '';
     this.handleName = line.of ?? line.client ?? '';

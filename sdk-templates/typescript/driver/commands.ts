@@ -16,6 +16,7 @@ import {
 import { notice } from '@fitzwire/client/notice';
 import { rpc } from '@fitzwire/client/rpc';
 import { callNamed } from '@fitzwire/client/testing';
+import { parseObserveOptions } from '../src/gen/driver_options.js';
 import { bodyOf, given, hex } from './arguments.js';
 import { attachmentCommands, sourceOf as chunksOf, Sink } from './attachment.js';
 import type { Call, Commands, Result } from './call.js';
@@ -328,19 +329,7 @@ function leaseChange({ route, revision, held }: LeaseChange): Result {
 // Observers.
 
 function openObserver(call: Call): void {
-  const { selector = '', expectedTtlMs, reconcileMinMs, reconcileMaxMs, reconcileJitter, ...rest } = call.args;
-  const { pageSize, changeBuffer, includeRenewals, maxItems } = rest;
-  const options = given({
-    expectedTtlMs,
-    reconcileMinMs,
-    reconcileMaxMs,
-    reconcileJitter,
-    pageSize,
-    changeBuffer,
-    includeRenewals,
-    maxItems,
-  });
-  const observer = call.handle('client').lease.observe(selector, options);
+  const observer = call.handle('client').lease.observe(call.args.selector ?? '', parseObserveOptions(call.json));
   call.keep({ observer });
   let last = 'starting undefined';
   void report(observer.statusChanges(), ({ state, reason }) => {

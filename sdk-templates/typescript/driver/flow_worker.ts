@@ -1,10 +1,12 @@
 // The worker of conformance/flows, which interprets the programs that the tests give it.
+
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, connect } from '@fitzwire/client';
 import { FinalError, type Flow, type QueueMessage, queue, StepFailed } from '@fitzwire/client/queue';
+import { parseStepOptions } from '../src/gen/driver_options.js';
 
 interface Op {
   readonly op: string;
@@ -16,9 +18,7 @@ interface Op {
   readonly then?: (Op[] | null)[];
   readonly limit?: number;
   readonly block?: boolean;
-  readonly added?: boolean;
   readonly children?: string[];
-  readonly attempts?: number;
   readonly timeout_ms?: number;
   readonly rethrow?: boolean;
   readonly stubborn?: boolean;
@@ -145,7 +145,7 @@ class Run {
       if (error !== undefined) throw final ? new FinalError(error) : new Error(error);
       return value;
     };
-    return await this.#flow.step(name, work, { attempts: op.attempts, timeoutMs: op.timeout_ms, added: op.added });
+    return await this.#flow.step(name, work, parseStepOptions({ ...op }));
   }
 
   async #try(op: Op, trace: string[]): Promise<void> {

@@ -1,5 +1,6 @@
 import type { Level } from '@fitzwire/client';
-import { type OutboxFull, type OutboxInDoubt, queue } from '@fitzwire/client/queue';
+import { queue } from '@fitzwire/client/queue';
+import { parseOutboxOptions } from '../src/gen/driver_options.js';
 import { bodyOf } from './arguments.js';
 import type { Commands } from './call.js';
 import { queueEntryOf } from './queue.js';
@@ -7,10 +8,7 @@ import { queueEntryOf } from './queue.js';
 export const outboxCommands: Commands = {
   'client.sync': (call) => call.handle('client').sync(call.args.level as Level, call),
   'outbox.open': (call) => {
-    const { route = '', full, level, maxMessages, maxBytes } = call.args;
-    const options = { full: full as OutboxFull | undefined, level: level as Level | undefined, maxMessages, maxBytes };
-    const inDoubt = call.args.inDoubt as OutboxInDoubt | undefined;
-    call.keep({ outbox: queue(call.handle('client')).outbox(route, { ...options, inDoubt }) });
+    call.keep({ outbox: queue(call.handle('client')).outbox(call.args.route ?? '', parseOutboxOptions(call.json)) });
   },
   'outbox.put': async (call) => {
     const [outbox, { args }] = [call.handle('outbox'), call];

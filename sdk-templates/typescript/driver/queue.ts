@@ -1,5 +1,11 @@
 import { type QueueClient, type QueueEntry, type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
 import { parseQueueEntry } from '@fitzwire/client/testing';
+import {
+  parseConsumeOptions,
+  parsePauseOptions,
+  parseReceiveOptions,
+  parseRetryOptions,
+} from '../src/gen/driver_options.js';
 import { type Arguments, bodyOf, given, hex } from './arguments.js';
 import { attached, attachmentOf } from './attachment.js';
 import type { Call, Commands, Handles, Result } from './call.js';
@@ -19,24 +25,21 @@ export const queueCommands: Commands = {
     return { message: await queue(call.handle('client')).send(route, bodyOf(call.args), options) };
   },
   'queue.receive': async (call) => {
-    const { selector = '', count, waitMs, reservationMs, attachments } = call.args;
-    const options = { count, waitMs, reservationMs, attachments, signal: call.signal };
     const jobs = queue(call.handle('client'));
-    const messages = await jobs.receive(selector, options);
+    const messages = await jobs.receive(call.args.selector ?? '', {
+      ...parseReceiveOptions(call.json),
+      signal: call.signal,
+    });
     return { items: messages.map((message) => keep(call, jobs, message)) };
   },
   'queue.extend': (call) => messageOf(call).extend(call.args.reservationMs ?? 0, call),
   'queue.complete': (call) => messageOf(call).complete(call),
-  'queue.retry': (call) => {
-    const { reason = '', delayMs, undecodable } = call.args;
-    return messageOf(call).retry(reason, { delayMs, undecodable, signal: call.signal });
-  },
+  'queue.retry': (call) =>
+    messageOf(call).retry(call.args.reason ?? '', { ...parseRetryOptions(call.json), signal: call.signal }),
   'queue.reject': (call) => messageOf(call).reject(call.args.reason ?? '', call),
   'queue.snooze': (call) => messageOf(call).snooze(call.args.delayMs ?? 0, call),
-  'queue.pause': (call) => {
-    const { delayMs = 0, wholeQueue } = call.args;
-    return messageOf(call).pause(delayMs, { wholeQueue, signal: call.signal });
-  },
+  'queue.pause': (call) =>
+    messageOf(call).pause(call.args.delayMs ?? 0, { ...parsePauseOptions(call.json), signal: call.signal }),
   'queue.set_result': (call) => messageOf(call).setResult(bodyOf(call.args)),
   'queue.progress': (call) => messageOf(call).progress(call.args.text ?? '', call),
   'queue.subscribe': (call) => subscribeToNotices(call, (...all) => queue(call.handle('client')).subscribe(...all)),
@@ -113,19 +116,9 @@ export function scriptedHandler(call: Call): { handle: QueueHandler; deliveries:
 }
 
 async function consume(call: Call): Promise<void> {
-  const { selector = '', concurrency, reservationMs, prefetch, timeoutMs, attachments } = call.args;
-  const { completeOnReturn, stopWhenStuck } = call.args;
+  const { selector = '' } = call.args;
   const { handle, deliveries } = scriptedHandler(call);
-  const options = {
-    concurrency,
-    reservationMs,
-    prefetch,
-    timeoutMs,
-    attachments,
-    completeOnReturn,
-    stopWhenStuck,
-    signal: call.signal,
-  };
+  const options = { ...parseConsumeOptions(call.json), signal: call.signal };
   call.keep({ consumer: await queue(call.handle('client')).consume(selector, handle, options), deliveries });
 }
 

@@ -1,4 +1,5 @@
 import { type RpcClient, type RpcHandler, type RpcRequest, rpc } from '@fitzwire/client/rpc';
+import { parseServeOptions } from '../src/gen/driver_options.js';
 import { type Arguments, bodyOf, hex } from './arguments.js';
 import { attached, type Sink, sourceOf } from './attachment.js';
 import type { Call } from './call.js';
@@ -47,8 +48,8 @@ export async function serve(call: Call): Promise<void> {
     if (args.fail !== undefined) throw new Error(args.fail);
     return bodyOf(args);
   };
-  const { selector = '', concurrency, attachments } = call.args;
-  const options = { concurrency, attachments, signal: call.signal };
+  const { selector = '' } = call.args;
+  const options = { ...parseServeOptions(call.json), signal: call.signal };
   const worker = await rpc(call.handle('client')).serve(selector, handle, options);
   call.keep({ worker, handlers });
 }

@@ -1,11 +1,6 @@
-import {
-  type StreamConsumerOrder,
-  type StreamConsumerStart,
-  type StreamEntry,
-  type StreamRecord,
-  stream,
-} from '@fitzwire/client/stream';
-import { type Arguments, argumentsOf, big, bodyOf, hex, unhex } from './arguments.js';
+import { type StreamEntry, type StreamRecord, stream } from '@fitzwire/client/stream';
+import { parseReadOptions, parseStreamConsumeOptions } from '../src/gen/driver_options.js';
+import { type Arguments, argumentsOf, bodyOf, hex, unhex } from './arguments.js';
 import { attached, attachmentOf } from './attachment.js';
 import type { Commands, Result } from './call.js';
 import { scriptedHandler } from './queue.js';
@@ -25,22 +20,13 @@ export const streamCommands: Commands = {
     call.keep({ writer: stream(call.handle('client')).writer(route, BigInt(offset), { buffered }) });
   },
   'stream.read': (call) => {
-    const { selector = '', follow, from = 0, types, exceptTypes, typePrefix, pageSize } = call.args;
-    const { fromEnd, sinceMs, dataId, cursor, failOnRemoved, skipRemoved } = call.args;
-    const since = sinceMs === undefined ? undefined : new Date(sinceMs);
-    const start = { from: BigInt(from), cursor, fromEnd, since, dataId: big(dataId) };
-    const options = { ...start, types, exceptTypes, typePrefix, pageSize, failOnRemoved, skipRemoved };
-    const reader = stream(call.handle('client'))[follow ? 'follow' : 'read'](selector, options);
+    const { selector = '', follow } = call.args;
+    const reader = stream(call.handle('client'))[follow ? 'follow' : 'read'](selector, parseReadOptions(call.json));
     call.keep({ reader, stream: readAtOnce(call, reader, (item) => ({ ...record(item), cursor: item.cursor })) });
   },
   'stream.consume': async (call) => {
-    const { selector = '', queueRoute = '', sinceMs, types, exceptTypes, typePrefix, window } = call.args;
-    const { concurrency, reservationMs, prefetch, timeoutMs } = call.args;
-    const order = call.args.order as StreamConsumerOrder | undefined;
-    const start = call.args.start as StreamConsumerStart | undefined;
-    const since = sinceMs === undefined ? undefined : new Date(sinceMs);
-    const definition = { order, start, since, types, exceptTypes, typePrefix, window };
-    const options = { ...definition, concurrency, reservationMs, prefetch, timeoutMs, signal: call.signal };
+    const { selector = '', queueRoute = '' } = call.args;
+    const options = { ...parseStreamConsumeOptions(call.json), signal: call.signal };
     const { handle, deliveries } = scriptedHandler(call);
     const consumer = await stream(call.handle('client')).consume(selector, queueRoute, handle, options);
     call.keep({ consumer, deliveries });

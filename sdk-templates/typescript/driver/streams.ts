@@ -1,7 +1,8 @@
 import type { Cursor, LeaseClient, SubscribeOptions } from '@fitzwire/client';
 import type { NoticeEvent, NoticeGap } from '@fitzwire/client/notice';
 import { namedSubscriptions } from '@fitzwire/client/testing';
-import { given, hex } from './arguments.js';
+import { parseSubscribeOptions } from '../src/gen/driver_options.js';
+import { hex } from './arguments.js';
 import type { Call, Commands, Result } from './call.js';
 import { describe } from './failure.js';
 
@@ -129,8 +130,8 @@ export function readAtOnce<T>(call: Call, items: AsyncIterable<T>, write: (item:
 type Open<T> = (selector: string, options: SubscribeOptions) => Promise<AsyncIterable<T>>;
 
 export async function subscribe<T>(call: Call, open: Open<T>, write: (item: T) => Result): Promise<void> {
-  const { selector = '', buffer, noEcho, paused } = call.args;
-  const stream = ahead(call, await open(selector, { ...given({ buffer, noEcho }), signal: call.signal }), write);
+  const { selector = '', paused } = call.args;
+  const stream = ahead(call, await open(selector, { ...parseSubscribeOptions(call.json), signal: call.signal }), write);
   call.keep({ stream });
   if (!paused) stream.start();
 }

@@ -14,9 +14,9 @@ export * from './exports.js';
  * Without a scheme, `host:4190` and `host:port/path` mean `ws://`. For a cluster, give several urls with commas
  * between them.
  *
- * One attempt is made, so that a mistake shows at once; `waitForBroker` makes more. Afterwards the client connects again
- * until it is closed, or a JWT that was given as a string has expired. Rejects with `config.invalid` for a bad url or
- * option, `auth.rejected` when the broker refuses the token, and `conn.refused` when there is no session.
+ * One attempt is made, so that a wrong setting shows at once; `waitForBroker` makes more. Afterwards the client
+ * connects again until it is closed, or a JWT that was given as a string has expired. Rejects with `config.invalid` for
+ * a bad url or option, `auth.rejected` when the broker rejects the token, and `conn.refused` when there is no session.
  */
 export async function connect(url: string, options: ConnectOptions = {}): Promise<Client> {
   checkOptions(options, connectOptions);

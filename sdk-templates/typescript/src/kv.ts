@@ -7,13 +7,11 @@
 import type { Client } from './client.js';
 import { KvClient } from './kv/client.js';
 
-export type { WriteOptions } from './durable/transaction.js';
 export type * from './gen/kv_methods.js';
-export type { SetOptions } from './kv/client.js';
+export type { HoldOptions, ScanOptions, SetOptions, WriteOptions } from './gen/options.js';
 export type { KvEntry } from './kv/entry.js';
 export type { HeldKey } from './kv/held.js';
-export type { HoldOptions } from './kv/hold.js';
-export type { KvPair, KvTransaction, ScanOptions } from './kv/transaction.js';
+export type { KvPair, KvTransaction } from './kv/transaction.js';
 export type { KvChange } from './kv/view.js';
 export type { KvClient };
 

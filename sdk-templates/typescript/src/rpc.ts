@@ -7,8 +7,9 @@
 import type { Client } from './client.js';
 import { RpcClient } from './rpc/client.js';
 
+export type { ServeOptions } from './gen/options.js';
 export type * from './gen/rpc_methods.js';
-export type { CallOptions, ServeOptions } from './rpc/client.js';
+export type { CallOptions } from './rpc/client.js';
 export type { RpcHandler, RpcRequest } from './rpc/invocation.js';
 export type { RpcWorker } from './rpc/worker.js';
 export type { RpcClient };

@@ -7,12 +7,11 @@
 import type { Client } from './client.js';
 import { StreamClient } from './stream/client.js';
 
-export type { WriteOptions } from './durable/transaction.js';
+export type { ReadOptions, StreamConsumeOptions, WriteOptions } from './gen/options.js';
 export type * from './gen/stream_methods.js';
 export type { StreamEntry } from './stream/append.js';
 export type { StreamInfo, StreamWriter } from './stream/client.js';
-export type { StreamConsumeOptions } from './stream/consume.js';
-export type { ReadOptions, StreamReader, StreamRecord } from './stream/reader.js';
+export type { StreamReader, StreamRecord } from './stream/reader.js';
 export type { StreamClient };
 
 /** Returns the operations on streams of a client. */

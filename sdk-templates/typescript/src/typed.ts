@@ -1,5 +1,5 @@
 /**
- * Handles that send and receive values in place of bytes. Each has one route, and does no I/O when it is made.
+ * Handles that send and receive values instead of bytes. Each has one route, and does no I/O when it is made.
  *
  * A payload's type is a Standard Schema, such as one of zod or valibot, or a `PayloadCodec`. Without either it is
  * unchecked JSON. Whatever does not fit the type fails with `payload.invalid`, whose message names the field.

@@ -52,6 +52,29 @@ test('an unknown option rejects its call, and names the right one', async (t) =>
   assert.deepEqual([...types], before);
 });
 
+test('an option that is out of its range fails in its operation, with its name and its range', async (t) => {
+  const { client, types } = await world(t);
+  const before = [...types];
+  const [jobs, values, leases] = [queue(client), kv(client), 'lease://a/b/*'];
+  const calls: [call: () => unknown, operation: string, message: RegExp][] = [
+    [() => jobs.consume(route, () => {}, { concurrency: 0 }), 'queue.receive', /concurrency .* from 1 to 1024, not 0/],
+    [() => jobs.consume(route, () => {}, { timeoutMs: 0.5 }), 'queue.receive', /timeoutMs must be a whole number/],
+    [() => stream(client).consume(log, route, () => {}, { prefetch: -1 }), 'queue.receive', /prefetch .* 0 to 1024/],
+    [() => jobs.receive(route, { reservationMs: 1500 }), 'queue.receive', /reservationMs must be whole seconds from 1/],
+    [() => jobs.outbox(route, { full: 'wait' as never }), 'queue.outbox', /full must be one of block, drop, fail/],
+    [() => values.set(keys, 'k', '', { ttlMs: -1 }), 'kv.put', /ttlMs must be from 0 to \d+ \(kv_ttl_ms_max\)/],
+    [() => values.set(keys, 'k', '', { ifVersion: null as never }), 'kv.put', /ifVersion must be a bigint/],
+    [() => values.hold(keys, 'k', '', 1000, { waitMs: Number.NaN }), 'kv.hold', /waitMs must be at least 0/],
+    [() => Array.fromAsync(stream(client).read(log, { since: new Date(-1) })), 'stream.read', /since must be a Date/],
+    [() => Array.fromAsync(client.lease.list(leases, { pageSize: 0 })), 'lease.list', /pageSize .* from 1 to/],
+    [() => client.lease.observe(leases, { reconcileJitter: 0 }), 'lease.observe', /above 0 and at most 0.5, not 0/],
+    [() => client.lease.observe(leases, { reconcileMaxMs: 1000 }), 'lease.observe', /at least reconcileMinMs/],
+  ];
+  for (const [call, operation, message] of calls)
+    await assert.rejects(async () => call(), { code, operation, message });
+  assert.deepEqual([...types], before);
+});
+
 test('a hint names only a close option or the right place', async (t) => {
   const { client } = await world(t);
   const [jobs, entry] = [queue(client), { body: '' }];

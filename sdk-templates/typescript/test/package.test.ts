@@ -65,7 +65,13 @@ const options = {
 };
 
 test('the package, installed into an empty folder, does what its README and its examples say', async (t) => {
-  const tarball = run(join(here, '../..'), 'go', ['run', './internal/dev/cmd/sdktest', '--pack', folder, 'typescript']).trim();
+  const tarball = run(join(here, '../..'), 'go', [
+    'run',
+    './internal/dev/cmd/sdktest',
+    '--pack',
+    folder,
+    'typescript',
+  ]).trim();
   run(folder, join(tools, 'publint'), ['--strict', tarball]);
   run(folder, join(tools, 'attw'), [tarball]); // also the resolution node10, which --module commonjs selects before TypeScript 6
   mkdirSync(project);

@@ -4,7 +4,7 @@
 export interface Clock {
   /** Milliseconds since some fixed instant. It never goes back, whatever happens to the time of day. */
   now(): number;
-  /** Calls fn once, when so many milliseconds have passed: maybe late, never early. Returns what prevents the call. */
+  /** Calls `fn` once after `ms` milliseconds, maybe late but never early. Returns a function that cancels the call. */
   setTimer(ms: number, fn: () => void): () => void;
   /** The time of day, for people and for an outbox's check of `runAt`. Default: that of the machine. */
   wall?(): Date;

@@ -27,15 +27,15 @@ export class FitzError extends Error {
 
   /** What happened, for example `lease.held` or `conn.lost`. */
   readonly code: ErrorCode;
-  /** When a failed operation may be tried again. */
+  /** Whether and when the failed operation may be retried. */
   readonly retry: Retry;
   /** `rejected`: nothing was applied; `unknown`: it may have been applied. */
   readonly outcome: Outcome;
   /** The message without operation and code. */
   readonly text: string;
-  /** Number of the code of a refusal by the broker. */
+  /** The error's number in the protocol, if it is an error response of the broker. */
   readonly number: number | undefined;
-  /** Whether the broker refused; otherwise the SDK found the error by itself. */
+  /** Whether the broker rejected the request. Otherwise the SDK detected the error. */
   readonly fromBroker: boolean;
   /** Operation that failed, for example `lease.acquire`. */
   readonly operation: string | undefined;

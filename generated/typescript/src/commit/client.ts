@@ -2,51 +2,33 @@
 
 import { invalid } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
-import { bigintOf, copyOf, optionalBigint, unlessZero } from '../core/method.js';
+import { bigintOf, copyOf, unlessZero } from '../core/method.js';
 import { checkOptions } from '../core/unknown.js';
 import { early } from '../durable/transaction.js';
 import type { CommitFence, CommitPartComplete } from '../gen/commit.js';
+import {
+  type CommitAppendOptions,
+  type CommitDeleteOptions,
+  type CommitIncrementOptions,
+  type CommitInsertOptions,
+  type CommitPutOptions,
+  checkCommitAppendOptions,
+  checkCommitDeleteOptions,
+  checkCommitIncrementOptions,
+  checkCommitInsertOptions,
+  checkCommitPutOptions,
+  commitAppendOptionNames,
+  commitDeleteOptionNames,
+  commitIncrementOptionNames,
+  commitInsertOptionNames,
+  commitPutOptionNames,
+} from '../gen/options.js';
 import { encodeQueueEntry, encodeQueueParent, type QueueEntry, type QueueParent } from '../gen/queue_methods.js';
 import { ttlOf } from '../kv/ttl.js';
 import type { Lease } from '../lease/handle.js';
 import { newRecordOf, type StreamEntry } from '../stream/append.js';
 import { type Attachment, checkAttachment } from '../transfer/attachment.js';
 import { applyCommit, type Part, type PartDraft } from './apply.js';
-
-/** Options of a commit's `insert`. */
-export interface CommitInsertOptions {
-  /** How long the key lives, rounded up to milliseconds. The default, which zero also selects, is for ever. */
-  readonly ttlMs?: number | undefined;
-}
-
-/** Options of a commit's `delete`. */
-export interface CommitDeleteOptions {
-  /** The version that the key must have, or `0n` if it must be absent. By default there is no condition. */
-  readonly ifVersion?: bigint | undefined;
-}
-
-/** Options of a commit's `put`. */
-export interface CommitPutOptions {
-  /** How long the key lives, rounded up to milliseconds. The default, which zero also selects, is for ever. */
-  readonly ttlMs?: number | undefined;
-  /** The version that the key must have, or `0n` if it must be absent. By default there is no condition. */
-  readonly ifVersion?: bigint | undefined;
-}
-
-/** Options of a commit's `increment`. */
-export interface CommitIncrementOptions {
-  /**
-   * How long the key lives if this part creates it, rounded up to milliseconds. The default, which zero also selects,
-   * is for ever. An existing key keeps its expiry.
-   */
-  readonly ttlMs?: number | undefined;
-}
-
-/** Options of a commit's `append`. */
-export interface CommitAppendOptions {
-  /** The offset that the record must get, counting the commit's earlier parts. By default there is no condition. */
-  readonly expectedOffset?: bigint | undefined;
-}
 
 /** Options of a commit's `send`. */
 export interface CommitSendOptions {
@@ -57,7 +39,7 @@ export interface CommitSendOptions {
   readonly after?: readonly number[] | undefined;
   /** Makes the job a child. A flow's `send` passes the parent to its function. Sends with one parent form one step. */
   readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
-  /** Counts dead and cancelled jobs of either step as ended. By default the waiting job dies too. */
+  /** Counts dead and cancelled jobs of either step as ended. By default the waiting job fails too. */
   readonly allowFailure?: boolean | undefined;
 }
 
@@ -76,42 +58,28 @@ export class Commit {
   /** Sets the value of a key. The result is its new version. */
   put(route: string, key: Uint8Array | string, value: Uint8Array | string, options: CommitPutOptions = {}): this {
     return this.#add(route, () => {
-      checkOptions(options, ['ttlMs', 'ifVersion']);
-      return {
-        kind: 'put',
-        route,
-        key: copyOf(key, 'key'),
-        value: copyOf(value, 'value'),
-        ttl: ttlOf(options.ttlMs),
-        ifVersion: optionalBigint('ifVersion', options.ifVersion),
-      };
+      checkOptions(options, commitPutOptionNames);
+      const { ttlMs, ifVersion } = checkCommitPutOptions(options);
+      const ttl = ttlOf(ttlMs);
+      return { kind: 'put', route, key: copyOf(key, 'key'), value: copyOf(value, 'value'), ttl, ifVersion };
     });
   }
 
   /** Sets the value of a key that is absent, or fails the commit with `kv.key_exists`. The result is its version. */
   insert(route: string, key: Uint8Array | string, value: Uint8Array | string, options: CommitInsertOptions = {}): this {
     return this.#add(route, () => {
-      checkOptions(options, ['ttlMs']);
-      return {
-        kind: 'insert',
-        route,
-        key: copyOf(key, 'key'),
-        value: copyOf(value, 'value'),
-        ttl: ttlOf(options.ttlMs),
-      };
+      checkOptions(options, commitInsertOptionNames);
+      const { ttlMs } = checkCommitInsertOptions(options);
+      return { kind: 'insert', route, key: copyOf(key, 'key'), value: copyOf(value, 'value'), ttl: ttlOf(ttlMs) };
     });
   }
 
   /** Removes a key, if it is present. The result is 0. */
   delete(route: string, key: Uint8Array | string, options: CommitDeleteOptions = {}): this {
     return this.#add(route, () => {
-      checkOptions(options, ['ifVersion']);
-      return {
-        kind: 'remove',
-        route,
-        key: copyOf(key, 'key'),
-        ifVersion: optionalBigint('ifVersion', options.ifVersion),
-      };
+      checkOptions(options, commitDeleteOptionNames);
+      const { ifVersion } = checkCommitDeleteOptions(options);
+      return { kind: 'remove', route, key: copyOf(key, 'key'), ifVersion };
     });
   }
 
@@ -131,22 +99,19 @@ export class Commit {
    */
   increment(route: string, key: Uint8Array | string, amount: bigint, options: CommitIncrementOptions = {}): this {
     return this.#add(route, () => {
-      checkOptions(options, ['ttlMs']);
+      checkOptions(options, commitIncrementOptionNames);
+      const { ttlMs } = checkCommitIncrementOptions(options);
       if (typeof amount !== 'bigint') throw invalid('amount must be a bigint');
-      return { kind: 'increment', route, key: copyOf(key, 'key'), amount, ttl: ttlOf(options.ttlMs) };
+      return { kind: 'increment', route, key: copyOf(key, 'key'), amount, ttl: ttlOf(ttlMs) };
     });
   }
 
   /** Appends a record to a stream. The result is its offset. */
   append(route: string, entry: StreamEntry, options: CommitAppendOptions = {}): this {
     return this.#add(route, () => {
-      checkOptions(options, ['expectedOffset']);
-      return {
-        kind: 'append',
-        route,
-        ...newRecordOf(entry),
-        expectedOffset: optionalBigint('expectedOffset', options.expectedOffset),
-      };
+      checkOptions(options, commitAppendOptionNames);
+      const { expectedOffset } = checkCommitAppendOptions(options);
+      return { kind: 'append', route, ...newRecordOf(entry), expectedOffset };
     });
   }
 
@@ -195,7 +160,7 @@ export class Commit {
     return this;
   }
 
-  /** Is `fence` for a program that has the holder's `fencingToken` and `brokerLifetime`, but not its handle. */
+  /** Works like `fence` for a program that has the holder's `fencingToken` and `brokerLifetime`, but not its handle. */
   fenceToken(route: string, fencingToken: bigint, brokerLifetime: string): this {
     this.#fence = () => ({
       route,

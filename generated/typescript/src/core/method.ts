@@ -7,7 +7,7 @@ import { quote } from '../base/logging.js';
 import type { Operation } from '../base/operation.js';
 import type { OperationName } from '../gen/names.js';
 import type { Engine } from './engine.js';
-import { checkSeconds } from './options.js';
+import { checkInstant, checkSeconds } from './options.js';
 import { bytesOf } from './window.js';
 
 /** Returns bytes that the program cannot change any more. */
@@ -66,11 +66,6 @@ export function encodeId(name: string, id: bigint | string): bigint {
   throw invalid(`${name} must be an ID: a bigint from 0 to 2^64 - 1 or its decimal string, not ${given}`);
 }
 
-/** Is `bigintOf` for an option that may be unset. */
-export function optionalBigint(name: string, value: bigint | undefined): bigint | undefined {
-  return value === undefined ? undefined : bigintOf(name, value);
-}
-
 /** Checks a route or selector that the connection core does not check. */
 export function encodeRoute<G>(parse: (grammar: G, text: string) => unknown, grammar: G, text: string): string {
   checkSubject({ check: () => void parse(grammar, text) }, text);
@@ -101,8 +96,7 @@ export function encodeFraction(ms = 0): number | undefined {
 
 /** Returns a point in time as Unix milliseconds. */
 export function encodeInstant(name: string, date: Date): bigint {
-  if (date instanceof Date && date.getTime() >= 0) return BigInt(date.getTime());
-  throw invalid(`${name} must be a Date that is not before 1970, not ${date}`);
+  return BigInt(checkInstant(name, date).getTime());
 }
 
 /** The last point in time that a Date can hold. */

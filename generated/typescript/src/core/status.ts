@@ -11,6 +11,6 @@ export interface ConnStatus {
   readonly sessions: number;
   /** Identity of the broker process that the session belongs to. */
   readonly brokerLifetime?: string;
-  /** Changes that the reader of `statusChanges` has missed before this one, because it was behind. */
+  /** Changes that the reader of `statusChanges` has missed before this one, because it was too slow. */
   readonly missed?: number;
 }

@@ -8,9 +8,9 @@ import { type Message, needsOf } from '../base/operation.js';
 import { type Grammar, parseRoute } from '../base/pattern.js';
 import { gapBackoff, gapBackoffResetMs } from '../gen/defaults.js';
 import type { SubscriptionLostReason } from '../gen/names.js';
+import type { SubscribeOptions } from '../gen/options.js';
 import type { Engine } from './engine.js';
-import { bufferOf, type SubscribeOptions } from './options.js';
-import type { Source, Watcher } from './registration.js';
+import { bufferOf, type Source, type Watcher } from './registration.js';
 import type { Session } from './session.js';
 
 /** What was published, a hint of KV or of a queue, or an occurrence of a schedule. */
@@ -19,7 +19,7 @@ export interface Notice {
   readonly route: string;
   /** It belongs to the reader. Of an occurrence it is the payload, of a hint empty. */
   readonly body: Uint8Array;
-  /** Only a hint of a queue has it. */
+  /** The queue's backlog. Only a queue's subscription sets it. */
   readonly backlog?: QueueBacklog;
   /** The minute for which a schedule fired. Other notices have none. */
   readonly due?: Date;
@@ -32,7 +32,7 @@ export interface QueueBacklog {
   readonly reserved: number;
 }
 
-/** The place where notices are or may be missing (N-14). */
+/** A point in a subscription at which notices are or may be missing. */
 export interface NoticeGap {
   readonly kind: 'gap';
   readonly reason: SubscriptionLostReason;
@@ -217,8 +217,8 @@ export class EventSubscription<T extends Pushed>
   }
 
   /**
-   * Returns the next item or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
-   * the client was closed, or with the refusal that keeps the subscription from coming back.
+   * Returns the next item or gap, or waits for it. After the last one it rejects with a SubscriptionLostError when the
+   * client was closed, or with the broker's error if the subscription cannot be restored.
    */
   async next(): Promise<IteratorResult<T | NoticeGap, undefined>> {
     const result = await this.#items.next();

@@ -15,6 +15,6 @@ export interface TlsOptions {
   readonly certFile?: string;
   /** File with the key of the certificate. */
   readonly keyFile?: string;
-  /** What else Node can be given. */
+  /** Further options, which are passed to Node's `tls.connect`. */
   readonly options?: tls.ConnectionOptions;
 }

@@ -5,10 +5,7 @@ import type { Operation } from '../base/operation.js';
 import { attachmentBlockBytes, routeBytesMax, ticketBytesMax } from './bounds.js';
 import { Capability } from './session.js';
 
-/**
- * Start a file or a pipe. It needs write access to the route.
- * Rules: T-01.
- */
+/** Start a file or a pipe. It needs write access to the route. */
 export interface AttachmentCreateRequest {
   /** The queue, keyspace, stream or call that the payload is for; at most route_bytes_max bytes. */
   readonly route: string;
@@ -38,10 +35,7 @@ function readAttachmentCreateRequest(r: Reader): AttachmentCreateRequest {
   return { route: $route, pipe: $pipe, value: $value };
 }
 
-/**
- * Start a file or a pipe. It needs write access to the route.
- * Rules: T-01.
- */
+/** Start a file or a pipe. It needs write access to the route. */
 export interface AttachmentCreateReply {
   /** Names the payload and permits reading it, within the tenant. */
   readonly id: string;
@@ -62,10 +56,7 @@ function readAttachmentCreateReply(r: Reader): AttachmentCreateReply {
   return { id: $id, key: $key };
 }
 
-/**
- * Write one block. A block shorter than attachment_block_bytes is the last.
- * Rules: T-02.
- */
+/** Write one block. A block shorter than attachment_block_bytes is the last. */
 export interface AttachmentWriteRequest {
   /** From CREATE. */
   readonly key: string;
@@ -92,10 +83,7 @@ function readAttachmentWriteRequest(r: Reader): AttachmentWriteRequest {
   return { key: $key, block: $block, crc: $crc, data: $data };
 }
 
-/**
- * Write one block. A block shorter than attachment_block_bytes is the last.
- * Rules: T-02.
- */
+/** Write one block. A block shorter than attachment_block_bytes is the last. */
 export interface AttachmentWriteReply {
 }
 
@@ -108,10 +96,7 @@ function readAttachmentWriteReply(r: Reader): AttachmentWriteReply {
   return {};
 }
 
-/**
- * Read one block. A block after the last one is empty.
- * Rules: T-03.
- */
+/** Read one block. A block after the last one is empty. */
 export interface AttachmentReadRequest {
   /** The payload. */
   readonly id: string;
@@ -130,10 +115,7 @@ function readAttachmentReadRequest(r: Reader): AttachmentReadRequest {
   return { id: $id, block: $block };
 }
 
-/**
- * Read one block. A block after the last one is empty.
- * Rules: T-03.
- */
+/** Read one block. A block after the last one is empty. */
 export interface AttachmentReadReply {
   /** As its writer computed it. */
   readonly crc: number;
@@ -154,10 +136,7 @@ function readAttachmentReadReply(r: Reader): AttachmentReadReply {
   return { crc: $crc, data: $data };
 }
 
-/**
- * Cancel a pipe or an unfinished upload. Any other payload stays.
- * Rules: T-04.
- */
+/** Cancel a pipe or an unfinished upload. Any other payload stays. */
 export interface AttachmentDropRequest {
   /** The payload. */
   readonly id: string;
@@ -172,10 +151,7 @@ function readAttachmentDropRequest(r: Reader): AttachmentDropRequest {
   return { id: $id };
 }
 
-/**
- * Cancel a pipe or an unfinished upload. Any other payload stays.
- * Rules: T-04.
- */
+/** Cancel a pipe or an unfinished upload. Any other payload stays. */
 export interface AttachmentDropReply {
 }
 
@@ -188,10 +164,7 @@ function readAttachmentDropReply(r: Reader): AttachmentDropReply {
   return {};
 }
 
-/**
- * Return this session's ticket, with which a second session moves blocks on its behalf.
- * Rules: T-50.
- */
+/** Return this session's ticket, with which a second session moves blocks on its behalf. */
 export interface AttachmentTicketRequest {
 }
 
@@ -202,10 +175,7 @@ function readAttachmentTicketRequest(_r: Reader): AttachmentTicketRequest {
   return {};
 }
 
-/**
- * Return this session's ticket, with which a second session moves blocks on its behalf.
- * Rules: T-50.
- */
+/** Return this session's ticket, with which a second session moves blocks on its behalf. */
 export interface AttachmentTicketReply {
   /** Presented in CONNECT in place of a token. It ends with this session; at most ticket_bytes_max bytes. */
   readonly ticket: string;
@@ -226,7 +196,6 @@ function readAttachmentTicketReply(r: Reader): AttachmentTicketReply {
  * Start a file or a pipe. It needs write access to the route.
  * The broker may reject it with attachment.bad_request, attachment.busy, attachment.full, attachment.backend_error,
  * attachment.unauthorized.
- * Rules: T-01.
  */
 export const attachmentCreate: Operation<AttachmentCreateRequest, AttachmentCreateReply> = {
   name: 'attachment.create',
@@ -244,7 +213,6 @@ export const attachmentCreate: Operation<AttachmentCreateRequest, AttachmentCrea
  * Write one block. A block shorter than attachment_block_bytes is the last.
  * The broker may reject it with attachment.bad_request, attachment.busy, attachment.not_found, attachment.corrupt,
  * attachment.too_large, attachment.full, attachment.aborted, attachment.backend_error, request.cancelled.
- * Rules: T-02.
  */
 export const attachmentWrite: Operation<AttachmentWriteRequest, AttachmentWriteReply> = {
   name: 'attachment.write',
@@ -262,7 +230,6 @@ export const attachmentWrite: Operation<AttachmentWriteRequest, AttachmentWriteR
  * Read one block. A block after the last one is empty.
  * The broker may reject it with attachment.bad_request, attachment.busy, attachment.not_found, attachment.corrupt,
  * attachment.aborted, attachment.backend_error, request.cancelled.
- * Rules: T-03.
  */
 export const attachmentRead: Operation<AttachmentReadRequest, AttachmentReadReply> = {
   name: 'attachment.read',
@@ -279,7 +246,6 @@ export const attachmentRead: Operation<AttachmentReadRequest, AttachmentReadRepl
 /**
  * Cancel a pipe or an unfinished upload. Any other payload stays.
  * The broker may reject it with attachment.bad_request, attachment.busy.
- * Rules: T-04.
  */
 export const attachmentDrop: Operation<AttachmentDropRequest, AttachmentDropReply> = {
   name: 'attachment.drop',
@@ -296,7 +262,6 @@ export const attachmentDrop: Operation<AttachmentDropRequest, AttachmentDropRepl
 /**
  * Return this session's ticket, with which a second session moves blocks on its behalf.
  * The broker may reject it with attachment.bad_request, attachment.busy.
- * Rules: T-50.
  */
 export const attachmentTicket: Operation<AttachmentTicketRequest, AttachmentTicketReply> = {
   name: 'attachment.ticket',

@@ -781,10 +781,7 @@ export function readCommitVerdict(r: Reader): CommitVerdict {
   return r.unknown();
 }
 
-/**
- * Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
- * Rules: X-01, X-02, X-03, X-04, X-05, X-06, Q-136.
- */
+/** Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request. */
 export interface CommitApplyRequest {
   /** The parts, at least one; at most commit_parts_max items, at most record_value_max bytes. */
   readonly parts: readonly CommitPart[];
@@ -998,10 +995,7 @@ function readCommitApplyRequest(r: Reader): CommitApplyRequest {
   return { parts: $parts, fence: $fence, wait: $wait, files: $files, upload: $upload };
 }
 
-/**
- * Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
- * Rules: X-01, X-02, X-03, X-04, X-05, X-06, Q-136.
- */
+/** Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request. */
 export interface CommitApplyReply {
   /** The results or the refused part. */
   readonly verdict: CommitVerdict;
@@ -1018,10 +1012,7 @@ function readCommitApplyReply(r: Reader): CommitApplyReply {
   return { verdict: $verdict };
 }
 
-/**
- * Reply when every change that this session was answered for has reached a level.
- * Rules: X-10.
- */
+/** Reply when every change that this session was answered for has reached a level. */
 export interface CommitSyncRequest {
   /** The level. */
   readonly level: CommitLevel;
@@ -1036,10 +1027,7 @@ function readCommitSyncRequest(r: Reader): CommitSyncRequest {
   return { level: $level };
 }
 
-/**
- * Reply when every change that this session was answered for has reached a level.
- * Rules: X-10.
- */
+/** Reply when every change that this session was answered for has reached a level. */
 export interface CommitSyncReply {
 }
 
@@ -1056,7 +1044,6 @@ function readCommitSyncReply(r: Reader): CommitSyncReply {
  * Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
  * The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.fenced,
  * commit.unauthorized, request.cancelled, attachment.bad_request, attachment.not_found.
- * Rules: X-01, X-02, X-03, X-04, X-05, X-06, Q-136.
  */
 export const commitApply: Operation<CommitApplyRequest, CommitApplyReply> = {
   name: 'commit.apply',
@@ -1074,7 +1061,6 @@ export const commitApply: Operation<CommitApplyRequest, CommitApplyReply> = {
 /**
  * Reply when every change that this session was answered for has reached a level.
  * The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.level_unreachable.
- * Rules: X-10.
  */
 export const commitSync: Operation<CommitSyncRequest, CommitSyncReply> = {
   name: 'commit.sync',

@@ -2,7 +2,7 @@
 
 import { FitzError, LeaseLostError, SubscriptionLostError } from '../base/error.js';
 
-/** Code of a refusal by the broker. */
+/** The code of an error response of the broker. */
 export type RefusalCode =
   | 'kv.transaction_not_found'
   | 'kv.invalid_mode'
@@ -128,7 +128,7 @@ export type RefusalCode =
   | 'attachment.unauthorized'
   | 'attachment.unsupported';
 
-/** Code of what the SDK finds by itself. */
+/** The code of an error that the SDK detects. */
 export type ConditionCode =
   | 'config.invalid'
   | 'conn.lost'
@@ -152,10 +152,10 @@ export type ConditionCode =
 
 export type ErrorCode = RefusalCode | ConditionCode;
 
-/** When a failed operation may be tried again. */
+/** Whether and when a failed operation may be retried. */
 export type Retry = 'backoff' | 'immediate' | 'never' | 'reauth' | 'reconnect';
 
-/** What a failed operation did; empty where there was none. */
+/** What a failed operation did. It is empty if the error belongs to no operation. */
 export type Outcome = '' | 'rejected' | 'unknown';
 
 /** Name of a class of errors in every SDK. */
@@ -422,7 +422,7 @@ function numbered(runs: Record<number, Meaning[]>): Record<number, Meaning> {
   return Object.fromEntries(Object.entries(runs).flatMap(([first, run]) => run.map((one, i) => [+first + i, one])));
 }
 
-/** Codes of refusals by their number on the wire. */
+/** The broker's errors, by their numbers in the protocol. */
 export const refusals: Readonly<Record<number, Meaning>> = numbered({
   1001: [
     meaning('kv.transaction_not_found', KvError), // 1001
@@ -581,7 +581,7 @@ export const refusals: Readonly<Record<number, Meaning>> = numbered({
   ],
 });
 
-/** What the SDK finds by itself. */
+/** The errors that the SDK detects, by their codes. */
 export const conditions: Readonly<Record<ConditionCode, Meaning>> = {
   'config.invalid': meaning('config.invalid', ConfigError),
   'conn.lost': meaning('conn.lost', ConnectionLostError, 'reconnect', 'unknown'),
@@ -604,7 +604,7 @@ export const conditions: Readonly<Record<ConditionCode, Meaning>> = {
   'outbox.abandoned': meaning('outbox.abandoned', QueueError, 'never', 'unknown'),
 };
 
-/** Classes of refusals without a code, by domain (E-05). */
+/** The classes of error responses that have no code, by domain. */
 export const domainErrors: Readonly<Record<string, typeof FitzError>> = {
   kv: KvError,
   stream: StreamError,

@@ -167,10 +167,7 @@ export function readKvFile(r: Reader): KvFile {
   return { index: $index, isBody: $isBody, id: $id, size: $size };
 }
 
-/**
- * Open a transaction on one route. A read-only one needs read access instead of write access.
- * Rules: K-01, K-02, K-15, K-21.
- */
+/** Open a transaction on one route. A read-only one needs read access instead of write access. */
 export interface KvBeginRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
@@ -195,10 +192,7 @@ function readKvBeginRequest(r: Reader): KvBeginRequest {
   return { route: $route, mode: $mode, persistence: $persistence };
 }
 
-/**
- * Open a transaction on one route. A read-only one needs read access instead of write access.
- * Rules: K-01, K-02, K-15, K-21.
- */
+/** Open a transaction on one route. A read-only one needs read access instead of write access. */
 export interface KvBeginReply {
   /** The transaction. */
   readonly tx: bigint;
@@ -215,10 +209,7 @@ function readKvBeginReply(r: Reader): KvBeginReply {
   return { tx: $tx };
 }
 
-/**
- * Commit a transaction.
- * Rules: K-01, K-17, K-18, K-22.
- */
+/** Commit a transaction. */
 export interface KvCommitRequest {
   /** The transaction. */
   readonly tx: bigint;
@@ -243,10 +234,7 @@ function readKvCommitRequest(r: Reader): KvCommitRequest {
   return { tx: $tx, route: $route, ext: $ext };
 }
 
-/**
- * Commit a transaction.
- * Rules: K-01, K-17, K-18, K-22.
- */
+/** Commit a transaction. */
 export interface KvCommitReply {
 }
 
@@ -259,10 +247,7 @@ function readKvCommitReply(r: Reader): KvCommitReply {
   return {};
 }
 
-/**
- * Roll back a transaction.
- * Rules: K-05, K-22.
- */
+/** Roll back a transaction. */
 export interface KvRollbackRequest {
   /** The transaction. */
   readonly tx: bigint;
@@ -281,10 +266,7 @@ function readKvRollbackRequest(r: Reader): KvRollbackRequest {
   return { tx: $tx, route: $route };
 }
 
-/**
- * Roll back a transaction.
- * Rules: K-05, K-22.
- */
+/** Roll back a transaction. */
 export interface KvRollbackReply {
 }
 
@@ -297,10 +279,7 @@ function readKvRollbackReply(r: Reader): KvRollbackReply {
   return {};
 }
 
-/**
- * Read the value of a key.
- * Rules: K-03, K-04, K-08.
- */
+/** Read the value of a key. */
 export interface KvGetRequest {
   /** The transaction. */
   readonly tx: bigint;
@@ -323,10 +302,7 @@ function readKvGetRequest(r: Reader): KvGetRequest {
   return { tx: $tx, route: $route, key: $key };
 }
 
-/**
- * Read the value of a key.
- * Rules: K-03, K-04, K-08.
- */
+/** Read the value of a key. */
 export interface KvGetReply {
   /** The value of a key that is present; at most record_value_max bytes. */
   readonly value?: Uint8Array | undefined;
@@ -355,10 +331,7 @@ function readKvGetReply(r: Reader): KvGetReply {
   return { value: $value, files: $files };
 }
 
-/**
- * Set the value of a key.
- * Rules: K-07, K-16, K-24.
- */
+/** Set the value of a key. */
 export interface KvPutRequest {
   /** The transaction. */
   readonly tx: bigint;
@@ -403,10 +376,7 @@ function readKvPutRequest(r: Reader): KvPutRequest {
   return { tx: $tx, route: $route, key: $key, value: $value, files: $files, ttl: $ttl };
 }
 
-/**
- * Set the value of a key.
- * Rules: K-07, K-16, K-24.
- */
+/** Set the value of a key. */
 export interface KvPutReply {
 }
 
@@ -419,10 +389,7 @@ function readKvPutReply(r: Reader): KvPutReply {
   return {};
 }
 
-/**
- * Set the value of a key that is absent.
- * Rules: K-08, K-23.
- */
+/** Set the value of a key that is absent. */
 export interface KvInsertRequest {
   /** The transaction. */
   readonly tx: bigint;
@@ -467,10 +434,7 @@ function readKvInsertRequest(r: Reader): KvInsertRequest {
   return { tx: $tx, route: $route, key: $key, value: $value, files: $files, ttl: $ttl };
 }
 
-/**
- * Set the value of a key that is absent.
- * Rules: K-08, K-23.
- */
+/** Set the value of a key that is absent. */
 export interface KvInsertReply {
 }
 
@@ -483,10 +447,7 @@ function readKvInsertReply(r: Reader): KvInsertReply {
   return {};
 }
 
-/**
- * Remove a key. One that is absent counts as removed.
- * Rules: K-08.
- */
+/** Remove a key. One that is absent counts as removed. */
 export interface KvDeleteRequest {
   /** The transaction. */
   readonly tx: bigint;
@@ -509,10 +470,7 @@ function readKvDeleteRequest(r: Reader): KvDeleteRequest {
   return { tx: $tx, route: $route, key: $key };
 }
 
-/**
- * Remove a key. One that is absent counts as removed.
- * Rules: K-08.
- */
+/** Remove a key. One that is absent counts as removed. */
 export interface KvDeleteReply {
 }
 
@@ -525,10 +483,7 @@ function readKvDeleteReply(r: Reader): KvDeleteReply {
   return {};
 }
 
-/**
- * Remove the keys of a range.
- * Rules: K-09.
- */
+/** Remove the keys of a range. */
 export interface KvDeleteRangeRequest {
   /** The transaction. */
   readonly tx: bigint;
@@ -555,10 +510,7 @@ function readKvDeleteRangeRequest(r: Reader): KvDeleteRangeRequest {
   return { tx: $tx, route: $route, start: $start, end: $end };
 }
 
-/**
- * Remove the keys of a range.
- * Rules: K-09.
- */
+/** Remove the keys of a range. */
 export interface KvDeleteRangeReply {
 }
 
@@ -571,10 +523,7 @@ function readKvDeleteRangeReply(r: Reader): KvDeleteRangeReply {
   return {};
 }
 
-/**
- * Read one page of keys.
- * Rules: K-10, K-11, K-12, K-13.
- */
+/** Read one page of keys. */
 export interface KvScanRequest {
   /** The transaction. */
   readonly tx: bigint;
@@ -621,10 +570,7 @@ function readKvScanRequest(r: Reader): KvScanRequest {
   return { tx: $tx, route: $route, start: $start, end: $end, limit: $limit, reverse: $reverse, startExclusive: $startExclusive };
 }
 
-/**
- * Read one page of keys.
- * Rules: K-10, K-11, K-12, K-13.
- */
+/** Read one page of keys. */
 export interface KvScanReply {
   /** The pairs; at most kv_scan_page_max items, at most reply_value_max bytes. */
   readonly pairs: readonly KvPair[];
@@ -657,10 +603,7 @@ function readKvScanReply(r: Reader): KvScanReply {
   return { pairs: $pairs, hasMore: $hasMore, files: $files };
 }
 
-/**
- * Subscribe to commit notifications for matching routes.
- * Rules: W-91, W-93.
- */
+/** Subscribe to commit notifications for matching routes. */
 export interface KvSubscribeRequest {
   /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly pattern: string;
@@ -675,10 +618,7 @@ function readKvSubscribeRequest(r: Reader): KvSubscribeRequest {
   return { pattern: $pattern };
 }
 
-/**
- * Subscribe to commit notifications for matching routes.
- * Rules: W-91, W-93.
- */
+/** Subscribe to commit notifications for matching routes. */
 export interface KvSubscribeReply {
   /** The registration; not 0. */
   readonly subscriptionId: bigint;
@@ -695,10 +635,7 @@ function readKvSubscribeReply(r: Reader): KvSubscribeReply {
   return { subscriptionId: $subscriptionId };
 }
 
-/**
- * Remove a registration of this session. Removing an unknown one succeeds.
- * Rules: W-95.
- */
+/** Remove a registration of this session. Removing an unknown one succeeds. */
 export interface KvUnsubscribeRequest {
   /** The pattern string that was subscribed; at most route_bytes_max bytes. */
   readonly pattern: string;
@@ -713,10 +650,7 @@ function readKvUnsubscribeRequest(r: Reader): KvUnsubscribeRequest {
   return { pattern: $pattern };
 }
 
-/**
- * Remove a registration of this session. Removing an unknown one succeeds.
- * Rules: W-95.
- */
+/** Remove a registration of this session. Removing an unknown one succeeds. */
 export interface KvUnsubscribeReply {
 }
 
@@ -729,10 +663,7 @@ function readKvUnsubscribeReply(r: Reader): KvUnsubscribeReply {
   return {};
 }
 
-/**
- * Read one key without a transaction.
- * Rules: K-40, K-42, K-44.
- */
+/** Read one key without a transaction. */
 export interface KvReadRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
@@ -751,10 +682,7 @@ function readKvReadRequest(r: Reader): KvReadRequest {
   return { route: $route, key: $key };
 }
 
-/**
- * Read one key without a transaction.
- * Rules: K-40, K-42, K-44.
- */
+/** Read one key without a transaction. */
 export interface KvReadReply {
   /** Of a key that is present. */
   readonly row?: KvRow | undefined;
@@ -791,10 +719,7 @@ function readKvReadReply(r: Reader): KvReadReply {
   return { row: $row, expiresAt: $expiresAt, files: $files };
 }
 
-/**
- * Put, insert or delete one key without a transaction.
- * Rules: K-41, K-42, K-43, K-44, K-45, K-64.
- */
+/** Put, insert or delete one key without a transaction. */
 export interface KvWriteRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
@@ -859,10 +784,7 @@ function readKvWriteRequest(r: Reader): KvWriteRequest {
   return { route: $route, key: $key, value: $value, verb: $verb, sync: $sync, wait: $wait, ttl: $ttl, ifVersion: $ifVersion, files: $files, holder: $holder };
 }
 
-/**
- * Put, insert or delete one key without a transaction.
- * Rules: K-41, K-42, K-43, K-44, K-45, K-64.
- */
+/** Put, insert or delete one key without a transaction. */
 export interface KvWriteReply {
   /** The key's new version, or 0 after a delete. */
   readonly version: bigint;
@@ -879,10 +801,7 @@ function readKvWriteReply(r: Reader): KvWriteReply {
   return { version: $version };
 }
 
-/**
- * Open a read-write transaction, and wait for the keyspace if it has a writer.
- * Rules: K-15, K-21, K-45, K-46.
- */
+/** Open a read-write transaction, and wait for the keyspace if it has a writer. */
 export interface KvBeginWaitRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
@@ -901,10 +820,7 @@ function readKvBeginWaitRequest(r: Reader): KvBeginWaitRequest {
   return { route: $route, wait: $wait };
 }
 
-/**
- * Open a read-write transaction, and wait for the keyspace if it has a writer.
- * Rules: K-15, K-21, K-45, K-46.
- */
+/** Open a read-write transaction, and wait for the keyspace if it has a writer. */
 export interface KvBeginWaitReply {
   /** The transaction. */
   readonly tx: bigint;
@@ -921,10 +837,7 @@ function readKvBeginWaitReply(r: Reader): KvBeginWaitReply {
   return { tx: $tx };
 }
 
-/**
- * Read the keys of a prefix that have changed since a cursor, and wait if there is none.
- * Rules: K-50, K-55.
- */
+/** Read the keys of a prefix that have changed since a cursor, and wait if there is none. */
 export interface KvChangesRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
@@ -959,10 +872,7 @@ function readKvChangesRequest(r: Reader): KvChangesRequest {
   return { route: $route, prefix: $prefix, cursor: $cursor, wait: $wait, paged: $paged };
 }
 
-/**
- * Read the keys of a prefix that have changed since a cursor, and wait if there is none.
- * Rules: K-50, K-55.
- */
+/** Read the keys of a prefix that have changed since a cursor, and wait if there is none. */
 export interface KvChangesReply {
   /** For the next request; at most kv_cursor_bytes_max bytes. */
   readonly cursor: Uint8Array;
@@ -1017,10 +927,7 @@ function readKvChangesReply(r: Reader): KvChangesReply {
   return { cursor: $cursor, reset: $reset, pairs: $pairs, removed: $removed, files: $files, more: $more };
 }
 
-/**
- * Read several keys from one snapshot.
- * Rules: K-52.
- */
+/** Read several keys from one snapshot. */
 export interface KvGetManyRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1047,10 +954,7 @@ function readKvGetManyRequest(r: Reader): KvGetManyRequest {
   return { route: $route, keys: $keys, tx: $tx };
 }
 
-/**
- * Read several keys from one snapshot.
- * Rules: K-52.
- */
+/** Read several keys from one snapshot. */
 export interface KvGetManyReply {
   /**
    * One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
@@ -1082,10 +986,7 @@ function readKvGetManyReply(r: Reader): KvGetManyReply {
   return { entries: $entries, files: $files };
 }
 
-/**
- * Add a number to the value of a key.
- * Rules: K-53.
- */
+/** Add a number to the value of a key. */
 export interface KvIncrementRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1132,10 +1033,7 @@ function readKvIncrementRequest(r: Reader): KvIncrementRequest {
   return { route: $route, key: $key, amount: $amount, ttl: $ttl, buffered: $buffered, wait: $wait };
 }
 
-/**
- * Add a number to the value of a key.
- * Rules: K-53.
- */
+/** Add a number to the value of a key. */
 export interface KvIncrementReply {
   /** The new value. */
   readonly value: bigint;
@@ -1152,10 +1050,7 @@ function readKvIncrementReply(r: Reader): KvIncrementReply {
   return { value: $value };
 }
 
-/**
- * Insert a held key, and wait while the key is present. It is safe to resend.
- * Rules: K-60.
- */
+/** Insert a held key, and wait while the key is present. It is safe to resend. */
 export interface KvHoldRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1190,10 +1085,7 @@ function readKvHoldRequest(r: Reader): KvHoldRequest {
   return { route: $route, key: $key, value: $value, holder: $holder, ttl: $ttl, wait: $wait };
 }
 
-/**
- * Insert a held key, and wait while the key is present. It is safe to resend.
- * Rules: K-60.
- */
+/** Insert a held key, and wait while the key is present. It is safe to resend. */
 export interface KvHoldReply {
   /** The key's version, which is the fencing token; not 0. */
   readonly version: bigint;
@@ -1210,10 +1102,7 @@ function readKvHoldReply(r: Reader): KvHoldReply {
   return { version: $version };
 }
 
-/**
- * Start the duration of a held key again.
- * Rules: K-61.
- */
+/** Start the duration of a held key again. */
 export interface KvExtendRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1236,10 +1125,7 @@ function readKvExtendRequest(r: Reader): KvExtendRequest {
   return { route: $route, key: $key, holder: $holder };
 }
 
-/**
- * Start the duration of a held key again.
- * Rules: K-61.
- */
+/** Start the duration of a held key again. */
 export interface KvExtendReply {
 }
 
@@ -1252,10 +1138,7 @@ function readKvExtendReply(r: Reader): KvExtendReply {
   return {};
 }
 
-/**
- * Remove a key if this holder holds it.
- * Rules: K-62.
- */
+/** Remove a key if this holder holds it. */
 export interface KvReleaseRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1282,10 +1165,7 @@ function readKvReleaseRequest(r: Reader): KvReleaseRequest {
   return { route: $route, key: $key, holder: $holder, wait: $wait };
 }
 
-/**
- * Remove a key if this holder holds it.
- * Rules: K-62.
- */
+/** Remove a key if this holder holds it. */
 export interface KvReleaseReply {
   /** Whether the holder still had the key. */
   readonly released: boolean;
@@ -1302,10 +1182,7 @@ function readKvReleaseReply(r: Reader): KvReleaseReply {
   return { released: $released };
 }
 
-/**
- * A commit or an expiry has changed a keyspace.
- * Rules: K-19.
- */
+/** A commit or an expiry has changed a keyspace. */
 export interface KvNotify {
   /** The registration that matched. */
   readonly subscriptionId: bigint;
@@ -1328,10 +1205,7 @@ function readKvNotify(r: Reader): KvNotify {
   return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, mutationCount: $mutationCount };
 }
 
-/**
- * A key that this session held or waits for has no holder and no expiry.
- * Rules: K-65.
- */
+/** A key that this session held or waits for has no holder and no expiry. */
 export interface KvPermanent {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly concreteRoute: string;
@@ -1353,7 +1227,6 @@ function readKvPermanent(r: Reader): KvPermanent {
 /**
  * Open a transaction on one route. A read-only one needs read access instead of write access.
  * The broker may reject it with kv.invalid_route, kv.invalid_mode, kv.isolation_conflict, kv.unauthorized, kv.busy.
- * Rules: K-01, K-02, K-15, K-21.
  */
 export const kvBegin: Operation<KvBeginRequest, KvBeginReply> = {
   name: 'kv.begin',
@@ -1370,7 +1243,6 @@ export const kvBegin: Operation<KvBeginRequest, KvBeginReply> = {
  * Commit a transaction.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error,
  * storage.corrupt.
- * Rules: K-01, K-17, K-18, K-22.
  */
 export const kvCommit: Operation<KvCommitRequest, KvCommitReply> = {
   name: 'kv.commit',
@@ -1386,7 +1258,6 @@ export const kvCommit: Operation<KvCommitRequest, KvCommitReply> = {
 /**
  * Roll back a transaction.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
- * Rules: K-05, K-22.
  */
 export const kvRollback: Operation<KvRollbackRequest, KvRollbackReply> = {
   name: 'kv.rollback',
@@ -1403,7 +1274,6 @@ export const kvRollback: Operation<KvRollbackRequest, KvRollbackReply> = {
  * Read the value of a key.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt,
  * attachment.unsupported.
- * Rules: K-03, K-04, K-08.
  */
 export const kvGet: Operation<KvGetRequest, KvGetReply> = {
   name: 'kv.get',
@@ -1420,7 +1290,6 @@ export const kvGet: Operation<KvGetRequest, KvGetReply> = {
  * Set the value of a key.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
  * kv.transaction_aborted, attachment.bad_request, attachment.not_found.
- * Rules: K-07, K-16, K-24.
  */
 export const kvPut: Operation<KvPutRequest, KvPutReply> = {
   name: 'kv.put',
@@ -1437,7 +1306,6 @@ export const kvPut: Operation<KvPutRequest, KvPutReply> = {
  * Set the value of a key that is absent.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
  * kv.transaction_aborted, kv.key_exists, storage.corrupt, attachment.bad_request, attachment.not_found.
- * Rules: K-08, K-23.
  */
 export const kvInsert: Operation<KvInsertRequest, KvInsertReply> = {
   name: 'kv.insert',
@@ -1454,7 +1322,6 @@ export const kvInsert: Operation<KvInsertRequest, KvInsertReply> = {
  * Remove a key. One that is absent counts as removed.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
  * kv.transaction_aborted.
- * Rules: K-08.
  */
 export const kvDelete: Operation<KvDeleteRequest, KvDeleteReply> = {
   name: 'kv.delete',
@@ -1471,7 +1338,6 @@ export const kvDelete: Operation<KvDeleteRequest, KvDeleteReply> = {
  * Remove the keys of a range.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
  * kv.transaction_aborted.
- * Rules: K-09.
  */
 export const kvDeleteRange: Operation<KvDeleteRangeRequest, KvDeleteRangeReply> = {
   name: 'kv.delete_range',
@@ -1488,7 +1354,6 @@ export const kvDeleteRange: Operation<KvDeleteRangeRequest, KvDeleteRangeReply> 
  * Read one page of keys.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt,
  * attachment.unsupported.
- * Rules: K-10, K-11, K-12, K-13.
  */
 export const kvScan: Operation<KvScanRequest, KvScanReply> = {
   name: 'kv.scan',
@@ -1504,7 +1369,6 @@ export const kvScan: Operation<KvScanRequest, KvScanReply> = {
 /**
  * Subscribe to commit notifications for matching routes.
  * The broker may reject it with kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy.
- * Rules: W-91, W-93.
  */
 export const kvSubscribe: Operation<KvSubscribeRequest, KvSubscribeReply> = {
   name: 'kv.subscribe',
@@ -1520,7 +1384,6 @@ export const kvSubscribe: Operation<KvSubscribeRequest, KvSubscribeReply> = {
 /**
  * Remove a registration of this session. Removing an unknown one succeeds.
  * The broker may reject it with kv.invalid_subscription_pattern, kv.unauthorized, kv.busy.
- * Rules: W-95.
  */
 export const kvUnsubscribe: Operation<KvUnsubscribeRequest, KvUnsubscribeReply> = {
   name: 'kv.unsubscribe',
@@ -1536,7 +1399,6 @@ export const kvUnsubscribe: Operation<KvUnsubscribeRequest, KvUnsubscribeReply> 
 /**
  * Read one key without a transaction.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt, attachment.unsupported.
- * Rules: K-40, K-42, K-44.
  */
 export const kvRead: Operation<KvReadRequest, KvReadReply> = {
   name: 'kv.read',
@@ -1555,7 +1417,6 @@ export const kvRead: Operation<KvReadRequest, KvReadReply> = {
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
  * kv.version_conflict, kv.hold_lost, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request,
  * attachment.not_found.
- * Rules: K-41, K-42, K-43, K-44, K-45, K-64.
  */
 export const kvWrite: Operation<KvWriteRequest, KvWriteReply> = {
   name: 'kv.write',
@@ -1573,7 +1434,6 @@ export const kvWrite: Operation<KvWriteRequest, KvWriteReply> = {
 /**
  * Open a read-write transaction, and wait for the keyspace if it has a writer.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, request.cancelled.
- * Rules: K-15, K-21, K-45, K-46.
  */
 export const kvBeginWait: Operation<KvBeginWaitRequest, KvBeginWaitReply> = {
   name: 'kv.begin_wait',
@@ -1592,7 +1452,6 @@ export const kvBeginWait: Operation<KvBeginWaitRequest, KvBeginWaitReply> = {
  * Read the keys of a prefix that have changed since a cursor, and wait if there is none.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, request.cancelled, storage.corrupt,
  * attachment.unsupported.
- * Rules: K-50, K-55.
  */
 export const kvChanges: Operation<KvChangesRequest, KvChangesReply> = {
   name: 'kv.changes',
@@ -1611,7 +1470,6 @@ export const kvChanges: Operation<KvChangesRequest, KvChangesReply> = {
  * Read several keys from one snapshot.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.transaction_not_found, storage.corrupt,
  * attachment.unsupported.
- * Rules: K-52.
  */
 export const kvGetMany: Operation<KvGetManyRequest, KvGetManyReply> = {
   name: 'kv.get_many',
@@ -1629,7 +1487,6 @@ export const kvGetMany: Operation<KvGetManyRequest, KvGetManyReply> = {
  * Add a number to the value of a key.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.not_an_integer,
  * kv.backend_error, request.cancelled, storage.corrupt.
- * Rules: K-53.
  */
 export const kvIncrement: Operation<KvIncrementRequest, KvIncrementReply> = {
   name: 'kv.increment',
@@ -1649,7 +1506,6 @@ export const kvIncrement: Operation<KvIncrementRequest, KvIncrementReply> = {
  * Insert a held key, and wait while the key is present. It is safe to resend.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.key_exists, kv.isolation_conflict,
  * kv.backend_error, request.cancelled, storage.corrupt.
- * Rules: K-60.
  */
 export const kvHold: Operation<KvHoldRequest, KvHoldReply> = {
   name: 'kv.hold',
@@ -1667,7 +1523,6 @@ export const kvHold: Operation<KvHoldRequest, KvHoldReply> = {
 /**
  * Start the duration of a held key again.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.hold_lost.
- * Rules: K-61.
  */
 export const kvExtend: Operation<KvExtendRequest, KvExtendReply> = {
   name: 'kv.extend',
@@ -1688,7 +1543,6 @@ export const kvExtend: Operation<KvExtendRequest, KvExtendReply> = {
  * Remove a key if this holder holds it.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.backend_error,
  * request.cancelled, storage.corrupt.
- * Rules: K-62.
  */
 export const kvRelease: Operation<KvReleaseRequest, KvReleaseReply> = {
   name: 'kv.release',
@@ -1714,14 +1568,8 @@ export const kvFeed: Feed<KvSubscribeRequest, KvSubscribeReply, KvUnsubscribeReq
   id: (reply) => reply.subscriptionId,
 };
 
-/**
- * A commit or an expiry has changed a keyspace.
- * Rules: K-19.
- */
+/** A commit or an expiry has changed a keyspace. */
 export const kvNotify: Message<KvNotify> = /* @__PURE__ */ message(111, writeKvNotify, readKvNotify);
 
-/**
- * A key that this session held or waits for has no holder and no expiry.
- * Rules: K-65.
- */
+/** A key that this session held or waits for has no holder and no expiry. */
 export const kvPermanent: Message<KvPermanent> = /* @__PURE__ */ message(121, writeKvPermanent, readKvPermanent, true);

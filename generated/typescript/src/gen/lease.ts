@@ -28,10 +28,7 @@ export const LeaseGrantKind = {
 } as const;
 export type LeaseGrantKind = (typeof LeaseGrantKind)[keyof typeof LeaseGrantKind];
 
-/**
- * One held lease, as an observer sees it. It grants no rights.
- * Rules: L-12, L-13, L-19, L-53, L-60, L-61.
- */
+/** One held lease, as an observer sees it. It grants no rights. */
 export interface LeaseItem {
   /** Concrete route; at most route_bytes_max bytes. */
   readonly route: string;
@@ -66,10 +63,7 @@ export function readLeaseItem(r: Reader): LeaseItem {
   return { route: $route, ownerId: $ownerId, holderIncarnation: $holderIncarnation, acquiredAt: $acquiredAt, expiresIn: $expiresIn, renewals: $renewals };
 }
 
-/**
- * Where the next page of a listing starts. Opaque.
- * Rules: L-62, L-63.
- */
+/** Where the next page of a listing starts. Opaque. */
 export interface LeaseCursor {
   /** The kept snapshot. */
   readonly snapshotId: bigint;
@@ -88,10 +82,7 @@ export function readLeaseCursor(r: Reader): LeaseCursor {
   return { snapshotId: $snapshotId, offset: $offset };
 }
 
-/**
- * Extra page fields in a session with live inventory.
- * Rules: LI-01, LI-03.
- */
+/** Extra page fields in a session with live inventory. */
 export interface LeaseLivePage {
   /** Revision of the tenant at the snapshot. */
   readonly revision: bigint;
@@ -138,10 +129,7 @@ export function readLeaseChangeHeld(r: Reader): LeaseChangeHeld {
   return { kind: 'held', item: $item };
 }
 
-/**
- * The route's new state.
- * Rules: LI-06.
- */
+/** The route's new state. */
 export type LeaseChange = LeaseChangeReleased | LeaseChangeHeld;
 
 export function writeLeaseChange(w: Writer, v: LeaseChange): void {
@@ -165,10 +153,7 @@ export function readLeaseChange(r: Reader): LeaseChange {
   return r.unknown();
 }
 
-/**
- * Acquire the lease on one concrete route, optionally waiting for it.
- * Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
- */
+/** Acquire the lease on one concrete route, optionally waiting for it. */
 export interface LeaseAcquireRequest {
   /** What to hold; at most route_bytes_max bytes. */
   readonly route: string;
@@ -197,10 +182,7 @@ function readLeaseAcquireRequest(r: Reader): LeaseAcquireRequest {
   return { route: $route, ownerId: $ownerId, ttl: $ttl, wait: $wait };
 }
 
-/**
- * Acquire the lease on one concrete route, optionally waiting for it.
- * Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
- */
+/** Acquire the lease on one concrete route, optionally waiting for it. */
 export interface LeaseAcquireReply {
   /** How it was answered. */
   readonly kind: LeaseGrantKind;
@@ -221,10 +203,7 @@ function readLeaseAcquireReply(r: Reader): LeaseAcquireReply {
   return { kind: $kind, fencingToken: $fencingToken };
 }
 
-/**
- * Replace the deadline of a held lease.
- * Rules: L-40, L-41, L-42, L-43, L-44, L-46.
- */
+/** Replace the deadline of a held lease. */
 export interface LeaseRenewRequest {
   /** The held route; at most route_bytes_max bytes. */
   readonly route: string;
@@ -251,10 +230,7 @@ function readLeaseRenewRequest(r: Reader): LeaseRenewRequest {
   return { route: $route, ownerId: $ownerId, fencingToken: $fencingToken, ttl: $ttl };
 }
 
-/**
- * Replace the deadline of a held lease.
- * Rules: L-40, L-41, L-42, L-43, L-44, L-46.
- */
+/** Replace the deadline of a held lease. */
 export interface LeaseRenewReply {
   /** Token to use from now on. */
   readonly fencingToken: bigint;
@@ -271,10 +247,7 @@ function readLeaseRenewReply(r: Reader): LeaseRenewReply {
   return { fencingToken: $fencingToken };
 }
 
-/**
- * Release a lease. Releasing a lease that is not held succeeds.
- * Rules: L-40, L-41, L-42, L-43, L-44.
- */
+/** Release a lease. Releasing a lease that is not held succeeds. */
 export interface LeaseReleaseRequest {
   /** The held route; at most route_bytes_max bytes. */
   readonly route: string;
@@ -297,10 +270,7 @@ function readLeaseReleaseRequest(r: Reader): LeaseReleaseRequest {
   return { route: $route, ownerId: $ownerId, fencingToken: $fencingToken };
 }
 
-/**
- * Release a lease. Releasing a lease that is not held succeeds.
- * Rules: L-40, L-41, L-42, L-43, L-44.
- */
+/** Release a lease. Releasing a lease that is not held succeeds. */
 export interface LeaseReleaseReply {
 }
 
@@ -313,10 +283,7 @@ function readLeaseReleaseReply(r: Reader): LeaseReleaseReply {
   return {};
 }
 
-/**
- * Who holds one route, and how many wait for it.
- * Rules: L-35, L-40, L-41, L-48.
- */
+/** Who holds one route, and how many wait for it. */
 export interface LeaseQueryRequest {
   /** The route asked for; at most route_bytes_max bytes. */
   readonly route: string;
@@ -331,10 +298,7 @@ function readLeaseQueryRequest(r: Reader): LeaseQueryRequest {
   return { route: $route };
 }
 
-/**
- * Who holds one route, and how many wait for it.
- * Rules: L-35, L-40, L-41, L-48.
- */
+/** Who holds one route, and how many wait for it. */
 export interface LeaseQueryReply {
   /** Whether somebody holds it. */
   readonly held: boolean;
@@ -367,10 +331,7 @@ function readLeaseQueryReply(r: Reader): LeaseQueryReply {
   return { held: $held, ownerId: $ownerId, ttlRemaining: $ttlRemaining, pendingWaiters: $pendingWaiters };
 }
 
-/**
- * Subscribe to every grant and release on matching routes.
- * Rules: L-70, W-91, W-93.
- */
+/** Subscribe to every grant and release on matching routes. */
 export interface LeaseSubscribeRequest {
   /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -385,10 +346,7 @@ function readLeaseSubscribeRequest(r: Reader): LeaseSubscribeRequest {
   return { selector: $selector };
 }
 
-/**
- * Subscribe to every grant and release on matching routes.
- * Rules: L-70, W-91, W-93.
- */
+/** Subscribe to every grant and release on matching routes. */
 export interface LeaseSubscribeReply {
   /** The id in its NOTIFY frames. Repeating the selector returns the same id. */
   readonly subscriptionId: bigint;
@@ -405,10 +363,7 @@ function readLeaseSubscribeReply(r: Reader): LeaseSubscribeReply {
   return { subscriptionId: $subscriptionId };
 }
 
-/**
- * Remove a registration. Removing an unknown one succeeds.
- * Rules: W-95.
- */
+/** Remove a registration. Removing an unknown one succeeds. */
 export interface LeaseUnsubscribeRequest {
   /** The selector string that was subscribed; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -423,10 +378,7 @@ function readLeaseUnsubscribeRequest(r: Reader): LeaseUnsubscribeRequest {
   return { selector: $selector };
 }
 
-/**
- * Remove a registration. Removing an unknown one succeeds.
- * Rules: W-95.
- */
+/** Remove a registration. Removing an unknown one succeeds. */
 export interface LeaseUnsubscribeReply {
 }
 
@@ -439,10 +391,7 @@ function readLeaseUnsubscribeReply(r: Reader): LeaseUnsubscribeReply {
   return {};
 }
 
-/**
- * One page of the leases that match a selector, from one snapshot.
- * Rules: L-50, L-51, L-56, L-58, L-59.
- */
+/** One page of the leases that match a selector, from one snapshot. */
 export interface LeaseListRequest {
   /** Which leases; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -467,10 +416,7 @@ function readLeaseListRequest(r: Reader): LeaseListRequest {
   return { selector: $selector, cursor: $cursor, limit: $limit };
 }
 
-/**
- * One page of the leases that match a selector, from one snapshot.
- * Rules: L-50, L-51, L-56, L-58, L-59.
- */
+/** One page of the leases that match a selector, from one snapshot. */
 export interface LeaseListReply {
   /** Leases of this page; at most lease_list_page_max items, at most lease_list_page_bytes_max bytes. */
   readonly items: readonly LeaseItem[];
@@ -501,10 +447,7 @@ function readLeaseListReply(r: Reader): LeaseListReply {
   return { items: $items, next: $next, live: $live };
 }
 
-/**
- * A hint that the lease on this route was granted or released. It carries no data.
- * Rules: L-71, L-72, L-74.
- */
+/** A hint that the lease on this route was granted or released. It carries no data. */
 export interface LeaseNotify {
   /** The registration that matched. */
   readonly subscriptionId: bigint;
@@ -525,10 +468,7 @@ function readLeaseNotify(r: Reader): LeaseNotify {
   return { subscriptionId: $subscriptionId, route: $route };
 }
 
-/**
- * One grant or release; replaces notify in sessions with live inventory.
- * Rules: LI-05, LI-06.
- */
+/** One grant or release; replaces notify in sessions with live inventory. */
 export interface LeaseChanged {
   /** The registration that matched. */
   readonly subscriptionId: bigint;
@@ -555,7 +495,6 @@ function readLeaseChanged(r: Reader): LeaseChanged {
  * Acquire the lease on one concrete route, optionally waiting for it.
  * The broker may reject it with lease.held, lease.timeout, lease.queue_full, lease.bad_request, lease.unauthorized,
  * request.cancelled.
- * Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
  */
 export const leaseAcquire: Operation<LeaseAcquireRequest, LeaseAcquireReply> = {
   name: 'lease.acquire',
@@ -572,7 +511,6 @@ export const leaseAcquire: Operation<LeaseAcquireRequest, LeaseAcquireReply> = {
  * Replace the deadline of a held lease.
  * The broker may reject it with lease.invalid_fence, lease.expired, lease.not_found, lease.queue_full,
  * lease.bad_request, lease.unauthorized.
- * Rules: L-40, L-41, L-42, L-43, L-44, L-46.
  */
 export const leaseRenew: Operation<LeaseRenewRequest, LeaseRenewReply> = {
   name: 'lease.extend',
@@ -592,7 +530,6 @@ export const leaseRenew: Operation<LeaseRenewRequest, LeaseRenewReply> = {
  * Release a lease. Releasing a lease that is not held succeeds.
  * The broker may reject it with lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request,
  * lease.unauthorized.
- * Rules: L-40, L-41, L-42, L-43, L-44.
  */
 export const leaseRelease: Operation<LeaseReleaseRequest, LeaseReleaseReply> = {
   name: 'lease.release',
@@ -609,7 +546,6 @@ export const leaseRelease: Operation<LeaseReleaseRequest, LeaseReleaseReply> = {
 /**
  * Who holds one route, and how many wait for it.
  * The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
- * Rules: L-35, L-40, L-41, L-48.
  */
 export const leaseQuery: Operation<LeaseQueryRequest, LeaseQueryReply> = {
   name: 'lease.query',
@@ -626,7 +562,6 @@ export const leaseQuery: Operation<LeaseQueryRequest, LeaseQueryReply> = {
  * Subscribe to every grant and release on matching routes.
  * The broker may reject it with lease.invalid_subscription_route, lease.queue_full, lease.bad_request,
  * lease.unauthorized.
- * Rules: L-70, W-91, W-93.
  */
 export const leaseSubscribe: Operation<LeaseSubscribeRequest, LeaseSubscribeReply> = {
   name: 'lease.subscribe',
@@ -642,7 +577,6 @@ export const leaseSubscribe: Operation<LeaseSubscribeRequest, LeaseSubscribeRepl
 /**
  * Remove a registration. Removing an unknown one succeeds.
  * The broker may reject it with lease.invalid_subscription_route, lease.queue_full, lease.unauthorized.
- * Rules: W-95.
  */
 export const leaseUnsubscribe: Operation<LeaseUnsubscribeRequest, LeaseUnsubscribeReply> = {
   name: 'lease.unsubscribe',
@@ -659,7 +593,6 @@ export const leaseUnsubscribe: Operation<LeaseUnsubscribeRequest, LeaseUnsubscri
  * One page of the leases that match a selector, from one snapshot.
  * The broker may reject it with lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout, lease.queue_full,
  * lease.bad_request, lease.unauthorized.
- * Rules: L-50, L-51, L-56, L-58, L-59.
  */
 export const leaseList: Operation<LeaseListRequest, LeaseListReply> = {
   name: 'lease.list',
@@ -683,14 +616,8 @@ export const leaseFeed: Feed<LeaseSubscribeRequest, LeaseSubscribeReply, LeaseUn
   id: (reply) => reply.subscriptionId,
 };
 
-/**
- * A hint that the lease on this route was granted or released. It carries no data.
- * Rules: L-71, L-72, L-74.
- */
+/** A hint that the lease on this route was granted or released. It carries no data. */
 export const leaseNotify: Message<LeaseNotify> = /* @__PURE__ */ message(409, writeLeaseNotify, readLeaseNotify);
 
-/**
- * One grant or release; replaces notify in sessions with live inventory.
- * Rules: LI-05, LI-06.
- */
+/** One grant or release; replaces notify in sessions with live inventory. */
 export const leaseChanged: Message<LeaseChanged> = /* @__PURE__ */ message(480, writeLeaseChanged, readLeaseChanged);

@@ -7,10 +7,7 @@ import { noticeBodyMax, recordValueMax, routeBytesMax } from './bounds.js';
 import { noticeRoutes } from './routes.js';
 import { Capability } from './session.js';
 
-/**
- * Send a notice to every registration that matches its route now.
- * Rules: N-01, N-04, N-05, N-07, N-11.
- */
+/** Send a notice to every registration that matches its route now. */
 export interface NoticePublishRequest {
   /** Concrete route of the notice; at most route_bytes_max bytes. */
   readonly route: string;
@@ -29,10 +26,7 @@ function readNoticePublishRequest(r: Reader): NoticePublishRequest {
   return { route: $route, body: $body };
 }
 
-/**
- * Receive the notices whose routes match.
- * Rules: N-06, N-17, W-91.
- */
+/** Receive the notices whose routes match. */
 export interface NoticeSubscribeRequest {
   /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly pattern: string;
@@ -55,10 +49,7 @@ function readNoticeSubscribeRequest(r: Reader): NoticeSubscribeRequest {
   return { pattern: $pattern, noEcho: $noEcho };
 }
 
-/**
- * Receive the notices whose routes match.
- * Rules: N-06, N-17, W-91.
- */
+/** Receive the notices whose routes match. */
 export interface NoticeSubscribeReply {
   /** The registration; not 0. */
   readonly subscriptionId: bigint;
@@ -77,10 +68,7 @@ function readNoticeSubscribeReply(r: Reader): NoticeSubscribeReply {
   return { subscriptionId: $subscriptionId };
 }
 
-/**
- * Remove a registration of this session. Removing an unknown one succeeds.
- * Rules: N-09, N-10, W-95.
- */
+/** Remove a registration of this session. Removing an unknown one succeeds. */
 export interface NoticeUnsubscribeRequest {
   /** The registration. 0 removes nothing and acts as a barrier. */
   readonly subscriptionId: bigint;
@@ -95,10 +83,7 @@ function readNoticeUnsubscribeRequest(r: Reader): NoticeUnsubscribeRequest {
   return { subscriptionId: $subscriptionId };
 }
 
-/**
- * Remove a registration of this session. Removing an unknown one succeeds.
- * Rules: N-09, N-10, W-95.
- */
+/** Remove a registration of this session. Removing an unknown one succeeds. */
 export interface NoticeUnsubscribeReply {
 }
 
@@ -111,10 +96,7 @@ function readNoticeUnsubscribeReply(r: Reader): NoticeUnsubscribeReply {
   return {};
 }
 
-/**
- * Remove all registrations of this session.
- * Rules: N-10, W-95.
- */
+/** Remove all registrations of this session. */
 export interface NoticeUnsubscribeAllRequest {
 }
 
@@ -125,10 +107,7 @@ function readNoticeUnsubscribeAllRequest(_r: Reader): NoticeUnsubscribeAllReques
   return {};
 }
 
-/**
- * Remove all registrations of this session.
- * Rules: N-10, W-95.
- */
+/** Remove all registrations of this session. */
 export interface NoticeUnsubscribeAllReply {
 }
 
@@ -141,10 +120,7 @@ function readNoticeUnsubscribeAllReply(r: Reader): NoticeUnsubscribeAllReply {
   return {};
 }
 
-/**
- * One notice.
- * Rules: N-02, N-08.
- */
+/** One notice. */
 export interface NoticeNotify {
   /** The registration that matched. */
   readonly subscriptionId: bigint;
@@ -167,10 +143,7 @@ function readNoticeNotify(r: Reader): NoticeNotify {
   return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, body: $body };
 }
 
-/**
- * Notices of a registration found no room. The registration stays.
- * Rules: N-16.
- */
+/** Notices of a registration found no room. The registration stays. */
 export interface NoticeLost {
   /** The registration. */
   readonly subscriptionId: bigint;
@@ -192,7 +165,6 @@ function readNoticeLost(r: Reader): NoticeLost {
 /**
  * Send a notice to every registration that matches its route now.
  * The broker may reject it with notice.invalid_route, notice.unauthorized, notice.busy.
- * Rules: N-01, N-04, N-05, N-07, N-11.
  */
 export const noticePublish: OneWay<NoticePublishRequest> = {
   name: 'notice.publish',
@@ -207,7 +179,6 @@ export const noticePublish: OneWay<NoticePublishRequest> = {
 /**
  * Receive the notices whose routes match.
  * The broker may reject it with notice.invalid_pattern, notice.subscription_limit, notice.unauthorized, notice.busy.
- * Rules: N-06, N-17, W-91.
  */
 export const noticeSubscribe: Operation<NoticeSubscribeRequest, NoticeSubscribeReply> = {
   name: 'notice.subscribe',
@@ -224,7 +195,6 @@ export const noticeSubscribe: Operation<NoticeSubscribeRequest, NoticeSubscribeR
 /**
  * Remove a registration of this session. Removing an unknown one succeeds.
  * The broker may reject it with notice.invalid_pattern, notice.busy.
- * Rules: N-09, N-10, W-95.
  */
 export const noticeUnsubscribe: Operation<NoticeUnsubscribeRequest, NoticeUnsubscribeReply> = {
   name: 'notice.unsubscribe',
@@ -240,7 +210,6 @@ export const noticeUnsubscribe: Operation<NoticeUnsubscribeRequest, NoticeUnsubs
 /**
  * Remove all registrations of this session.
  * The broker may reject it with notice.invalid_pattern, notice.busy.
- * Rules: N-10, W-95.
  */
 export const noticeUnsubscribeAll: Operation<NoticeUnsubscribeAllRequest, NoticeUnsubscribeAllReply> = {
   name: 'notice.unsubscribe_all',
@@ -264,14 +233,8 @@ export const noticeFeed: Feed<NoticeSubscribeRequest, NoticeSubscribeReply, Noti
   id: (reply) => reply.subscriptionId,
 };
 
-/**
- * One notice.
- * Rules: N-02, N-08.
- */
+/** One notice. */
 export const noticeNotify: Message<NoticeNotify> = /* @__PURE__ */ message(504, writeNoticeNotify, readNoticeNotify);
 
-/**
- * Notices of a registration found no room. The registration stays.
- * Rules: N-16.
- */
+/** Notices of a registration found no room. The registration stays. */
 export const noticeLost: Message<NoticeLost> = /* @__PURE__ */ message(580, writeNoticeLost, readNoticeLost);

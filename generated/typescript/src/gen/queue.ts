@@ -1720,10 +1720,7 @@ export function readQueueStepJobJobHistory(r: Reader): QueueStepJobJobHistory {
   return { index: $index, resultFile: $resultFile };
 }
 
-/**
- * Store one message.
- * Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68, Q-135.
- */
+/** Store one message. */
 export interface QueueEnqueueRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1952,10 +1949,7 @@ function readQueueEnqueueRequest(r: Reader): QueueEnqueueRequest {
   return { route: $route, body: $body, delay: $delay, headers: $headers, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, key: $key, sequence: $sequence, buffered: $buffered, files: $files, keyLifetime: $keyLifetime, priority: $priority, group: $group, unique: $unique, replace: $replace, keepFinished: $keepFinished, runAt: $runAt, delayFraction: $delayFraction, expiresAfterFraction: $expiresAfterFraction, defaultKeepFinished: $defaultKeepFinished, parent: $parent, allowFailure: $allowFailure };
 }
 
-/**
- * Store one message.
- * Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68, Q-135.
- */
+/** Store one message. */
 export interface QueueEnqueueReply {
   /** The ID of the message, or of the one that it duplicates. */
   readonly messageId: bigint;
@@ -1980,10 +1974,7 @@ function readQueueEnqueueReply(r: Reader): QueueEnqueueReply {
   return { messageId: $messageId, duplicate: $duplicate };
 }
 
-/**
- * Reserve messages for a time, optionally waiting for them.
- * Rules: Q-04, Q-05, Q-06, Q-13.
- */
+/** Reserve messages for a time, optionally waiting for them. */
 export interface QueueReserveRequest {
   /** The queues; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -2014,10 +2005,7 @@ function readQueueReserveRequest(r: Reader): QueueReserveRequest {
   return { selector: $selector, reservation: $reservation, batch: $batch, wait: $wait };
 }
 
-/**
- * Reserve messages for a time, optionally waiting for them.
- * Rules: Q-04, Q-05, Q-06, Q-13.
- */
+/** Reserve messages for a time, optionally waiting for them. */
 export interface QueueReserveReply {
   /** The messages; at most queue_batch_max items, at most reply_value_max bytes. */
   readonly messages: readonly QueueReservedMessage[];
@@ -2036,10 +2024,7 @@ function readQueueReserveReply(r: Reader): QueueReserveReply {
   return { messages: $messages };
 }
 
-/**
- * The reply to a RESERVE whose selector has a wildcard.
- * Rules: Q-04, Q-05, Q-06, Q-13.
- */
+/** The reply to a RESERVE whose selector has a wildcard. */
 export interface QueueReserveRoutedRequest {
   /** The queues; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -2070,10 +2055,7 @@ function readQueueReserveRoutedRequest(r: Reader): QueueReserveRoutedRequest {
   return { selector: $selector, reservation: $reservation, batch: $batch, wait: $wait };
 }
 
-/**
- * The reply to a RESERVE whose selector has a wildcard.
- * Rules: Q-04, Q-05, Q-06, Q-13.
- */
+/** The reply to a RESERVE whose selector has a wildcard. */
 export interface QueueReserveRoutedReply {
   /** The messages; at most queue_batch_max items, at most reply_value_max bytes. */
   readonly messages: readonly QueueRoutedMessage[];
@@ -2092,10 +2074,7 @@ function readQueueReserveRoutedReply(r: Reader): QueueReserveRoutedReply {
   return { messages: $messages };
 }
 
-/**
- * Replace the expiry of a reservation.
- * Rules: Q-09, Q-21.
- */
+/** Replace the expiry of a reservation. */
 export interface QueueExtendRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -2122,10 +2101,7 @@ function readQueueExtendRequest(r: Reader): QueueExtendRequest {
   return { route: $route, messageId: $messageId, token: $token, reservation: $reservation };
 }
 
-/**
- * Replace the expiry of a reservation.
- * Rules: Q-09, Q-21.
- */
+/** Replace the expiry of a reservation. */
 export interface QueueExtendReply {
 }
 
@@ -2138,10 +2114,7 @@ function readQueueExtendReply(r: Reader): QueueExtendReply {
   return {};
 }
 
-/**
- * Remove a reserved message.
- * Rules: Q-08, Q-17, Q-21.
- */
+/** Remove a reserved message. */
 export interface QueueCompleteRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -2164,10 +2137,7 @@ function readQueueCompleteRequest(r: Reader): QueueCompleteRequest {
   return { route: $route, messageId: $messageId, token: $token };
 }
 
-/**
- * Remove a reserved message.
- * Rules: Q-08, Q-17, Q-21.
- */
+/** Remove a reserved message. */
 export interface QueueCompleteReply {
 }
 
@@ -2180,10 +2150,7 @@ function readQueueCompleteReply(r: Reader): QueueCompleteReply {
   return {};
 }
 
-/**
- * Subscribe to notifications of ready messages in matching queues.
- * Rules: W-91, W-93.
- */
+/** Subscribe to notifications of ready messages in matching queues. */
 export interface QueueSubscribeRequest {
   /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly pattern: string;
@@ -2198,10 +2165,7 @@ function readQueueSubscribeRequest(r: Reader): QueueSubscribeRequest {
   return { pattern: $pattern };
 }
 
-/**
- * Subscribe to notifications of ready messages in matching queues.
- * Rules: W-91, W-93.
- */
+/** Subscribe to notifications of ready messages in matching queues. */
 export interface QueueSubscribeReply {
   /** The registration; not 0. */
   readonly subscriptionId: bigint;
@@ -2220,10 +2184,7 @@ function readQueueSubscribeReply(r: Reader): QueueSubscribeReply {
   return { subscriptionId: $subscriptionId };
 }
 
-/**
- * Remove a registration of this session. Removing an unknown one succeeds.
- * Rules: W-95.
- */
+/** Remove a registration of this session. Removing an unknown one succeeds. */
 export interface QueueUnsubscribeRequest {
   /** The pattern string that was subscribed; at most route_bytes_max bytes. */
   readonly pattern: string;
@@ -2238,10 +2199,7 @@ function readQueueUnsubscribeRequest(r: Reader): QueueUnsubscribeRequest {
   return { pattern: $pattern };
 }
 
-/**
- * Remove a registration of this session. Removing an unknown one succeeds.
- * Rules: W-95.
- */
+/** Remove a registration of this session. Removing an unknown one succeeds. */
 export interface QueueUnsubscribeReply {
 }
 
@@ -2254,10 +2212,7 @@ function readQueueUnsubscribeReply(r: Reader): QueueUnsubscribeReply {
   return {};
 }
 
-/**
- * Store several messages in one queue, all or none.
- * Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68, Q-135.
- */
+/** Store several messages in one queue, all or none. */
 export interface QueueEnqueueBatchRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -2393,10 +2348,7 @@ function readQueueEnqueueBatchRequest(r: Reader): QueueEnqueueBatchRequest {
   return { route: $route, entries: $entries, key: $key, sequence: $sequence, buffered: $buffered, files: $files, upload: $upload, keyLifetime: $keyLifetime, parent: $parent, allowFailure: $allowFailure };
 }
 
-/**
- * Store several messages in one queue, all or none.
- * Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68, Q-135.
- */
+/** Store several messages in one queue, all or none. */
 export interface QueueEnqueueBatchReply {
   /** The ID of the first message. */
   readonly firstId: bigint;
@@ -2430,10 +2382,7 @@ function readQueueEnqueueBatchReply(r: Reader): QueueEnqueueBatchReply {
   return { firstId: $firstId, duplicate: $duplicate, duplicates: $duplicates };
 }
 
-/**
- * Reserve messages as RESERVE does, and return each with its history.
- * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57, Q-102.
- */
+/** Reserve messages as RESERVE does, and return each with its history. */
 export interface QueueTakeRequest {
   /** The queues; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -2475,10 +2424,7 @@ function readQueueTakeRequest(r: Reader): QueueTakeRequest {
   return { selector: $selector, reservation: $reservation, batch: $batch, wait: $wait, settles: $settles, attachments: $attachments };
 }
 
-/**
- * Reserve messages as RESERVE does, and return each with its history.
- * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57, Q-102.
- */
+/** Reserve messages as RESERVE does, and return each with its history. */
 export interface QueueTakeReply {
   /** How long the request was parked, rounded down. The reservations began after that; in milliseconds. */
   readonly waited: bigint;
@@ -2555,10 +2501,7 @@ function readQueueTakeReply(r: Reader): QueueTakeReply {
   return { waited: $waited, deliveries: $deliveries, files: $files };
 }
 
-/**
- * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
- * Rules: Q-45, Q-46, Q-56.
- */
+/** Store a reservation so that it outlasts its session and the broker process, or renew a stored one. */
 export interface QueueKeepRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -2585,10 +2528,7 @@ function readQueueKeepRequest(r: Reader): QueueKeepRequest {
   return { route: $route, messageId: $messageId, token: $token, reservation: $reservation };
 }
 
-/**
- * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
- * Rules: Q-45, Q-46, Q-56.
- */
+/** Store a reservation so that it outlasts its session and the broker process, or renew a stored one. */
 export interface QueueKeepReply {
   /**
    * Time from now until the reservation expires: the requested time unless queue_resume_ms limits it, plus the grace
@@ -2608,10 +2548,7 @@ function readQueueKeepReply(r: Reader): QueueKeepReply {
   return { granted: $granted };
 }
 
-/**
- * End reservations in one queue, each with its outcome. It is safe to resend.
- * Rules: Q-17, Q-47, Q-48, Q-62, Q-108, Q-200.
- */
+/** End reservations in one queue, each with its outcome. It is safe to resend. */
 export interface QueueSettleRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -2720,10 +2657,7 @@ function readQueueSettleRequest(r: Reader): QueueSettleRequest {
   return { route: $route, settlements: $settlements, unconfirmed: $unconfirmed };
 }
 
-/**
- * End reservations in one queue, each with its outcome. It is safe to resend.
- * Rules: Q-17, Q-47, Q-48, Q-62, Q-108, Q-200.
- */
+/** End reservations in one queue, each with its outcome. It is safe to resend. */
 export interface QueueSettleReply {
   /**
    * IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
@@ -2745,10 +2679,7 @@ function readQueueSettleReply(r: Reader): QueueSettleReply {
   return { stale: $stale };
 }
 
-/**
- * Read one page of a queue's messages without reserving them.
- * Rules: Q-51, Q-102.
- */
+/** Read one page of a queue's messages without reserving them. */
 export interface QueuePeekRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -2789,10 +2720,7 @@ function readQueuePeekRequest(r: Reader): QueuePeekRequest {
   return { route: $route, after: $after, state: $state, pageSize: $pageSize, group: $group };
 }
 
-/**
- * Read one page of a queue's messages without reserving them.
- * Rules: Q-51, Q-102.
- */
+/** Read one page of a queue's messages without reserving them. */
 export interface QueuePeekReply {
   /** Where the next page starts, if there may be one. */
   readonly next?: bigint | undefined;
@@ -2851,10 +2779,7 @@ function readQueuePeekReply(r: Reader): QueuePeekReply {
   return { next: $next, messages: $messages };
 }
 
-/**
- * Remove a message that is waiting, or with force one that is reserved.
- * Rules: Q-17, Q-52, Q-86.
- */
+/** Remove a message that is waiting, or with force one that is reserved. */
 export interface QueueRemoveRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -2895,10 +2820,7 @@ function readQueueRemoveRequest(r: Reader): QueueRemoveRequest {
   return { route: $route, messageId: $messageId, force: $force, freeSlot: $freeSlot };
 }
 
-/**
- * Remove a message that is waiting, or with force one that is reserved.
- * Rules: Q-17, Q-52, Q-86.
- */
+/** Remove a message that is waiting, or with force one that is reserved. */
 export interface QueueRemoveReply {
 }
 
@@ -2911,10 +2833,7 @@ function readQueueRemoveReply(r: Reader): QueueRemoveReply {
   return {};
 }
 
-/**
- * Read the body of one message, in any state.
- * Rules: Q-51, Q-208.
- */
+/** Read the body of one message, in any state. */
 export interface QueueReadBodyRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -2941,10 +2860,7 @@ function readQueueReadBodyRequest(r: Reader): QueueReadBodyRequest {
   return { route: $route, messageId: $messageId, finished: $finished };
 }
 
-/**
- * Read the body of one message, in any state.
- * Rules: Q-51, Q-208.
- */
+/** Read the body of one message, in any state. */
 export interface QueueReadBodyReply {
   /** The message; at most reply_value_max bytes. */
   readonly body: Uint8Array;
@@ -2971,10 +2887,7 @@ function readQueueReadBodyReply(r: Reader): QueueReadBodyReply {
   return { body: $body, files: $files };
 }
 
-/**
- * Read how long the broker remembers idempotency keys.
- * Rules: Q-55.
- */
+/** Read how long the broker remembers idempotency keys. */
 export interface QueueKeyLimitsRequest {
   /** The queue. It need not exist; at most route_bytes_max bytes. */
   readonly route: string;
@@ -2989,10 +2902,7 @@ function readQueueKeyLimitsRequest(r: Reader): QueueKeyLimitsRequest {
   return { route: $route };
 }
 
-/**
- * Read how long the broker remembers idempotency keys.
- * Rules: Q-55.
- */
+/** Read how long the broker remembers idempotency keys. */
 export interface QueueKeyLimitsReply {
   /** How long a key without a lifetime is remembered: the broker's queue_key_ms; in milliseconds. */
   readonly window: bigint;
@@ -3013,10 +2923,7 @@ function readQueueKeyLimitsReply(r: Reader): QueueKeyLimitsReply {
   return { window: $window, longestLifetime: $longestLifetime };
 }
 
-/**
- * Change the settings of a queue's policy that are given.
- * Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205.
- */
+/** Change the settings of a queue's policy that are given. */
 export interface QueueConfigureRequest {
   /** The queue. It need not exist; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3180,10 +3087,7 @@ function readQueueConfigureRequest(r: Reader): QueueConfigureRequest {
   return { route: $route, paused: $paused, concurrency: $concurrency, rate: $rate, ratePeriod: $ratePeriod, burst: $burst, groupConcurrency: $groupConcurrency, maxAttempts: $maxAttempts, firstBackoff: $firstBackoff, longestBackoff: $longestBackoff, keepFinished: $keepFinished, keepDead: $keepDead, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, groupBurst: $groupBurst, groupMaxWaiting: $groupMaxWaiting, keepHistory: $keepHistory };
 }
 
-/**
- * Change the settings of a queue's policy that are given.
- * Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205.
- */
+/** Change the settings of a queue's policy that are given. */
 export interface QueueConfigureReply {
 }
 
@@ -3196,10 +3100,7 @@ function readQueueConfigureReply(r: Reader): QueueConfigureReply {
   return {};
 }
 
-/**
- * Read the policy and the counts of a queue.
- * Rules: Q-63, Q-85, Q-109, Q-123, Q-133.
- */
+/** Read the policy and the counts of a queue. */
 export interface QueueInfoRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3214,10 +3115,7 @@ function readQueueInfoRequest(r: Reader): QueueInfoRequest {
   return { route: $route };
 }
 
-/**
- * Read the policy and the counts of a queue.
- * Rules: Q-63, Q-85, Q-109, Q-123, Q-133.
- */
+/** Read the policy and the counts of a queue. */
 export interface QueueInfoReply {
   /** Jobs that wait for a consumer. */
   readonly ready: bigint;
@@ -3496,10 +3394,7 @@ function readQueueInfoReply(r: Reader): QueueInfoReply {
   return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor, oldest: $oldest, readyStall: $readyStall, blockedStall: $blockedStall, heldSlots: $heldSlots, heldSlot: $heldSlot, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, pausedUntil: $pausedUntil, pausedGroups: $pausedGroups, deadHeldGroups: $deadHeldGroups, rateLimitedGroups: $rateLimitedGroups, pendingEndings: $pendingEndings, endingGaps: $endingGaps, endingGapAt: $endingGapAt, endingGapCause: $endingGapCause, suspended: $suspended, waitingForRoom: $waitingForRoom, roomCause: $roomCause, groupBurst: $groupBurst, groupMaxWaiting: $groupMaxWaiting, keepHistory: $keepHistory, diverged: $diverged, divergence: $divergence };
 }
 
-/**
- * Remove every message and every record of a queue.
- * Rules: Q-63, Q-86.
- */
+/** Remove every message and every record of a queue. */
 export interface QueuePurgeRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3531,10 +3426,7 @@ function readQueuePurgeRequest(r: Reader): QueuePurgeRequest {
   return { route: $route, finishedOnly: $finishedOnly, freeSlots: $freeSlots };
 }
 
-/**
- * Remove every message and every record of a queue.
- * Rules: Q-63, Q-86.
- */
+/** Remove every message and every record of a queue. */
 export interface QueuePurgeReply {
   /** How many jobs were removed. */
   readonly count: bigint;
@@ -3551,10 +3443,7 @@ function readQueuePurgeReply(r: Reader): QueuePurgeReply {
   return { count: $count };
 }
 
-/**
- * Read the record of a job.
- * Rules: Q-70, Q-185, Q-222, Q-223, Q-224.
- */
+/** Read the record of a job. */
 export interface QueueGetRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3573,10 +3462,7 @@ function readQueueGetRequest(r: Reader): QueueGetRequest {
   return { route: $route, messageId: $messageId };
 }
 
-/**
- * Read the record of a job.
- * Rules: Q-70, Q-185, Q-222, Q-223, Q-224.
- */
+/** Read the record of a job. */
 export interface QueueGetReply {
   /** The job. */
   readonly record: QueueJobRecord;
@@ -3593,10 +3479,7 @@ function readQueueGetReply(r: Reader): QueueGetReply {
   return { record: $record };
 }
 
-/**
- * Read the record of a job once it has finished.
- * Rules: Q-72, Q-78.
- */
+/** Read the record of a job once it has finished. */
 export interface QueueWaitRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3630,10 +3513,7 @@ function readQueueWaitRequest(r: Reader): QueueWaitRequest {
   return { route: $route, messageId: $messageId, wait: $wait, knownFor: $knownFor };
 }
 
-/**
- * Read the record of a job once it has finished.
- * Rules: Q-72, Q-78.
- */
+/** Read the record of a job once it has finished. */
 export interface QueueWaitReply {
   /** The job. */
   readonly record: QueueJobRecord;
@@ -3650,10 +3530,7 @@ function readQueueWaitReply(r: Reader): QueueWaitReply {
   return { record: $record };
 }
 
-/**
- * Report how far a reserved job has come.
- * Rules: Q-73.
- */
+/** Report how far a reserved job has come. */
 export interface QueueProgressRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3680,10 +3557,7 @@ function readQueueProgressRequest(r: Reader): QueueProgressRequest {
   return { route: $route, messageId: $messageId, token: $token, progress: $progress };
 }
 
-/**
- * Report how far a reserved job has come.
- * Rules: Q-73.
- */
+/** Report how far a reserved job has come. */
 export interface QueueProgressReply {
 }
 
@@ -3696,10 +3570,7 @@ function readQueueProgressReply(r: Reader): QueueProgressReply {
   return {};
 }
 
-/**
- * Read the record of the job with a unique key.
- * Rules: Q-100, Q-209.
- */
+/** Read the record of the job with a unique key. */
 export interface QueueGetUniqueRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3729,10 +3600,7 @@ function readQueueGetUniqueRequest(r: Reader): QueueGetUniqueRequest {
   return { route: $route, unique: $unique, finished: $finished };
 }
 
-/**
- * Read the record of the job with a unique key.
- * Rules: Q-100, Q-209.
- */
+/** Read the record of the job with a unique key. */
 export interface QueueGetUniqueReply {
   /** The job. */
   readonly record: QueueJobRecord;
@@ -3749,10 +3617,7 @@ function readQueueGetUniqueReply(r: Reader): QueueGetUniqueReply {
   return { record: $record };
 }
 
-/**
- * Cancel the jobs with a unique key.
- * Rules: Q-101.
- */
+/** Cancel the jobs with a unique key. */
 export interface QueueCancelUniqueRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3786,10 +3651,7 @@ function readQueueCancelUniqueRequest(r: Reader): QueueCancelUniqueRequest {
   return { route: $route, unique: $unique, force: $force, freeSlots: $freeSlots };
 }
 
-/**
- * Cancel the jobs with a unique key.
- * Rules: Q-101.
- */
+/** Cancel the jobs with a unique key. */
 export interface QueueCancelUniqueReply {
   /** How many jobs were cancelled. */
   readonly count: bigint;
@@ -3806,10 +3668,7 @@ function readQueueCancelUniqueReply(r: Reader): QueueCancelUniqueReply {
   return { count: $count };
 }
 
-/**
- * Cancel the jobs of a group.
- * Rules: Q-101.
- */
+/** Cancel the jobs of a group. */
 export interface QueueCancelGroupRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3843,10 +3702,7 @@ function readQueueCancelGroupRequest(r: Reader): QueueCancelGroupRequest {
   return { route: $route, group: $group, force: $force, freeSlots: $freeSlots };
 }
 
-/**
- * Cancel the jobs of a group.
- * Rules: Q-101.
- */
+/** Cancel the jobs of a group. */
 export interface QueueCancelGroupReply {
   /** How many jobs were cancelled. */
   readonly count: bigint;
@@ -3863,10 +3719,7 @@ function readQueueCancelGroupReply(r: Reader): QueueCancelGroupReply {
   return { count: $count };
 }
 
-/**
- * Change when a waiting job becomes ready.
- * Rules: Q-103, Q-164.
- */
+/** Change when a waiting job becomes ready. */
 export interface QueueRescheduleRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3916,10 +3769,7 @@ function readQueueRescheduleRequest(r: Reader): QueueRescheduleRequest {
   return { route: $route, messageId: $messageId, delay: $delay, runAt: $runAt, endWait: $endWait, forgetJournal: $forgetJournal };
 }
 
-/**
- * Change when a waiting job becomes ready.
- * Rules: Q-103, Q-164.
- */
+/** Change when a waiting job becomes ready. */
 export interface QueueRescheduleReply {
 }
 
@@ -3932,10 +3782,7 @@ function readQueueRescheduleReply(r: Reader): QueueRescheduleReply {
   return {};
 }
 
-/**
- * Change the priority of a waiting job.
- * Rules: Q-103.
- */
+/** Change the priority of a waiting job. */
 export interface QueueSetPriorityRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -3958,10 +3805,7 @@ function readQueueSetPriorityRequest(r: Reader): QueueSetPriorityRequest {
   return { route: $route, messageId: $messageId, priority: $priority };
 }
 
-/**
- * Change the priority of a waiting job.
- * Rules: Q-103.
- */
+/** Change the priority of a waiting job. */
 export interface QueueSetPriorityReply {
 }
 
@@ -3974,10 +3818,7 @@ function readQueueSetPriorityReply(r: Reader): QueueSetPriorityReply {
   return {};
 }
 
-/**
- * Make a waiting job a dead letter.
- * Rules: Q-103.
- */
+/** Make a waiting job a dead letter. */
 export interface QueueDeadLetterRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4002,10 +3843,7 @@ function readQueueDeadLetterRequest(r: Reader): QueueDeadLetterRequest {
   return { route: $route, messageId: $messageId, reason: $reason };
 }
 
-/**
- * Make a waiting job a dead letter.
- * Rules: Q-103.
- */
+/** Make a waiting job a dead letter. */
 export interface QueueDeadLetterReply {
 }
 
@@ -4018,10 +3856,7 @@ function readQueueDeadLetterReply(r: Reader): QueueDeadLetterReply {
   return {};
 }
 
-/**
- * End the backoff of every job of a queue.
- * Rules: Q-104.
- */
+/** End the backoff of every job of a queue. */
 export interface QueueRetryNowRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4053,10 +3888,7 @@ function readQueueRetryNowRequest(r: Reader): QueueRetryNowRequest {
   return { route: $route, group: $group, forgetJournal: $forgetJournal };
 }
 
-/**
- * End the backoff of every job of a queue.
- * Rules: Q-104.
- */
+/** End the backoff of every job of a queue. */
 export interface QueueRetryNowReply {
   /** How many jobs became due. */
   readonly count: bigint;
@@ -4081,10 +3913,7 @@ function readQueueRetryNowReply(r: Reader): QueueRetryNowReply {
   return { count: $count, forgotten: $forgotten };
 }
 
-/**
- * Pause a queue or one of its groups.
- * Rules: Q-107.
- */
+/** Pause a queue or one of its groups. */
 export interface QueuePauseRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4117,10 +3946,7 @@ function readQueuePauseRequest(r: Reader): QueuePauseRequest {
   return { route: $route, group: $group, duration: $duration, until: $until };
 }
 
-/**
- * Pause a queue or one of its groups.
- * Rules: Q-107.
- */
+/** Pause a queue or one of its groups. */
 export interface QueuePauseReply {
 }
 
@@ -4133,10 +3959,7 @@ function readQueuePauseReply(r: Reader): QueuePauseReply {
   return {};
 }
 
-/**
- * End the pause of a queue or of one of its groups.
- * Rules: Q-107.
- */
+/** End the pause of a queue or of one of its groups. */
 export interface QueueUnpauseRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4157,10 +3980,7 @@ function readQueueUnpauseRequest(r: Reader): QueueUnpauseRequest {
   return { route: $route, group: $group };
 }
 
-/**
- * End the pause of a queue or of one of its groups.
- * Rules: Q-107.
- */
+/** End the pause of a queue or of one of its groups. */
 export interface QueueUnpauseReply {
 }
 
@@ -4173,10 +3993,7 @@ function readQueueUnpauseReply(r: Reader): QueueUnpauseReply {
   return {};
 }
 
-/**
- * List the groups that are paused, or that a dead letter holds.
- * Rules: Q-109.
- */
+/** List the groups that are paused, or that a dead letter holds. */
 export interface QueueStoppedGroupsRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4191,10 +4008,7 @@ function readQueueStoppedGroupsRequest(r: Reader): QueueStoppedGroupsRequest {
   return { route: $route };
 }
 
-/**
- * List the groups that are paused, or that a dead letter holds.
- * Rules: Q-109.
- */
+/** List the groups that are paused, or that a dead letter holds. */
 export interface QueueStoppedGroupsReply {
   /** The groups; at most queue_batch_max items, at most reply_value_max bytes. */
   readonly groups: readonly QueueStoppedGroup[];
@@ -4217,10 +4031,7 @@ function readQueueStoppedGroupsReply(r: Reader): QueueStoppedGroupsReply {
   return { groups: $groups, truncated: $truncated };
 }
 
-/**
- * Give a step of a job its value, unless it has one.
- * Rules: Q-130, Q-131, Q-143.
- */
+/** Give a step of a job its value, unless it has one. */
 export interface QueueSetStepRequest {
   /** The job's queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4263,10 +4074,7 @@ function readQueueSetStepRequest(r: Reader): QueueSetStepRequest {
   return { route: $route, messageId: $messageId, name: $name, value: $value, valueFile: $valueFile, call: $call };
 }
 
-/**
- * Give a step of a job its value, unless it has one.
- * Rules: Q-130, Q-131, Q-143.
- */
+/** Give a step of a job its value, unless it has one. */
 export interface QueueSetStepReply {
   /** The step's value, which is the first that was set; at most queue_result_bytes_max bytes. */
   readonly value: Uint8Array;
@@ -4299,10 +4107,7 @@ function readQueueSetStepReply(r: Reader): QueueSetStepReply {
   return { value: $value, duplicate: $duplicate, timedOut: $timedOut, valueFile: $valueFile };
 }
 
-/**
- * Return a step that is done, or else end the reservation and suspend the job until it is.
- * Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163.
- */
+/** Return a step that is done, or else end the reservation and suspend the job until it is. */
 export interface QueueAwaitStepRequest {
   /** The job's queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4367,10 +4172,7 @@ function readQueueAwaitStepRequest(r: Reader): QueueAwaitStepRequest {
   return { route: $route, messageId: $messageId, token: $token, name: $name, timeout: $timeout, any: $any, resetAttempts: $resetAttempts, call: $call };
 }
 
-/**
- * Return a step that is done, or else end the reservation and suspend the job until it is.
- * Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163.
- */
+/** Return a step that is done, or else end the reservation and suspend the job until it is. */
 export interface QueueAwaitStepReply {
   /** Whether the handler continues. */
   readonly state: QueueAwaitState;
@@ -4399,10 +4201,7 @@ function readQueueAwaitStepReply(r: Reader): QueueAwaitStepReply {
   return { state: $state, value: $value, valueFile: $valueFile };
 }
 
-/**
- * Read one page of a job's steps.
- * Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
- */
+/** Read one page of a job's steps. */
 export interface QueueStepsRequest {
   /** The job's queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4469,10 +4268,7 @@ function readQueueStepsRequest(r: Reader): QueueStepsRequest {
   return { route: $route, messageId: $messageId, name: $name, after: $after, finished: $finished, omitValues: $omitValues, scopeToken: $scopeToken, call: $call };
 }
 
-/**
- * Read one page of a job's steps.
- * Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
- */
+/** Read one page of a job's steps. */
 export interface QueueStepsReply {
   /** Where the next page starts, if there is one; at most queue_step_name_bytes_max bytes. */
   readonly next?: string | undefined;
@@ -4552,10 +4348,7 @@ function readQueueStepsReply(r: Reader): QueueStepsReply {
   return { next: $next, steps: $steps, extraPatience: $extraPatience };
 }
 
-/**
- * Read one page of the jobs of a step.
- * Rules: Q-134, Q-138, Q-208.
- */
+/** Read one page of the jobs of a step. */
 export interface QueueStepJobsRequest {
   /** The job's queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4592,10 +4385,7 @@ function readQueueStepJobsRequest(r: Reader): QueueStepJobsRequest {
   return { route: $route, messageId: $messageId, name: $name, start: $start, finished: $finished };
 }
 
-/**
- * Read one page of the jobs of a step.
- * Rules: Q-134, Q-138, Q-208.
- */
+/** Read one page of the jobs of a step. */
 export interface QueueStepJobsReply {
   /** Where the next page starts, if there is one. */
   readonly next?: number | undefined;
@@ -4636,7 +4426,6 @@ function readQueueStepJobsReply(r: Reader): QueueStepJobsReply {
 
 /**
  * Announce that the client closes in good order, so that the jobs that it has received are freed when its session ends.
- * Rules: Q-58.
  */
 export interface QueueClosingRequest {
 }
@@ -4650,7 +4439,6 @@ function readQueueClosingRequest(_r: Reader): QueueClosingRequest {
 
 /**
  * Announce that the client closes in good order, so that the jobs that it has received are freed when its session ends.
- * Rules: Q-58.
  */
 export interface QueueClosingReply {
 }
@@ -4664,10 +4452,7 @@ function readQueueClosingReply(r: Reader): QueueClosingReply {
   return {};
 }
 
-/**
- * Store the failure of a step's function as its result, unless it has one.
- * Rules: Q-160.
- */
+/** Store the failure of a step's function as its result, unless it has one. */
 export interface QueueFailStepRequest {
   /** The job's queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4734,10 +4519,7 @@ function readQueueFailStepRequest(r: Reader): QueueFailStepRequest {
   return { route: $route, messageId: $messageId, token: $token, name: $name, failure: $failure, follows: $follows, causes: $causes, trace: $trace, call: $call };
 }
 
-/**
- * Store the failure of a step's function as its result, unless it has one.
- * Rules: Q-160.
- */
+/** Store the failure of a step's function as its result, unless it has one. */
 export interface QueueFailStepReply {
   /** Whether the step has this failure. Otherwise it has another result, and the handler must not act on this one. */
   readonly stored: boolean;
@@ -4754,10 +4536,7 @@ function readQueueFailStepReply(r: Reader): QueueFailStepReply {
   return { stored: $stored };
 }
 
-/**
- * Give a value to a job's next wait with a name.
- * Rules: Q-161.
- */
+/** Give a value to a job's next wait with a name. */
 export interface QueueSignalRequest {
   /** The job's queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4801,10 +4580,7 @@ function readQueueSignalRequest(r: Reader): QueueSignalRequest {
   return { route: $route, messageId: $messageId, name: $name, value: $value, key: $key, valueFile: $valueFile };
 }
 
-/**
- * Give a value to a job's next wait with a name.
- * Rules: Q-161.
- */
+/** Give a value to a job's next wait with a name. */
 export interface QueueSignalReply {
   /** The step that has the signal, such as paid or paid#2; at most queue_step_name_bytes_max bytes. */
   readonly step: string;
@@ -4825,10 +4601,7 @@ function readQueueSignalReply(r: Reader): QueueSignalReply {
   return { step: $step, duplicate: $duplicate };
 }
 
-/**
- * Requeue one dead letter.
- * Rules: Q-186.
- */
+/** Requeue one dead letter. */
 export interface QueueRetryDeadLetterRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4847,10 +4620,7 @@ function readQueueRetryDeadLetterRequest(r: Reader): QueueRetryDeadLetterRequest
   return { route: $route, messageId: $messageId };
 }
 
-/**
- * Requeue one dead letter.
- * Rules: Q-186.
- */
+/** Requeue one dead letter. */
 export interface QueueRetryDeadLetterReply {
 }
 
@@ -4863,10 +4633,7 @@ function readQueueRetryDeadLetterReply(r: Reader): QueueRetryDeadLetterReply {
   return {};
 }
 
-/**
- * Remove one dead letter.
- * Rules: Q-186.
- */
+/** Remove one dead letter. */
 export interface QueueDropDeadLetterRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4885,10 +4652,7 @@ function readQueueDropDeadLetterRequest(r: Reader): QueueDropDeadLetterRequest {
   return { route: $route, messageId: $messageId };
 }
 
-/**
- * Remove one dead letter.
- * Rules: Q-186.
- */
+/** Remove one dead letter. */
 export interface QueueDropDeadLetterReply {
 }
 
@@ -4901,10 +4665,7 @@ function readQueueDropDeadLetterReply(r: Reader): QueueDropDeadLetterReply {
   return {};
 }
 
-/**
- * List the groups that have the most waiting jobs.
- * Rules: Q-189.
- */
+/** List the groups that have the most waiting jobs. */
 export interface QueueLargestGroupsRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4925,10 +4686,7 @@ function readQueueLargestGroupsRequest(r: Reader): QueueLargestGroupsRequest {
   return { route: $route, limit: $limit };
 }
 
-/**
- * List the groups that have the most waiting jobs.
- * Rules: Q-189.
- */
+/** List the groups that have the most waiting jobs. */
 export interface QueueLargestGroupsReply {
   /** The groups; at most queue_batch_max items, at most reply_value_max bytes. */
   readonly groups: readonly QueueLargeGroup[];
@@ -4951,10 +4709,7 @@ function readQueueLargestGroupsReply(r: Reader): QueueLargestGroupsReply {
   return { groups: $groups, truncated: $truncated };
 }
 
-/**
- * Read the stored failures of a job.
- * Rules: Q-201.
- */
+/** Read the stored failures of a job. */
 export interface QueueFailuresRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -4973,10 +4728,7 @@ function readQueueFailuresRequest(r: Reader): QueueFailuresRequest {
   return { route: $route, messageId: $messageId };
 }
 
-/**
- * Read the stored failures of a job.
- * Rules: Q-201.
- */
+/** Read the stored failures of a job. */
 export interface QueueFailuresReply {
   /** The failures; at most queue_failures_max items, at most reply_value_max bytes. */
   readonly failures: readonly QueueJobFailure[];
@@ -4995,10 +4747,7 @@ function readQueueFailuresReply(r: Reader): QueueFailuresReply {
   return { failures: $failures };
 }
 
-/**
- * Send a finished job again, as a new job.
- * Rules: Q-211.
- */
+/** Send a finished job again, as a new job. */
 export interface QueueRerunRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
@@ -5026,10 +4775,7 @@ function readQueueRerunRequest(r: Reader): QueueRerunRequest {
   return { route: $route, messageId: $messageId, key: $key };
 }
 
-/**
- * Send a finished job again, as a new job.
- * Rules: Q-211.
- */
+/** Send a finished job again, as a new job. */
 export interface QueueRerunReply {
   /** The ID of the new job, or of the one that it duplicates. */
   readonly messageId: bigint;
@@ -5050,10 +4796,7 @@ function readQueueRerunReply(r: Reader): QueueRerunReply {
   return { messageId: $messageId, duplicate: $duplicate };
 }
 
-/**
- * A message has become ready.
- * Rules: Q-19.
- */
+/** A message has become ready. */
 export interface QueueNotify {
   /** The registration that matched. */
   readonly subscriptionId: bigint;
@@ -5084,10 +4827,7 @@ function readQueueNotify(r: Reader): QueueNotify {
   return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, ready: $ready, delayed: $delayed, inflight: $inflight };
 }
 
-/**
- * Jobs that the session has reserved were cancelled, purged or paused.
- * Rules: Q-79.
- */
+/** Jobs that the session has reserved were cancelled, purged or paused. */
 export interface QueueRecall {
   /** Their IDs; at most queue_batch_max items. */
   readonly messageIds: readonly bigint[];
@@ -5116,7 +4856,6 @@ function readQueueRecall(r: Reader): QueueRecall {
  * Store one message.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
  * queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
- * Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68, Q-135.
  */
 export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
   name: 'queue.send',
@@ -5133,7 +4872,6 @@ export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
 /**
  * Reserve messages for a time, optionally waiting for them.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
- * Rules: Q-04, Q-05, Q-06, Q-13.
  */
 export const queueReserve: Operation<QueueReserveRequest, QueueReserveReply> = {
   name: 'queue.receive',
@@ -5150,7 +4888,6 @@ export const queueReserve: Operation<QueueReserveRequest, QueueReserveReply> = {
 /**
  * The reply to a RESERVE whose selector has a wildcard.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
- * Rules: Q-04, Q-05, Q-06, Q-13.
  */
 export const queueReserveRouted: Operation<QueueReserveRoutedRequest, QueueReserveRoutedReply> = {
   name: 'queue.receive',
@@ -5168,7 +4905,6 @@ export const queueReserveRouted: Operation<QueueReserveRoutedRequest, QueueReser
  * Replace the expiry of a reservation.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
  * queue.inflight_expired, queue.message_not_found, queue.not_found.
- * Rules: Q-09, Q-21.
  */
 export const queueExtend: Operation<QueueExtendRequest, QueueExtendReply> = {
   name: 'queue.extend',
@@ -5187,7 +4923,6 @@ export const queueExtend: Operation<QueueExtendRequest, QueueExtendReply> = {
  * Remove a reserved message.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
  * queue.inflight_expired, queue.message_not_found, queue.not_found, queue.backend_error.
- * Rules: Q-08, Q-17, Q-21.
  */
 export const queueComplete: Operation<QueueCompleteRequest, QueueCompleteReply> = {
   name: 'queue.complete',
@@ -5205,7 +4940,6 @@ export const queueComplete: Operation<QueueCompleteRequest, QueueCompleteReply> 
  * Subscribe to notifications of ready messages in matching queues.
  * The broker may reject it with queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized,
  * queue.full.
- * Rules: W-91, W-93.
  */
 export const queueSubscribe: Operation<QueueSubscribeRequest, QueueSubscribeReply> = {
   name: 'queue.subscribe',
@@ -5221,7 +4955,6 @@ export const queueSubscribe: Operation<QueueSubscribeRequest, QueueSubscribeRepl
 /**
  * Remove a registration of this session. Removing an unknown one succeeds.
  * The broker may reject it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full.
- * Rules: W-95.
  */
 export const queueUnsubscribe: Operation<QueueUnsubscribeRequest, QueueUnsubscribeReply> = {
   name: 'queue.unsubscribe',
@@ -5238,7 +4971,6 @@ export const queueUnsubscribe: Operation<QueueUnsubscribeRequest, QueueUnsubscri
  * Store several messages in one queue, all or none.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
  * queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
- * Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68, Q-135.
  */
 export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueueBatchReply> = {
   name: 'queue.send_many',
@@ -5255,7 +4987,6 @@ export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueue
 /**
  * Reserve messages as RESERVE does, and return each with its history.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
- * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57, Q-102.
  */
 export const queueTake: Operation<QueueTakeRequest, QueueTakeReply> = {
   name: 'queue.take',
@@ -5274,7 +5005,6 @@ export const queueTake: Operation<QueueTakeRequest, QueueTakeReply> = {
  * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
  * queue.message_not_found, queue.backend_error.
- * Rules: Q-45, Q-46, Q-56.
  */
 export const queueKeep: Operation<QueueKeepRequest, QueueKeepReply> = {
   name: 'queue.keep',
@@ -5294,7 +5024,6 @@ export const queueKeep: Operation<QueueKeepRequest, QueueKeepReply> = {
 /**
  * End reservations in one queue, each with its outcome. It is safe to resend.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-17, Q-47, Q-48, Q-62, Q-108, Q-200.
  */
 export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   name: 'queue.settle',
@@ -5312,7 +5041,6 @@ export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
 /**
  * Read one page of a queue's messages without reserving them.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
- * Rules: Q-51, Q-102.
  */
 export const queuePeek: Operation<QueuePeekRequest, QueuePeekReply> = {
   name: 'queue.peek',
@@ -5330,7 +5058,6 @@ export const queuePeek: Operation<QueuePeekRequest, QueuePeekReply> = {
  * Remove a message that is waiting, or with force one that is reserved.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.message_not_waiting, queue.backend_error.
- * Rules: Q-17, Q-52, Q-86.
  */
 export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
   name: 'queue.cancel',
@@ -5348,7 +5075,6 @@ export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
  * Read the body of one message, in any state.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * storage.corrupt, attachment.unsupported, queue.no_history.
- * Rules: Q-51, Q-208.
  */
 export const queueReadBody: Operation<QueueReadBodyRequest, QueueReadBodyReply> = {
   name: 'queue.read_body',
@@ -5365,7 +5091,6 @@ export const queueReadBody: Operation<QueueReadBodyRequest, QueueReadBodyReply> 
 /**
  * Read how long the broker remembers idempotency keys.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
- * Rules: Q-55.
  */
 export const queueKeyLimits: Operation<QueueKeyLimitsRequest, QueueKeyLimitsReply> = {
   name: 'queue.key_limits',
@@ -5382,7 +5107,6 @@ export const queueKeyLimits: Operation<QueueKeyLimitsRequest, QueueKeyLimitsRepl
 /**
  * Change the settings of a queue's policy that are given.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-60, Q-61, Q-62, Q-105, Q-106, Q-120, Q-205.
  */
 export const queueConfigure: Operation<QueueConfigureRequest, QueueConfigureReply> = {
   name: 'queue.configure',
@@ -5399,7 +5123,6 @@ export const queueConfigure: Operation<QueueConfigureRequest, QueueConfigureRepl
 /**
  * Read the policy and the counts of a queue.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
- * Rules: Q-63, Q-85, Q-109, Q-123, Q-133.
  */
 export const queueInfo: Operation<QueueInfoRequest, QueueInfoReply> = {
   name: 'queue.info',
@@ -5416,7 +5139,6 @@ export const queueInfo: Operation<QueueInfoRequest, QueueInfoReply> = {
 /**
  * Remove every message and every record of a queue.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-63, Q-86.
  */
 export const queuePurge: Operation<QueuePurgeRequest, QueuePurgeReply> = {
   name: 'queue.purge',
@@ -5434,7 +5156,6 @@ export const queuePurge: Operation<QueuePurgeRequest, QueuePurgeReply> = {
  * Read the record of a job.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
  * storage.corrupt, attachment.unsupported.
- * Rules: Q-70, Q-185, Q-222, Q-223, Q-224.
  */
 export const queueGet: Operation<QueueGetRequest, QueueGetReply> = {
   name: 'queue.get',
@@ -5452,7 +5173,6 @@ export const queueGet: Operation<QueueGetRequest, QueueGetReply> = {
  * Read the record of a job once it has finished.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
  * request.cancelled, storage.corrupt, attachment.unsupported.
- * Rules: Q-72, Q-78.
  */
 export const queueWait: Operation<QueueWaitRequest, QueueWaitReply> = {
   name: 'queue.wait',
@@ -5473,7 +5193,6 @@ export const queueWait: Operation<QueueWaitRequest, QueueWaitReply> = {
  * Report how far a reserved job has come.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
  * queue.message_not_found.
- * Rules: Q-73.
  */
 export const queueProgress: Operation<QueueProgressRequest, QueueProgressReply> = {
   name: 'queue.progress',
@@ -5491,7 +5210,6 @@ export const queueProgress: Operation<QueueProgressRequest, QueueProgressReply> 
  * Read the record of the job with a unique key.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.result_dropped,
  * storage.corrupt, attachment.unsupported.
- * Rules: Q-100, Q-209.
  */
 export const queueGetUnique: Operation<QueueGetUniqueRequest, QueueGetUniqueReply> = {
   name: 'queue.get_unique',
@@ -5508,7 +5226,6 @@ export const queueGetUnique: Operation<QueueGetUniqueRequest, QueueGetUniqueRepl
 /**
  * Cancel the jobs with a unique key.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-101.
  */
 export const queueCancelUnique: Operation<QueueCancelUniqueRequest, QueueCancelUniqueReply> = {
   name: 'queue.cancel_unique',
@@ -5525,7 +5242,6 @@ export const queueCancelUnique: Operation<QueueCancelUniqueRequest, QueueCancelU
 /**
  * Cancel the jobs of a group.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-101.
  */
 export const queueCancelGroup: Operation<QueueCancelGroupRequest, QueueCancelGroupReply> = {
   name: 'queue.cancel_group',
@@ -5543,7 +5259,6 @@ export const queueCancelGroup: Operation<QueueCancelGroupRequest, QueueCancelGro
  * Change when a waiting job becomes ready.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.message_not_waiting, queue.backend_error.
- * Rules: Q-103, Q-164.
  */
 export const queueReschedule: Operation<QueueRescheduleRequest, QueueRescheduleReply> = {
   name: 'queue.reschedule',
@@ -5561,7 +5276,6 @@ export const queueReschedule: Operation<QueueRescheduleRequest, QueueRescheduleR
  * Change the priority of a waiting job.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.message_not_waiting, queue.backend_error.
- * Rules: Q-103.
  */
 export const queueSetPriority: Operation<QueueSetPriorityRequest, QueueSetPriorityReply> = {
   name: 'queue.set_priority',
@@ -5579,7 +5293,6 @@ export const queueSetPriority: Operation<QueueSetPriorityRequest, QueueSetPriori
  * Make a waiting job a dead letter.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.message_not_waiting, queue.backend_error.
- * Rules: Q-103.
  */
 export const queueDeadLetter: Operation<QueueDeadLetterRequest, QueueDeadLetterReply> = {
   name: 'queue.dead_letter',
@@ -5596,7 +5309,6 @@ export const queueDeadLetter: Operation<QueueDeadLetterRequest, QueueDeadLetterR
 /**
  * End the backoff of every job of a queue.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-104.
  */
 export const queueRetryNow: Operation<QueueRetryNowRequest, QueueRetryNowReply> = {
   name: 'queue.retry_now',
@@ -5613,7 +5325,6 @@ export const queueRetryNow: Operation<QueueRetryNowRequest, QueueRetryNowReply> 
 /**
  * Pause a queue or one of its groups.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-107.
  */
 export const queuePause: Operation<QueuePauseRequest, QueuePauseReply> = {
   name: 'queue.pause',
@@ -5630,7 +5341,6 @@ export const queuePause: Operation<QueuePauseRequest, QueuePauseReply> = {
 /**
  * End the pause of a queue or of one of its groups.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-107.
  */
 export const queueUnpause: Operation<QueueUnpauseRequest, QueueUnpauseReply> = {
   name: 'queue.resume',
@@ -5647,7 +5357,6 @@ export const queueUnpause: Operation<QueueUnpauseRequest, QueueUnpauseReply> = {
 /**
  * List the groups that are paused, or that a dead letter holds.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
- * Rules: Q-109.
  */
 export const queueStoppedGroups: Operation<QueueStoppedGroupsRequest, QueueStoppedGroupsReply> = {
   name: 'queue.stopped_groups',
@@ -5666,7 +5375,6 @@ export const queueStoppedGroups: Operation<QueueStoppedGroupsRequest, QueueStopp
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.backend_error, storage.corrupt, attachment.bad_request, attachment.not_found, attachment.full,
  * attachment.unsupported.
- * Rules: Q-130, Q-131, Q-143.
  */
 export const queueSetStep: Operation<QueueSetStepRequest, QueueSetStepReply> = {
   name: 'queue.set_step',
@@ -5684,7 +5392,6 @@ export const queueSetStep: Operation<QueueSetStepRequest, QueueSetStepReply> = {
  * Return a step that is done, or else end the reservation and suspend the job until it is.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
- * Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163.
  */
 export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepReply> = {
   name: 'queue.await_step',
@@ -5703,7 +5410,6 @@ export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepRepl
  * Read one page of a job's steps.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
- * Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
  */
 export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
   name: 'queue.steps',
@@ -5721,7 +5427,6 @@ export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
  * Read one page of the jobs of a step.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
- * Rules: Q-134, Q-138, Q-208.
  */
 export const queueStepJobs: Operation<QueueStepJobsRequest, QueueStepJobsReply> = {
   name: 'queue.step_jobs',
@@ -5738,7 +5443,6 @@ export const queueStepJobs: Operation<QueueStepJobsRequest, QueueStepJobsReply> 
 /**
  * Announce that the client closes in good order, so that the jobs that it has received are freed when its session ends.
  * The broker may reject it with queue.bad_request, queue.full.
- * Rules: Q-58.
  */
 export const queueClosing: Operation<QueueClosingRequest, QueueClosingReply> = {
   name: 'queue.closing',
@@ -5756,7 +5460,6 @@ export const queueClosing: Operation<QueueClosingRequest, QueueClosingReply> = {
  * Store the failure of a step's function as its result, unless it has one.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.inflight_expired, queue.backend_error, storage.corrupt.
- * Rules: Q-160.
  */
 export const queueFailStep: Operation<QueueFailStepRequest, QueueFailStepReply> = {
   name: 'queue.fail_step',
@@ -5774,7 +5477,6 @@ export const queueFailStep: Operation<QueueFailStepRequest, QueueFailStepReply> 
  * Give a value to a job's next wait with a name.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
- * Rules: Q-161.
  */
 export const queueSignal: Operation<QueueSignalRequest, QueueSignalReply> = {
   name: 'queue.signal',
@@ -5792,7 +5494,6 @@ export const queueSignal: Operation<QueueSignalRequest, QueueSignalReply> = {
  * Requeue one dead letter.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.message_not_dead, queue.retry_blocked, queue.backend_error.
- * Rules: Q-186.
  */
 export const queueRetryDeadLetter: Operation<QueueRetryDeadLetterRequest, QueueRetryDeadLetterReply> = {
   name: 'queue.retry_dead',
@@ -5810,7 +5511,6 @@ export const queueRetryDeadLetter: Operation<QueueRetryDeadLetterRequest, QueueR
  * Remove one dead letter.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.message_not_dead, queue.backend_error.
- * Rules: Q-186.
  */
 export const queueDropDeadLetter: Operation<QueueDropDeadLetterRequest, QueueDropDeadLetterReply> = {
   name: 'queue.drop_dead',
@@ -5827,7 +5527,6 @@ export const queueDropDeadLetter: Operation<QueueDropDeadLetterRequest, QueueDro
 /**
  * List the groups that have the most waiting jobs.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
- * Rules: Q-189.
  */
 export const queueLargestGroups: Operation<QueueLargestGroupsRequest, QueueLargestGroupsReply> = {
   name: 'queue.largest_groups',
@@ -5845,7 +5544,6 @@ export const queueLargestGroups: Operation<QueueLargestGroupsRequest, QueueLarge
  * Read the stored failures of a job.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * storage.corrupt.
- * Rules: Q-201.
  */
 export const queueFailures: Operation<QueueFailuresRequest, QueueFailuresReply> = {
   name: 'queue.failures',
@@ -5864,7 +5562,6 @@ export const queueFailures: Operation<QueueFailuresRequest, QueueFailuresReply> 
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found,
  * attachment.full.
- * Rules: Q-211.
  */
 export const queueRerun: Operation<QueueRerunRequest, QueueRerunReply> = {
   name: 'queue.rerun',
@@ -5882,7 +5579,6 @@ export const queueRerun: Operation<QueueRerunRequest, QueueRerunReply> = {
  * Store one message.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
  * queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
- * Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68, Q-135.
  */
 export const queueEnqueue_submit: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
   name: 'queue.submit',
@@ -5900,7 +5596,6 @@ export const queueEnqueue_submit: Operation<QueueEnqueueRequest, QueueEnqueueRep
  * Store several messages in one queue, all or none.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
  * queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
- * Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68, Q-135.
  */
 export const queueEnqueueBatch_submitMany: Operation<QueueEnqueueBatchRequest, QueueEnqueueBatchReply> = {
   name: 'queue.submit_many',
@@ -5925,14 +5620,8 @@ export const queueFeed: Feed<QueueSubscribeRequest, QueueSubscribeReply, QueueUn
   id: (reply) => reply.subscriptionId,
 };
 
-/**
- * A message has become ready.
- * Rules: Q-19.
- */
+/** A message has become ready. */
 export const queueNotify: Message<QueueNotify> = /* @__PURE__ */ message(209, writeQueueNotify, readQueueNotify);
 
-/**
- * Jobs that the session has reserved were cancelled, purged or paused.
- * Rules: Q-79.
- */
+/** Jobs that the session has reserved were cancelled, purged or paused. */
 export const queueRecall: Message<QueueRecall> = /* @__PURE__ */ message(224, writeQueueRecall, readQueueRecall);

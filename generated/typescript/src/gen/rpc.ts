@@ -262,10 +262,7 @@ export function readRpcSignal(r: Reader): RpcSignal {
   return r.unknown();
 }
 
-/**
- * Receive calls whose routes match.
- * Rules: P-04, W-93.
- */
+/** Receive calls whose routes match. */
 export interface RpcSubscribeWorkerRequest {
   /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly pattern: string;
@@ -300,10 +297,7 @@ function readRpcSubscribeWorkerRequest(r: Reader): RpcSubscribeWorkerRequest {
   return { pattern: $pattern, maxConcurrent: $maxConcurrent, ext: $ext, attachments: $attachments };
 }
 
-/**
- * Receive calls whose routes match.
- * Rules: P-04, W-93.
- */
+/** Receive calls whose routes match. */
 export interface RpcSubscribeWorkerReply {
 }
 
@@ -318,10 +312,7 @@ function readRpcSubscribeWorkerReply(r: Reader): RpcSubscribeWorkerReply {
   return {};
 }
 
-/**
- * Stop receiving calls for a pattern. Running calls continue.
- * Rules: P-13, W-95.
- */
+/** Stop receiving calls for a pattern. Running calls continue. */
 export interface RpcUnsubscribeWorkerRequest {
   /** The pattern string that was subscribed; at most route_bytes_max bytes. */
   readonly pattern: string;
@@ -336,10 +327,7 @@ function readRpcUnsubscribeWorkerRequest(r: Reader): RpcUnsubscribeWorkerRequest
   return { pattern: $pattern };
 }
 
-/**
- * Stop receiving calls for a pattern. Running calls continue.
- * Rules: P-13, W-95.
- */
+/** Stop receiving calls for a pattern. Running calls continue. */
 export interface RpcUnsubscribeWorkerReply {
 }
 
@@ -354,10 +342,7 @@ function readRpcUnsubscribeWorkerReply(r: Reader): RpcUnsubscribeWorkerReply {
   return {};
 }
 
-/**
- * Call one of the workers of a route.
- * Rules: P-01, P-02, P-03, P-06, P-16, P-21.
- */
+/** Call one of the workers of a route. */
 export interface RpcCallRequest {
   /** Unique among the live calls of the session. */
   readonly callId: string;
@@ -416,10 +401,7 @@ function readRpcCallRequest(r: Reader): RpcCallRequest {
   return { callId: $callId, route: $route, body: $body, ext: $ext, attachments: $attachments, files: $files, headers: $headers };
 }
 
-/**
- * A call for a worker.
- * Rules: P-10, P-22.
- */
+/** A call for a worker. */
 export interface RpcInvoke {
   /** The call as the worker knows it. */
   readonly callId: string;
@@ -470,10 +452,7 @@ function readRpcInvoke(r: Reader): RpcInvoke {
   return { callId: $callId, route: $route, body: $body, ext: $ext, files: $files, headers: $headers };
 }
 
-/**
- * One frame of an answer, from the worker to the broker and from there to the caller.
- * Rules: P-08, P-09, P-11, P-12.
- */
+/** One frame of an answer, from the worker to the broker and from there to the caller. */
 export interface RpcResponse {
   /** The call. */
   readonly callId: string;
@@ -510,10 +489,7 @@ function readRpcResponse(r: Reader): RpcResponse {
   return { callId: $callId, sequence: $sequence, last: $last, body: $body, files: $files };
 }
 
-/**
- * Cancels a call, or reports that a worker has cleaned up.
- * Rules: P-30, P-38, P-39.
- */
+/** Cancels a call, or reports that a worker has cleaned up. */
 export interface RpcCancel {
   /** Which of the two. */
   readonly note: RpcNote;
@@ -528,10 +504,7 @@ function readRpcCancel(r: Reader): RpcCancel {
   return { note: $note };
 }
 
-/**
- * Asks a worker to stop, or answers a caller's cancellation.
- * Rules: P-14, P-24, P-31.
- */
+/** Asks a worker to stop, or answers a caller's cancellation. */
 export interface RpcLifecycle {
   /** Which of the two. */
   readonly signal: RpcSignal;
@@ -550,7 +523,6 @@ function readRpcLifecycle(r: Reader): RpcLifecycle {
  * Receive calls whose routes match.
  * The broker may reject it with rpc.invalid_subscription_pattern, rpc.subscription_limit, rpc.unauthorized,
  * rpc.backpressure.
- * Rules: P-04, W-93.
  */
 export const rpcSubscribeWorker: Operation<RpcSubscribeWorkerRequest, RpcSubscribeWorkerReply> = {
   name: 'rpc.subscribe_worker',
@@ -566,7 +538,6 @@ export const rpcSubscribeWorker: Operation<RpcSubscribeWorkerRequest, RpcSubscri
 /**
  * Stop receiving calls for a pattern. Running calls continue.
  * The broker may reject it with rpc.invalid_subscription_pattern, rpc.unauthorized, rpc.backpressure.
- * Rules: P-13, W-95.
  */
 export const rpcUnsubscribeWorker: Operation<RpcUnsubscribeWorkerRequest, RpcUnsubscribeWorkerReply> = {
   name: 'rpc.unsubscribe_worker',
@@ -583,7 +554,6 @@ export const rpcUnsubscribeWorker: Operation<RpcUnsubscribeWorkerRequest, RpcUns
  * Call one of the workers of a route.
  * The broker may reject it with rpc.timeout, rpc.worker_not_found, rpc.backpressure, rpc.route_not_registered,
  * rpc.invalid_sequence, rpc.duplicate_correlation, rpc.unauthorized, rpc.backend_error, rpc.invalid_route.
- * Rules: P-01, P-02, P-03, P-06, P-16, P-21.
  */
 export const rpcCall: OneWay<RpcCallRequest> = {
   name: 'rpc.call',
@@ -595,26 +565,14 @@ export const rpcCall: OneWay<RpcCallRequest> = {
   request: /* @__PURE__ */ codec(writeRpcCallRequest, readRpcCallRequest),
 };
 
-/**
- * A call for a worker.
- * Rules: P-10, P-22.
- */
+/** A call for a worker. */
 export const rpcInvoke: Message<RpcInvoke> = /* @__PURE__ */ message(302, writeRpcInvoke, readRpcInvoke);
 
-/**
- * One frame of an answer, from the worker to the broker and from there to the caller.
- * Rules: P-08, P-09, P-11, P-12.
- */
+/** One frame of an answer, from the worker to the broker and from there to the caller. */
 export const rpcResponse: Message<RpcResponse> = /* @__PURE__ */ message(303, writeRpcResponse, readRpcResponse);
 
-/**
- * Cancels a call, or reports that a worker has cleaned up.
- * Rules: P-30, P-38, P-39.
- */
+/** Cancels a call, or reports that a worker has cleaned up. */
 export const rpcCancel: Message<RpcCancel> = /* @__PURE__ */ message(304, writeRpcCancel, readRpcCancel);
 
-/**
- * Asks a worker to stop, or answers a caller's cancellation.
- * Rules: P-14, P-24, P-31.
- */
+/** Asks a worker to stop, or answers a caller's cancellation. */
 export const rpcLifecycle: Message<RpcLifecycle> = /* @__PURE__ */ message(305, writeRpcLifecycle, readRpcLifecycle);

@@ -263,10 +263,7 @@ export function readScheduleInfoJobEndings(r: Reader): ScheduleInfoJobEndings {
   return { index: $index, defaultKeepFinished: $defaultKeepFinished };
 }
 
-/**
- * Store a definition, in place of one with the same route.
- * Rules: H-01, H-06, H-13.
- */
+/** Store a definition, in place of one with the same route. */
 export interface ScheduleCreateRequest {
   /** Identity of the definition; at most route_bytes_max bytes. */
   readonly route: string;
@@ -293,10 +290,7 @@ function readScheduleCreateRequest(r: Reader): ScheduleCreateRequest {
   return { route: $route, cron: $cron, mode: $mode, payload: $payload };
 }
 
-/**
- * Store a definition, in place of one with the same route.
- * Rules: H-01, H-06, H-13.
- */
+/** Store a definition, in place of one with the same route. */
 export interface ScheduleCreateReply {
 }
 
@@ -309,10 +303,7 @@ function readScheduleCreateReply(r: Reader): ScheduleCreateReply {
   return {};
 }
 
-/**
- * Remove a definition. One that does not exist counts as removed.
- * Rules: H-02.
- */
+/** Remove a definition. One that does not exist counts as removed. */
 export interface ScheduleCancelRequest {
   /** Identity of the definition; at most route_bytes_max bytes. */
   readonly route: string;
@@ -327,10 +318,7 @@ function readScheduleCancelRequest(r: Reader): ScheduleCancelRequest {
   return { route: $route };
 }
 
-/**
- * Remove a definition. One that does not exist counts as removed.
- * Rules: H-02.
- */
+/** Remove a definition. One that does not exist counts as removed. */
 export interface ScheduleCancelReply {
 }
 
@@ -343,10 +331,7 @@ function readScheduleCancelReply(r: Reader): ScheduleCancelReply {
   return {};
 }
 
-/**
- * Read one page of definitions by its offset.
- * Rules: H-04.
- */
+/** Read one page of definitions by its offset. */
 export interface ScheduleListRequest {
   /** How many to pass over. */
   readonly offset?: bigint | undefined;
@@ -373,10 +358,7 @@ function readScheduleListRequest(r: Reader): ScheduleListRequest {
   return { offset: $offset, limit: $limit };
 }
 
-/**
- * Read one page of definitions by its offset.
- * Rules: H-04.
- */
+/** Read one page of definitions by its offset. */
 export interface ScheduleListReply {
   /** How many there are. */
   readonly total: bigint;
@@ -398,10 +380,7 @@ function readScheduleListReply(r: Reader): ScheduleListReply {
   return { total: $total, entries: $entries };
 }
 
-/**
- * Receive the occurrences whose routes match.
- * Rules: W-91, W-93.
- */
+/** Receive the occurrences whose routes match. */
 export interface ScheduleSubscribeRequest {
   /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -416,10 +395,7 @@ function readScheduleSubscribeRequest(r: Reader): ScheduleSubscribeRequest {
   return { selector: $selector };
 }
 
-/**
- * Receive the occurrences whose routes match.
- * Rules: W-91, W-93.
- */
+/** Receive the occurrences whose routes match. */
 export interface ScheduleSubscribeReply {
   /** The registration; not 0. */
   readonly subscriptionId: bigint;
@@ -438,10 +414,7 @@ function readScheduleSubscribeReply(r: Reader): ScheduleSubscribeReply {
   return { subscriptionId: $subscriptionId };
 }
 
-/**
- * Remove a registration of this session. Removing an unknown one succeeds.
- * Rules: W-95.
- */
+/** Remove a registration of this session. Removing an unknown one succeeds. */
 export interface ScheduleUnsubscribeRequest {
   /** The pattern string that was subscribed; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -456,10 +429,7 @@ function readScheduleUnsubscribeRequest(r: Reader): ScheduleUnsubscribeRequest {
   return { selector: $selector };
 }
 
-/**
- * Remove a registration of this session. Removing an unknown one succeeds.
- * Rules: W-95.
- */
+/** Remove a registration of this session. Removing an unknown one succeeds. */
 export interface ScheduleUnsubscribeReply {
 }
 
@@ -472,10 +442,7 @@ function readScheduleUnsubscribeReply(r: Reader): ScheduleUnsubscribeReply {
   return {};
 }
 
-/**
- * Store several definitions, all or none. Access is needed to every route.
- * Rules: H-03.
- */
+/** Store several definitions, all or none. Access is needed to every route. */
 export interface ScheduleCreateBatchRequest {
   /** The definitions; at most schedule_batch_max items, at most record_value_max bytes. */
   readonly entries: readonly ScheduleEntry[];
@@ -492,10 +459,7 @@ function readScheduleCreateBatchRequest(r: Reader): ScheduleCreateBatchRequest {
   return { entries: $entries };
 }
 
-/**
- * Store several definitions, all or none. Access is needed to every route.
- * Rules: H-03.
- */
+/** Store several definitions, all or none. Access is needed to every route. */
 export interface ScheduleCreateBatchReply {
 }
 
@@ -508,10 +472,7 @@ function readScheduleCreateBatchReply(r: Reader): ScheduleCreateBatchReply {
   return {};
 }
 
-/**
- * Read one page of definitions.
- * Rules: H-05.
- */
+/** Read one page of definitions. */
 export interface ScheduleListV2Request {
   /** Of the page before; at most schedule_cursor_bytes_max bytes. */
   readonly continuation?: string | undefined;
@@ -534,10 +495,7 @@ function readScheduleListV2Request(r: Reader): ScheduleListV2Request {
   return { continuation: $continuation, limit: $limit };
 }
 
-/**
- * Read one page of definitions.
- * Rules: H-05.
- */
+/** Read one page of definitions. */
 export interface ScheduleListV2Reply {
   /** Whether a further definition exists. */
   readonly hasMore: boolean;
@@ -567,10 +525,7 @@ function readScheduleListV2Reply(r: Reader): ScheduleListV2Reply {
   return { hasMore: $hasMore, continuation: $continuation, entries: $entries };
 }
 
-/**
- * Store a definition with its options, in place of any with the same route.
- * Rules: H-14, H-15, H-16, H-17, H-21.
- */
+/** Store a definition with its options, in place of any with the same route. */
 export interface ScheduleDefineRequest {
   /** The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes. */
   readonly route: string;
@@ -715,10 +670,7 @@ function readScheduleDefineRequest(r: Reader): ScheduleDefineRequest {
   return { route: $route, cron: $cron, payload: $payload, queue: $queue, missed: $missed, timeZone: $timeZone, single: $single, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, priority: $priority, group: $group, unique: $unique, replace: $replace, keepFinished: $keepFinished, defaultKeepFinished: $defaultKeepFinished };
 }
 
-/**
- * Store a definition with its options, in place of any with the same route.
- * Rules: H-14, H-15, H-16, H-17, H-21.
- */
+/** Store a definition with its options, in place of any with the same route. */
 export interface ScheduleDefineReply {
   /** When the schedule is next due. */
   readonly nextAt: bigint;
@@ -742,10 +694,7 @@ function readScheduleDefineReply(r: Reader): ScheduleDefineReply {
   return { nextAt: $nextAt, warning: $warning };
 }
 
-/**
- * Read one page of definitions with their options and state.
- * Rules: H-18.
- */
+/** Read one page of definitions with their options and state. */
 export interface ScheduleDescribeRequest {
   /** Start after this route; at most route_bytes_max bytes. */
   readonly after?: string | undefined;
@@ -762,10 +711,7 @@ function readScheduleDescribeRequest(r: Reader): ScheduleDescribeRequest {
   return { after: $after };
 }
 
-/**
- * Read one page of definitions with their options and state.
- * Rules: H-18.
- */
+/** Read one page of definitions with their options and state. */
 export interface ScheduleDescribeReply {
   /** The last route of this page, if another page follows; at most route_bytes_max bytes. */
   readonly next?: string | undefined;
@@ -824,10 +770,7 @@ function readScheduleDescribeReply(r: Reader): ScheduleDescribeReply {
   return { next: $next, schedules: $schedules };
 }
 
-/**
- * One occurrence.
- * Rules: H-08, H-09.
- */
+/** One occurrence. */
 export interface ScheduleNotify {
   /** The registration that matched. */
   readonly subscriptionId: bigint;
@@ -850,10 +793,7 @@ function readScheduleNotify(r: Reader): ScheduleNotify {
   return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, payload: $payload };
 }
 
-/**
- * One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.
- * Rules: H-19.
- */
+/** One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs. */
 export interface ScheduleDue {
   /** The registration that matched. */
   readonly subscriptionId: bigint;
@@ -884,7 +824,6 @@ function readScheduleDue(r: Reader): ScheduleDue {
  * Store a definition, in place of one with the same route.
  * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
  * schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
- * Rules: H-01, H-06, H-13.
  */
 export const scheduleCreate: Operation<ScheduleCreateRequest, ScheduleCreateReply> = {
   name: 'schedule.create',
@@ -900,7 +839,6 @@ export const scheduleCreate: Operation<ScheduleCreateRequest, ScheduleCreateRepl
 /**
  * Remove a definition. One that does not exist counts as removed.
  * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.timeout.
- * Rules: H-02.
  */
 export const scheduleCancel: Operation<ScheduleCancelRequest, ScheduleCancelReply> = {
   name: 'schedule.cancel',
@@ -916,7 +854,6 @@ export const scheduleCancel: Operation<ScheduleCancelRequest, ScheduleCancelRepl
 /**
  * Read one page of definitions by its offset.
  * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
- * Rules: H-04.
  */
 export const scheduleList: Operation<ScheduleListRequest, ScheduleListReply> = {
   name: 'schedule.list_by_offset',
@@ -933,7 +870,6 @@ export const scheduleList: Operation<ScheduleListRequest, ScheduleListReply> = {
  * Receive the occurrences whose routes match.
  * The broker may reject it with schedule.invalid_subscription_pattern, schedule.subscription_limit,
  * schedule.unauthorized, schedule.backend_error.
- * Rules: W-91, W-93.
  */
 export const scheduleSubscribe: Operation<ScheduleSubscribeRequest, ScheduleSubscribeReply> = {
   name: 'schedule.subscribe',
@@ -949,7 +885,6 @@ export const scheduleSubscribe: Operation<ScheduleSubscribeRequest, ScheduleSubs
 /**
  * Remove a registration of this session. Removing an unknown one succeeds.
  * The broker may reject it with schedule.invalid_subscription_pattern, schedule.unauthorized, schedule.backend_error.
- * Rules: W-95.
  */
 export const scheduleUnsubscribe: Operation<ScheduleUnsubscribeRequest, ScheduleUnsubscribeReply> = {
   name: 'schedule.unsubscribe',
@@ -966,7 +901,6 @@ export const scheduleUnsubscribe: Operation<ScheduleUnsubscribeRequest, Schedule
  * Store several definitions, all or none. Access is needed to every route.
  * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
  * schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
- * Rules: H-03.
  */
 export const scheduleCreateBatch: Operation<ScheduleCreateBatchRequest, ScheduleCreateBatchReply> = {
   name: 'schedule.create_many',
@@ -982,7 +916,6 @@ export const scheduleCreateBatch: Operation<ScheduleCreateBatchRequest, Schedule
 /**
  * Read one page of definitions.
  * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
- * Rules: H-05.
  */
 export const scheduleListV2: Operation<ScheduleListV2Request, ScheduleListV2Reply> = {
   name: 'schedule.list',
@@ -999,7 +932,6 @@ export const scheduleListV2: Operation<ScheduleListV2Request, ScheduleListV2Repl
  * Store a definition with its options, in place of any with the same route.
  * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
  * schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
- * Rules: H-14, H-15, H-16, H-17, H-21.
  */
 export const scheduleDefine: Operation<ScheduleDefineRequest, ScheduleDefineReply> = {
   name: 'schedule.define',
@@ -1016,7 +948,6 @@ export const scheduleDefine: Operation<ScheduleDefineRequest, ScheduleDefineRepl
 /**
  * Read one page of definitions with their options and state.
  * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
- * Rules: H-18.
  */
 export const scheduleDescribe: Operation<ScheduleDescribeRequest, ScheduleDescribeReply> = {
   name: 'schedule.describe',
@@ -1041,14 +972,8 @@ export const scheduleFeed: Feed<ScheduleSubscribeRequest, ScheduleSubscribeReply
   id: (reply) => reply.subscriptionId,
 };
 
-/**
- * One occurrence.
- * Rules: H-08, H-09.
- */
+/** One occurrence. */
 export const scheduleNotify: Message<ScheduleNotify> = /* @__PURE__ */ message(705, writeScheduleNotify, readScheduleNotify);
 
-/**
- * One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.
- * Rules: H-19.
- */
+/** One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs. */
 export const scheduleDue: Message<ScheduleDue> = /* @__PURE__ */ message(710, writeScheduleDue, readScheduleDue);

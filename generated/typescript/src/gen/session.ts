@@ -122,7 +122,7 @@ export type { Refusal } from '../base/codec.js';
 /** The first byte of a coded envelope. */
 export const codedStatus = 1;
 
-/** Reads a refusal in any of its forms (E-02). Undefined when the value is none. */
+/** Reads an error response in any of its forms. It returns undefined if the value is none. */
 export function decodeRefusal(value: Uint8Array): Refusal | undefined {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
 }
@@ -164,10 +164,7 @@ export function readLifecycleHello(r: Reader): LifecycleHello {
   return { brokerLifetimeId: $brokerLifetimeId, sessionIncarnation: $sessionIncarnation, maxFrameBytes: $maxFrameBytes, heartbeatMs: $heartbeatMs, specFingerprint: $specFingerprint, moreCapabilities: $moreCapabilities };
 }
 
-/**
- * Opens a session. An empty token means anonymous.
- * Rules: A-01, A-02, A-03, W-31, W-32.
- */
+/** Opens a session. An empty token means anonymous. */
 export interface Connect {
   /** Compact token as UTF-8 without an inner length; at most token_bytes_max bytes. */
   readonly token: string;
@@ -182,10 +179,7 @@ function readConnect(r: Reader): Connect {
   return { token: $token };
 }
 
-/**
- * Gives a correlation ID to the next record in the same transport message.
- * Rules: W-50, W-54, W-55.
- */
+/** Gives a correlation ID to the next record in the same transport message. */
 export interface Correlate {
   /** The correlation ID that every reply to the next record carries; not 0. */
   readonly id: bigint;
@@ -200,10 +194,7 @@ function readCorrelate(r: Reader): Correlate {
   return { id: $id };
 }
 
-/**
- * Gives the correlation ID of the next reply in the same transport message.
- * Rules: W-51.
- */
+/** Gives the correlation ID of the next reply in the same transport message. */
 export interface Correlated {
   /** The correlation ID of the request being answered; not 0. */
   readonly id: bigint;
@@ -218,10 +209,7 @@ function readCorrelated(r: Reader): Correlated {
   return { id: $id };
 }
 
-/**
- * The broker's capabilities. Sent once, before any other frame of the session.
- * Rules: W-33.
- */
+/** The broker's capabilities. Sent once, before any other frame of the session. */
 export interface ServerHello {
   /** Version of the hello. */
   readonly version: number;
@@ -246,10 +234,7 @@ function readServerHello(r: Reader): ServerHello {
   return { version: $version, capabilities: $capabilities, lifecycle: $lifecycle };
 }
 
-/**
- * A name for people to see. Display only, never identity.
- * Rules: W-07.
- */
+/** A name for people to see. Display only, never identity. */
 export interface SessionMetadata {
   /** Name of the service; trimmed it has 1 to 128 bytes and no control characters; at most service_name_max bytes. */
   readonly serviceName: string;
@@ -264,10 +249,7 @@ function readSessionMetadata(r: Reader): SessionMetadata {
   return { serviceName: $serviceName };
 }
 
-/**
- * The announced capabilities that the client wants.
- * Rules: W-60, W-61, W-62, W-63.
- */
+/** The announced capabilities that the client wants. */
 export interface ClientHello {
   /** Bits that the client wants; bits that were not announced are ignored. */
   readonly capabilities: number;
@@ -308,10 +290,7 @@ function readClientHello(r: Reader): ClientHello {
   return { capabilities: $capabilities, sdkName: $sdkName, sdkVersion: $sdkVersion, specFingerprint: $specFingerprint, moreCapabilities: $moreCapabilities, clientKey: $clientKey };
 }
 
-/**
- * Asks the other side for a sign of life.
- * Rules: W-65, W-66.
- */
+/** Asks the other side for a sign of life. */
 export interface Ping {
   /** Echoed unchanged. */
   readonly nonce: bigint;
@@ -326,10 +305,7 @@ function readPing(r: Reader): Ping {
   return { nonce: $nonce };
 }
 
-/**
- * Answers a PING.
- * Rules: W-65.
- */
+/** Answers a PING. */
 export interface Pong {
   /** Nonce of the PING. */
   readonly nonce: bigint;
@@ -344,10 +320,7 @@ function readPong(r: Reader): Pong {
   return { nonce: $nonce };
 }
 
-/**
- * The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.
- * Rules: W-34, W-37, W-67.
- */
+/** The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected. */
 export interface Goaway {
   /** Time until the session is closed; in milliseconds. */
   readonly graceMs: number;
@@ -370,10 +343,7 @@ function readGoaway(r: Reader): Goaway {
   return { graceMs: $graceMs, code: $code, reason: $reason };
 }
 
-/**
- * A registration was removed by the broker.
- * Rules: W-68, W-83.
- */
+/** A registration was removed by the broker. */
 export interface SubEnded {
   /** Domain whose registration ended. */
   readonly domain: number;
@@ -404,10 +374,7 @@ function readSubEnded(r: Reader): SubEnded {
   return { domain: $domain, subscriptionId: $subscriptionId, code: $code, dropped: $dropped, reason: $reason };
 }
 
-/**
- * Cancels a correlated request that is waiting.
- * Rules: W-70, W-71, W-73, W-74, W-75, W-76.
- */
+/** Cancels a correlated request that is waiting. */
 export interface Cancel {
   /** The request's correlation ID. */
   readonly correlationId: bigint;
@@ -422,10 +389,7 @@ function readCancel(r: Reader): Cancel {
   return { correlationId: $correlationId };
 }
 
-/**
- * Answers a CANCEL. No frame with that correlation ID follows.
- * Rules: W-77, W-78.
- */
+/** Answers a CANCEL. No frame with that correlation ID follows. */
 export interface Cancelled {
   /** The request's correlation ID. */
   readonly correlationId: bigint;
@@ -444,10 +408,7 @@ function readCancelled(r: Reader): Cancelled {
   return { correlationId: $correlationId, outcome: $outcome };
 }
 
-/**
- * A write waits for another writer of its route. Its reply follows later.
- * Rules: W-57, W-59.
- */
+/** A write waits for another writer of its route. Its reply follows later. */
 export interface Parked {
   /** The request's correlation ID. */
   readonly correlationId: bigint;
@@ -462,10 +423,7 @@ function readParked(r: Reader): Parked {
   return { correlationId: $correlationId };
 }
 
-/**
- * The session's JWT expires soon or is no longer valid, and the session ends without a new one.
- * Rules: A-61.
- */
+/** The session's JWT expires soon or is no longer valid, and the session ends without a new one. */
 export interface TokenNeeded {
   /**
    * Why the previous NEW_TOKEN was rejected, or nothing; at most reason_text_max bytes, longer text is cut when it is
@@ -483,10 +441,7 @@ function readTokenNeeded(r: Reader): TokenNeeded {
   return { reason: $reason };
 }
 
-/**
- * Replaces the JWT of an open session.
- * Rules: A-62.
- */
+/** Replaces the JWT of an open session. */
 export interface NewToken {
   /** Compact token as UTF-8 without an inner length; at most token_bytes_max bytes. */
   readonly token: string;
@@ -501,92 +456,47 @@ function readNewToken(r: Reader): NewToken {
   return { token: $token };
 }
 
-/**
- * Opens a session. An empty token means anonymous.
- * Rules: A-01, A-02, A-03, W-31, W-32.
- */
+/** Opens a session. An empty token means anonymous. */
 export const connect: Message<Connect> = /* @__PURE__ */ message(1, writeConnect, readConnect);
 
-/**
- * Gives a correlation ID to the next record in the same transport message.
- * Rules: W-50, W-54, W-55.
- */
+/** Gives a correlation ID to the next record in the same transport message. */
 export const correlate: Message<Correlate> = /* @__PURE__ */ message(2, writeCorrelate, readCorrelate);
 
-/**
- * Gives the correlation ID of the next reply in the same transport message.
- * Rules: W-51.
- */
+/** Gives the correlation ID of the next reply in the same transport message. */
 export const correlated: Message<Correlated> = /* @__PURE__ */ message(3, writeCorrelated, readCorrelated);
 
-/**
- * The broker's capabilities. Sent once, before any other frame of the session.
- * Rules: W-33.
- */
+/** The broker's capabilities. Sent once, before any other frame of the session. */
 export const serverHello: Message<ServerHello> = /* @__PURE__ */ message(4, writeServerHello, readServerHello, true);
 
-/**
- * A name for people to see. Display only, never identity.
- * Rules: W-07.
- */
+/** A name for people to see. Display only, never identity. */
 export const sessionMetadata: Message<SessionMetadata> = /* @__PURE__ */ message(5, writeSessionMetadata, readSessionMetadata);
 
-/**
- * The announced capabilities that the client wants.
- * Rules: W-60, W-61, W-62, W-63.
- */
+/** The announced capabilities that the client wants. */
 export const clientHello: Message<ClientHello> = /* @__PURE__ */ message(240, writeClientHello, readClientHello, true);
 
-/**
- * Asks the other side for a sign of life.
- * Rules: W-65, W-66.
- */
+/** Asks the other side for a sign of life. */
 export const ping: Message<Ping> = /* @__PURE__ */ message(241, writePing, readPing);
 
-/**
- * Answers a PING.
- * Rules: W-65.
- */
+/** Answers a PING. */
 export const pong: Message<Pong> = /* @__PURE__ */ message(242, writePong, readPong);
 
-/**
- * The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.
- * Rules: W-34, W-37, W-67.
- */
+/** The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected. */
 export const goaway: Message<Goaway> = /* @__PURE__ */ message(243, writeGoaway, readGoaway, true);
 
-/**
- * A registration was removed by the broker.
- * Rules: W-68, W-83.
- */
+/** A registration was removed by the broker. */
 export const subEnded: Message<SubEnded> = /* @__PURE__ */ message(244, writeSubEnded, readSubEnded, true);
 
-/**
- * Cancels a correlated request that is waiting.
- * Rules: W-70, W-71, W-73, W-74, W-75, W-76.
- */
+/** Cancels a correlated request that is waiting. */
 export const cancel: Message<Cancel> = /* @__PURE__ */ message(245, writeCancel, readCancel);
 
-/**
- * Answers a CANCEL. No frame with that correlation ID follows.
- * Rules: W-77, W-78.
- */
+/** Answers a CANCEL. No frame with that correlation ID follows. */
 export const cancelled: Message<Cancelled> = /* @__PURE__ */ message(246, writeCancelled, readCancelled);
 
-/**
- * A write waits for another writer of its route. Its reply follows later.
- * Rules: W-57, W-59.
- */
+/** A write waits for another writer of its route. Its reply follows later. */
 export const parked: Message<Parked> = /* @__PURE__ */ message(247, writeParked, readParked);
 
-/**
- * The session's JWT expires soon or is no longer valid, and the session ends without a new one.
- * Rules: A-61.
- */
+/** The session's JWT expires soon or is no longer valid, and the session ends without a new one. */
 export const tokenNeeded: Message<TokenNeeded> = /* @__PURE__ */ message(248, writeTokenNeeded, readTokenNeeded, true);
 
-/**
- * Replaces the JWT of an open session.
- * Rules: A-62.
- */
+/** Replaces the JWT of an open session. */
 export const newToken: Message<NewToken> = /* @__PURE__ */ message(249, writeNewToken, readNewToken);

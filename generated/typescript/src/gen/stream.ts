@@ -830,10 +830,7 @@ export function readStreamCondition(r: Reader): StreamCondition {
   return r.unknown();
 }
 
-/**
- * Open an append session on one resource.
- * Rules: S-10, S-19, S-35.
- */
+/** Open an append session on one resource. */
 export interface StreamBeginRequest {
   /** The resource; at most route_bytes_max bytes. */
   readonly route: string;
@@ -854,10 +851,7 @@ function readStreamBeginRequest(r: Reader): StreamBeginRequest {
   return { route: $route, ingestMetadata: $ingestMetadata };
 }
 
-/**
- * Open an append session on one resource.
- * Rules: S-10, S-19, S-35.
- */
+/** Open an append session on one resource. */
 export interface StreamBeginReply {
   /** The append session. */
   readonly appendSession: bigint;
@@ -878,10 +872,7 @@ function readStreamBeginReply(r: Reader): StreamBeginReply {
   return { appendSession: $appendSession, data: $data };
 }
 
-/**
- * Add a record to an append session. Its route counts for stream_record_bytes_max.
- * Rules: S-11, S-12, S-13, S-36.
- */
+/** Add a record to an append session. Its route counts for stream_record_bytes_max. */
 export interface StreamAppendRequest {
   /** The append session. */
   readonly appendSession: bigint;
@@ -939,10 +930,7 @@ function readStreamAppendRequest(r: Reader): StreamAppendRequest {
   return { appendSession: $appendSession, expectedOffset: $expectedOffset, body: $body, metadata: $metadata, discriminator: $discriminator, files: $files, headers: $headers };
 }
 
-/**
- * Add a record to an append session. Its route counts for stream_record_bytes_max.
- * Rules: S-11, S-12, S-13, S-36.
- */
+/** Add a record to an append session. Its route counts for stream_record_bytes_max. */
 export interface StreamAppendReply {
   /** Offset of the record. */
   readonly assignedOffset: bigint;
@@ -961,10 +949,7 @@ function readStreamAppendReply(r: Reader): StreamAppendReply {
   return { assignedOffset: $assignedOffset };
 }
 
-/**
- * Commit an append session's records.
- * Rules: S-14, S-17.
- */
+/** Commit an append session's records. */
 export interface StreamCommitRequest {
   /** The append session. */
   readonly appendSession: bigint;
@@ -983,10 +968,7 @@ function readStreamCommitRequest(r: Reader): StreamCommitRequest {
   return { appendSession: $appendSession, sync: $sync };
 }
 
-/**
- * Commit an append session's records.
- * Rules: S-14, S-17.
- */
+/** Commit an append session's records. */
 export interface StreamCommitReply {
   /** Sent empty; at most reply_value_max bytes. */
   readonly data: Uint8Array;
@@ -1003,10 +985,7 @@ function readStreamCommitReply(r: Reader): StreamCommitReply {
   return { data: $data };
 }
 
-/**
- * Discard an append session's records.
- * Rules: S-15.
- */
+/** Discard an append session's records. */
 export interface StreamRollbackRequest {
   /** The append session. */
   readonly appendSession: bigint;
@@ -1021,10 +1000,7 @@ function readStreamRollbackRequest(r: Reader): StreamRollbackRequest {
   return { appendSession: $appendSession };
 }
 
-/**
- * Discard an append session's records.
- * Rules: S-15.
- */
+/** Discard an append session's records. */
 export interface StreamRollbackReply {
 }
 
@@ -1037,10 +1013,7 @@ function readStreamRollbackReply(r: Reader): StreamRollbackReply {
   return {};
 }
 
-/**
- * Read one page of the logs that match.
- * Rules: S-20, S-21, S-32, S-33.
- */
+/** Read one page of the logs that match. */
 export interface StreamReadRequest {
   /** Which logs; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -1091,10 +1064,7 @@ function readStreamReadRequest(r: Reader): StreamReadRequest {
   return { selector: $selector, fromOffset: $fromOffset, limit: $limit, maxBytes: $maxBytes, filter: $filter, fingerprint: $fingerprint, watermark: $watermark };
 }
 
-/**
- * Read one page of the logs that match.
- * Rules: S-20, S-21, S-32, S-33.
- */
+/** Read one page of the logs that match. */
 export interface StreamReadReply {
   /** The page; at most record_value_max bytes. */
   readonly page: StreamPage;
@@ -1123,10 +1093,7 @@ function readStreamReadReply(r: Reader): StreamReadReply {
   return { page: $page, files: $files };
 }
 
-/**
- * READ with a selector whose realm is a wildcard.
- * Rules: S-20, S-21, S-32, S-33.
- */
+/** READ with a selector whose realm is a wildcard. */
 export interface StreamReadGlobalRequest {
   /** Which logs; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -1177,10 +1144,7 @@ function readStreamReadGlobalRequest(r: Reader): StreamReadGlobalRequest {
   return { selector: $selector, fromOffset: $fromOffset, limit: $limit, maxBytes: $maxBytes, filter: $filter, fingerprint: $fingerprint, watermark: $watermark };
 }
 
-/**
- * READ with a selector whose realm is a wildcard.
- * Rules: S-20, S-21, S-32, S-33.
- */
+/** READ with a selector whose realm is a wildcard. */
 export interface StreamReadGlobalReply {
   /** The page; at most record_value_max bytes. */
   readonly page: StreamGlobalPage;
@@ -1209,10 +1173,7 @@ function readStreamReadGlobalReply(r: Reader): StreamReadGlobalReply {
   return { page: $page, files: $files };
 }
 
-/**
- * Read the latest record of a resource.
- * Rules: S-40, S-41.
- */
+/** Read the latest record of a resource. */
 export interface StreamLastRequest {
   /** The resource; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1227,10 +1188,7 @@ function readStreamLastRequest(r: Reader): StreamLastRequest {
   return { route: $route };
 }
 
-/**
- * Read the latest record of a resource.
- * Rules: S-40, S-41.
- */
+/** Read the latest record of a resource. */
 export interface StreamLastReply {
   /** The record, when there is one. */
   readonly entry?: StreamEntry | undefined;
@@ -1279,10 +1237,7 @@ function readStreamLastReply(r: Reader): StreamLastReply {
   return { entry: $entry, files: $files, discriminator: $discriminator, headers: $headers };
 }
 
-/**
- * Describe a resource.
- * Rules: S-40, S-41, S-42.
- */
+/** Describe a resource. */
 export interface StreamGetMetadataRequest {
   /** The resource; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1297,10 +1252,7 @@ function readStreamGetMetadataRequest(r: Reader): StreamGetMetadataRequest {
   return { route: $route };
 }
 
-/**
- * Describe a resource.
- * Rules: S-40, S-41, S-42.
- */
+/** Describe a resource. */
 export interface StreamGetMetadataReply {
   /** Absent for an unknown resource. */
   readonly metadata?: StreamMetadata | undefined;
@@ -1319,10 +1271,7 @@ function readStreamGetMetadataReply(r: Reader): StreamGetMetadataReply {
   return { metadata: $metadata };
 }
 
-/**
- * Subscribe to commit notifications for matching routes.
- * Rules: W-91, W-93.
- */
+/** Subscribe to commit notifications for matching routes. */
 export interface StreamSubscribeRequest {
   /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -1337,10 +1286,7 @@ function readStreamSubscribeRequest(r: Reader): StreamSubscribeRequest {
   return { selector: $selector };
 }
 
-/**
- * Subscribe to commit notifications for matching routes.
- * Rules: W-91, W-93.
- */
+/** Subscribe to commit notifications for matching routes. */
 export interface StreamSubscribeReply {
   /** The registration; not 0. */
   readonly subscriptionId: bigint;
@@ -1359,10 +1305,7 @@ function readStreamSubscribeReply(r: Reader): StreamSubscribeReply {
   return { subscriptionId: $subscriptionId };
 }
 
-/**
- * Remove a registration of this session. Removing an unknown one succeeds.
- * Rules: W-95.
- */
+/** Remove a registration of this session. Removing an unknown one succeeds. */
 export interface StreamUnsubscribeRequest {
   /** The pattern string that was subscribed; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -1377,10 +1320,7 @@ function readStreamUnsubscribeRequest(r: Reader): StreamUnsubscribeRequest {
   return { selector: $selector };
 }
 
-/**
- * Remove a registration of this session. Removing an unknown one succeeds.
- * Rules: W-95.
- */
+/** Remove a registration of this session. Removing an unknown one succeeds. */
 export interface StreamUnsubscribeReply {
 }
 
@@ -1393,10 +1333,7 @@ function readStreamUnsubscribeReply(r: Reader): StreamUnsubscribeReply {
   return {};
 }
 
-/**
- * Append records to one resource, all or none, without an append session.
- * Rules: S-70, S-71, S-72.
- */
+/** Append records to one resource, all or none, without an append session. */
 export interface StreamAppendBatchRequest {
   /** The resource; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1459,10 +1396,7 @@ function readStreamAppendBatchRequest(r: Reader): StreamAppendBatchRequest {
   return { route: $route, records: $records, expectedOffset: $expectedOffset, sync: $sync, wait: $wait, files: $files };
 }
 
-/**
- * Append records to one resource, all or none, without an append session.
- * Rules: S-70, S-71, S-72.
- */
+/** Append records to one resource, all or none, without an append session. */
 export interface StreamAppendBatchReply {
   /** Offset of the first record, or the next offset if there is none. */
   readonly firstOffset: bigint;
@@ -1479,10 +1413,7 @@ function readStreamAppendBatchReply(r: Reader): StreamAppendBatchReply {
   return { firstOffset: $firstOffset };
 }
 
-/**
- * Read one page of the logs that match, and wait if there is nothing to read.
- * Rules: S-73, S-74, S-75, S-79.
- */
+/** Read one page of the logs that match, and wait if there is nothing to read. */
 export interface StreamFetchRequest {
   /** Which logs; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -1535,10 +1466,7 @@ function readStreamFetchRequest(r: Reader): StreamFetchRequest {
   return { selector: $selector, position: $position, until: $until, limit: $limit, filter: $filter, wait: $wait, dataId: $dataId, knownEnd: $knownEnd, failOnRemoved: $failOnRemoved };
 }
 
-/**
- * Read one page of the logs that match, and wait if there is nothing to read.
- * Rules: S-73, S-74, S-75, S-79.
- */
+/** Read one page of the logs that match, and wait if there is nothing to read. */
 export interface StreamFetchReply {
   /** The identity of the broker's data; not 0. */
   readonly dataId: bigint;
@@ -1598,10 +1526,7 @@ function readStreamFetchReply(r: Reader): StreamFetchReply {
   return { dataId: $dataId, next: $next, end: $end, removed: $removed, records: $records, files: $files };
 }
 
-/**
- * Remove a resource with all its records.
- * Rules: S-76.
- */
+/** Remove a resource with all its records. */
 export interface StreamDeleteRequest {
   /** The stream; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1616,10 +1541,7 @@ function readStreamDeleteRequest(r: Reader): StreamDeleteRequest {
   return { route: $route };
 }
 
-/**
- * Remove a resource with all its records.
- * Rules: S-76.
- */
+/** Remove a resource with all its records. */
 export interface StreamDeleteReply {
 }
 
@@ -1632,10 +1554,7 @@ function readStreamDeleteReply(r: Reader): StreamDeleteReply {
   return {};
 }
 
-/**
- * Open an append session, and wait for the resource if it has one.
- * Rules: S-10, S-19, S-72.
- */
+/** Open an append session, and wait for the resource if it has one. */
 export interface StreamBeginWaitRequest {
   /** The resource; at most route_bytes_max bytes. */
   readonly route: string;
@@ -1654,10 +1573,7 @@ function readStreamBeginWaitRequest(r: Reader): StreamBeginWaitRequest {
   return { route: $route, wait: $wait };
 }
 
-/**
- * Open an append session, and wait for the resource if it has one.
- * Rules: S-10, S-19, S-72.
- */
+/** Open an append session, and wait for the resource if it has one. */
 export interface StreamBeginWaitReply {
   /** The append session. */
   readonly appendSession: bigint;
@@ -1678,10 +1594,7 @@ function readStreamBeginWaitReply(r: Reader): StreamBeginWaitReply {
   return { appendSession: $appendSession, nextOffset: $nextOffset };
 }
 
-/**
- * Find the position of the end, or of a time.
- * Rules: S-78, S-79.
- */
+/** Find the position of the end, or of a time. */
 export interface StreamLocateRequest {
   /** The streams; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -1702,10 +1615,7 @@ function readStreamLocateRequest(r: Reader): StreamLocateRequest {
   return { selector: $selector, since: $since };
 }
 
-/**
- * Find the position of the end, or of a time.
- * Rules: S-78, S-79.
- */
+/** Find the position of the end, or of a time. */
 export interface StreamLocateReply {
   /** Where to start reading. */
   readonly position: bigint;
@@ -1726,10 +1636,7 @@ function readStreamLocateReply(r: Reader): StreamLocateReply {
   return { position: $position, dataId: $dataId };
 }
 
-/**
- * Store a consumer, which feeds a queue from the streams that match.
- * Rules: S-90.
- */
+/** Store a consumer, which feeds a queue from the streams that match. */
 export interface StreamCreateConsumerRequest {
   /** The route of the queue, which also names the consumer; at most route_bytes_max bytes. */
   readonly queue: string;
@@ -1800,10 +1707,7 @@ function readStreamCreateConsumerRequest(r: Reader): StreamCreateConsumerRequest
   return { queue: $queue, selector: $selector, order: $order, types: $types, exceptTypes: $exceptTypes, typePrefix: $typePrefix, window: $window, start: $start, since: $since };
 }
 
-/**
- * Store a consumer, which feeds a queue from the streams that match.
- * Rules: S-90.
- */
+/** Store a consumer, which feeds a queue from the streams that match. */
 export interface StreamCreateConsumerReply {
 }
 
@@ -1816,10 +1720,7 @@ function readStreamCreateConsumerReply(r: Reader): StreamCreateConsumerReply {
   return {};
 }
 
-/**
- * Replace the definition of a consumer, and keep its position.
- * Rules: S-91.
- */
+/** Replace the definition of a consumer, and keep its position. */
 export interface StreamUpdateConsumerRequest {
   /** The route of the queue, which also names the consumer; at most route_bytes_max bytes. */
   readonly queue: string;
@@ -1878,10 +1779,7 @@ function readStreamUpdateConsumerRequest(r: Reader): StreamUpdateConsumerRequest
   return { queue: $queue, selector: $selector, order: $order, types: $types, exceptTypes: $exceptTypes, typePrefix: $typePrefix, window: $window };
 }
 
-/**
- * Replace the definition of a consumer, and keep its position.
- * Rules: S-91.
- */
+/** Replace the definition of a consumer, and keep its position. */
 export interface StreamUpdateConsumerReply {
 }
 
@@ -1894,10 +1792,7 @@ function readStreamUpdateConsumerReply(r: Reader): StreamUpdateConsumerReply {
   return {};
 }
 
-/**
- * Move the position of a consumer.
- * Rules: S-91.
- */
+/** Move the position of a consumer. */
 export interface StreamSeekConsumerRequest {
   /** The route of the queue, which also names the consumer; at most route_bytes_max bytes. */
   readonly queue: string;
@@ -1930,10 +1825,7 @@ function readStreamSeekConsumerRequest(r: Reader): StreamSeekConsumerRequest {
   return { queue: $queue, start: $start, since: $since, position: $position };
 }
 
-/**
- * Move the position of a consumer.
- * Rules: S-91.
- */
+/** Move the position of a consumer. */
 export interface StreamSeekConsumerReply {
   /** The first offset that it will examine. */
   readonly position: bigint;
@@ -1950,10 +1842,7 @@ function readStreamSeekConsumerReply(r: Reader): StreamSeekConsumerReply {
   return { position: $position };
 }
 
-/**
- * Remove a consumer.
- * Rules: S-91.
- */
+/** Remove a consumer. */
 export interface StreamDeleteConsumerRequest {
   /** The route of the queue, which also names the consumer; at most route_bytes_max bytes. */
   readonly queue: string;
@@ -1968,10 +1857,7 @@ function readStreamDeleteConsumerRequest(r: Reader): StreamDeleteConsumerRequest
   return { queue: $queue };
 }
 
-/**
- * Remove a consumer.
- * Rules: S-91.
- */
+/** Remove a consumer. */
 export interface StreamDeleteConsumerReply {
   /** Whether the queue had a consumer. */
   readonly deleted: boolean;
@@ -1988,10 +1874,7 @@ function readStreamDeleteConsumerReply(r: Reader): StreamDeleteConsumerReply {
   return { deleted: $deleted };
 }
 
-/**
- * Read the definition and the lag of a consumer.
- * Rules: S-94.
- */
+/** Read the definition and the lag of a consumer. */
 export interface StreamConsumerInfoRequest {
   /** The route of the queue, which also names the consumer; at most route_bytes_max bytes. */
   readonly queue: string;
@@ -2006,10 +1889,7 @@ function readStreamConsumerInfoRequest(r: Reader): StreamConsumerInfoRequest {
   return { queue: $queue };
 }
 
-/**
- * Read the definition and the lag of a consumer.
- * Rules: S-94.
- */
+/** Read the definition and the lag of a consumer. */
 export interface StreamConsumerInfoReply {
   /** The streams; at most route_bytes_max bytes. */
   readonly selector: string;
@@ -2103,10 +1983,7 @@ function readStreamConsumerInfoReply(r: Reader): StreamConsumerInfoReply {
   return { selector: $selector, order: $order, types: $types, exceptTypes: $exceptTypes, typePrefix: $typePrefix, window: $window, state: $state, position: $position, unread: $unread, unfinished: $unfinished, lag: $lag, removed: $removed, passedStreams: $passedStreams, passedOffsets: $passedOffsets, furthestPassed: $furthestPassed };
 }
 
-/**
- * Change the limits of a stream's retention that are given.
- * Rules: S-82.
- */
+/** Change the limits of a stream's retention that are given. */
 export interface StreamSetRetentionRequest {
   /** The stream. It need not exist; at most route_bytes_max bytes. */
   readonly route: string;
@@ -2133,10 +2010,7 @@ function readStreamSetRetentionRequest(r: Reader): StreamSetRetentionRequest {
   return { route: $route, maxAge: $maxAge, maxBytes: $maxBytes };
 }
 
-/**
- * Change the limits of a stream's retention that are given.
- * Rules: S-82.
- */
+/** Change the limits of a stream's retention that are given. */
 export interface StreamSetRetentionReply {
   /** The age at which a record is removed, or 0 for no limit; in seconds. */
   readonly maxAge: bigint;
@@ -2157,10 +2031,7 @@ function readStreamSetRetentionReply(r: Reader): StreamSetRetentionReply {
   return { maxAge: $maxAge, maxBytes: $maxBytes };
 }
 
-/**
- * Wait until a consumer is deleted, and create it again if the broker has other data.
- * Rules: S-96.
- */
+/** Wait until a consumer is deleted, and create it again if the broker has other data. */
 export interface StreamWatchConsumerRequest {
   /** The route of the queue, which also names the consumer; at most route_bytes_max bytes. */
   readonly queue: string;
@@ -2244,10 +2115,7 @@ function readStreamWatchConsumerRequest(r: Reader): StreamWatchConsumerRequest {
   return { queue: $queue, selector: $selector, order: $order, types: $types, exceptTypes: $exceptTypes, typePrefix: $typePrefix, window: $window, start: $start, since: $since, wait: $wait, receipt: $receipt };
 }
 
-/**
- * Wait until a consumer is deleted, and create it again if the broker has other data.
- * Rules: S-96.
- */
+/** Wait until a consumer is deleted, and create it again if the broker has other data. */
 export interface StreamWatchConsumerReply {
   /** Names the data in which the consumer exists; at most stream_consumer_receipt_bytes_max bytes. */
   readonly receipt: Uint8Array;
@@ -2264,10 +2132,7 @@ function readStreamWatchConsumerReply(r: Reader): StreamWatchConsumerReply {
   return { receipt: $receipt };
 }
 
-/**
- * Records have become readable.
- * Rules: S-50, S-51.
- */
+/** Records have become readable. */
 export interface StreamNotify {
   /** The registration that matched. */
   readonly subscriptionId: bigint;
@@ -2294,7 +2159,6 @@ function readStreamNotify(r: Reader): StreamNotify {
  * Open an append session on one resource.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.session_already_active, storage.corrupt.
- * Rules: S-10, S-19, S-35.
  */
 export const streamBegin: Operation<StreamBeginRequest, StreamBeginReply> = {
   name: 'stream.begin',
@@ -2311,7 +2175,6 @@ export const streamBegin: Operation<StreamBeginRequest, StreamBeginReply> = {
  * Add a record to an append session. Its route counts for stream_record_bytes_max.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found,
  * stream.concurrency_conflict, stream.record_too_large, attachment.bad_request, attachment.not_found.
- * Rules: S-11, S-12, S-13, S-36.
  */
 export const streamAppend: Operation<StreamAppendRequest, StreamAppendReply> = {
   name: 'stream.append',
@@ -2327,7 +2190,6 @@ export const streamAppend: Operation<StreamAppendRequest, StreamAppendReply> = {
 /**
  * Commit an append session's records.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found, stream.backend_error.
- * Rules: S-14, S-17.
  */
 export const streamCommit: Operation<StreamCommitRequest, StreamCommitReply> = {
   name: 'stream.commit',
@@ -2343,7 +2205,6 @@ export const streamCommit: Operation<StreamCommitRequest, StreamCommitReply> = {
 /**
  * Discard an append session's records.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found.
- * Rules: S-15.
  */
 export const streamRollback: Operation<StreamRollbackRequest, StreamRollbackReply> = {
   name: 'stream.rollback',
@@ -2360,7 +2221,6 @@ export const streamRollback: Operation<StreamRollbackRequest, StreamRollbackRepl
  * Read one page of the logs that match.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
  * stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt, attachment.unsupported.
- * Rules: S-20, S-21, S-32, S-33.
  */
 export const streamRead: Operation<StreamReadRequest, StreamReadReply> = {
   name: 'stream.read',
@@ -2377,7 +2237,6 @@ export const streamRead: Operation<StreamReadRequest, StreamReadReply> = {
  * READ with a selector whose realm is a wildcard.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
  * stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt, attachment.unsupported.
- * Rules: S-20, S-21, S-32, S-33.
  */
 export const streamReadGlobal: Operation<StreamReadGlobalRequest, StreamReadGlobalReply> = {
   name: 'stream.read',
@@ -2394,7 +2253,6 @@ export const streamReadGlobal: Operation<StreamReadGlobalRequest, StreamReadGlob
  * Read the latest record of a resource.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt,
  * attachment.unsupported.
- * Rules: S-40, S-41.
  */
 export const streamLast: Operation<StreamLastRequest, StreamLastReply> = {
   name: 'stream.last',
@@ -2410,7 +2268,6 @@ export const streamLast: Operation<StreamLastRequest, StreamLastReply> = {
 /**
  * Describe a resource.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
- * Rules: S-40, S-41, S-42.
  */
 export const streamGetMetadata: Operation<StreamGetMetadataRequest, StreamGetMetadataReply> = {
   name: 'stream.info',
@@ -2426,7 +2283,6 @@ export const streamGetMetadata: Operation<StreamGetMetadataRequest, StreamGetMet
 /**
  * Subscribe to commit notifications for matching routes.
  * The broker may reject it with stream.invalid_selector, stream.subscription_limit, stream.unauthorized, stream.busy.
- * Rules: W-91, W-93.
  */
 export const streamSubscribe: Operation<StreamSubscribeRequest, StreamSubscribeReply> = {
   name: 'stream.subscribe',
@@ -2442,7 +2298,6 @@ export const streamSubscribe: Operation<StreamSubscribeRequest, StreamSubscribeR
 /**
  * Remove a registration of this session. Removing an unknown one succeeds.
  * The broker may reject it with stream.invalid_selector, stream.unauthorized, stream.busy.
- * Rules: W-95.
  */
 export const streamUnsubscribe: Operation<StreamUnsubscribeRequest, StreamUnsubscribeReply> = {
   name: 'stream.unsubscribe',
@@ -2460,7 +2315,6 @@ export const streamUnsubscribe: Operation<StreamUnsubscribeRequest, StreamUnsubs
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.session_already_active, stream.concurrency_conflict, stream.record_too_large, stream.backend_error,
  * request.cancelled, storage.corrupt, attachment.bad_request, attachment.not_found.
- * Rules: S-70, S-71, S-72.
  */
 export const streamAppendBatch: Operation<StreamAppendBatchRequest, StreamAppendBatchReply> = {
   name: 'stream.append_batch',
@@ -2480,7 +2334,6 @@ export const streamAppendBatch: Operation<StreamAppendBatchRequest, StreamAppend
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.filter_unsupported_version, stream.filter_invalid_payload, stream.log_replaced, stream.records_removed,
  * request.cancelled, storage.corrupt, attachment.unsupported.
- * Rules: S-73, S-74, S-75, S-79.
  */
 export const streamFetch: Operation<StreamFetchRequest, StreamFetchReply> = {
   name: 'stream.fetch',
@@ -2499,7 +2352,6 @@ export const streamFetch: Operation<StreamFetchRequest, StreamFetchReply> = {
  * Remove a resource with all its records.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.session_already_active, stream.backend_error, storage.corrupt.
- * Rules: S-76.
  */
 export const streamDelete: Operation<StreamDeleteRequest, StreamDeleteReply> = {
   name: 'stream.delete',
@@ -2517,7 +2369,6 @@ export const streamDelete: Operation<StreamDeleteRequest, StreamDeleteReply> = {
  * Open an append session, and wait for the resource if it has one.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.session_already_active, request.cancelled, storage.corrupt.
- * Rules: S-10, S-19, S-72.
  */
 export const streamBeginWait: Operation<StreamBeginWaitRequest, StreamBeginWaitReply> = {
   name: 'stream.begin_wait',
@@ -2535,7 +2386,6 @@ export const streamBeginWait: Operation<StreamBeginWaitRequest, StreamBeginWaitR
 /**
  * Find the position of the end, or of a time.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
- * Rules: S-78, S-79.
  */
 export const streamLocate: Operation<StreamLocateRequest, StreamLocateReply> = {
   name: 'stream.locate',
@@ -2553,7 +2403,6 @@ export const streamLocate: Operation<StreamLocateRequest, StreamLocateReply> = {
  * Store a consumer, which feeds a queue from the streams that match.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_conflict,
  * stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error, storage.corrupt.
- * Rules: S-90.
  */
 export const streamCreateConsumer: Operation<StreamCreateConsumerRequest, StreamCreateConsumerReply> = {
   name: 'stream.create_consumer',
@@ -2571,7 +2420,6 @@ export const streamCreateConsumer: Operation<StreamCreateConsumerRequest, Stream
  * Replace the definition of a consumer, and keep its position.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
  * stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
- * Rules: S-91.
  */
 export const streamUpdateConsumer: Operation<StreamUpdateConsumerRequest, StreamUpdateConsumerReply> = {
   name: 'stream.update_consumer',
@@ -2589,7 +2437,6 @@ export const streamUpdateConsumer: Operation<StreamUpdateConsumerRequest, Stream
  * Move the position of a consumer.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
  * stream.invalid_setting, stream.backend_error, storage.corrupt.
- * Rules: S-91.
  */
 export const streamSeekConsumer: Operation<StreamSeekConsumerRequest, StreamSeekConsumerReply> = {
   name: 'stream.seek_consumer',
@@ -2607,7 +2454,6 @@ export const streamSeekConsumer: Operation<StreamSeekConsumerRequest, StreamSeek
  * Remove a consumer.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
  * stream.backend_error.
- * Rules: S-91.
  */
 export const streamDeleteConsumer: Operation<StreamDeleteConsumerRequest, StreamDeleteConsumerReply> = {
   name: 'stream.delete_consumer',
@@ -2625,7 +2471,6 @@ export const streamDeleteConsumer: Operation<StreamDeleteConsumerRequest, Stream
  * Read the definition and the lag of a consumer.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
  * stream.invalid_setting, storage.corrupt.
- * Rules: S-94.
  */
 export const streamConsumerInfo: Operation<StreamConsumerInfoRequest, StreamConsumerInfoReply> = {
   name: 'stream.consumer_info',
@@ -2643,7 +2488,6 @@ export const streamConsumerInfo: Operation<StreamConsumerInfoRequest, StreamCons
  * Change the limits of a stream's retention that are given.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
  * stream.backend_error, storage.corrupt.
- * Rules: S-82.
  */
 export const streamSetRetention: Operation<StreamSetRetentionRequest, StreamSetRetentionReply> = {
   name: 'stream.set_retention',
@@ -2662,7 +2506,6 @@ export const streamSetRetention: Operation<StreamSetRetentionRequest, StreamSetR
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
  * stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
  * request.cancelled, storage.corrupt.
- * Rules: S-96.
  */
 export const streamWatchConsumer: Operation<StreamWatchConsumerRequest, StreamWatchConsumerReply> = {
   name: 'stream.watch_consumer',
@@ -2689,8 +2532,5 @@ export const streamFeed: Feed<StreamSubscribeRequest, StreamSubscribeReply, Stre
   id: (reply) => reply.subscriptionId,
 };
 
-/**
- * Records have become readable.
- * Rules: S-50, S-51.
- */
+/** Records have become readable. */
 export const streamNotify: Message<StreamNotify> = /* @__PURE__ */ message(609, writeStreamNotify, readStreamNotify);

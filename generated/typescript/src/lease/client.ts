@@ -4,23 +4,25 @@ import { underBoth } from '../base/clock.js';
 import { checkSubject, codeOf, isUnsent, named } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
 import { Holders } from '../core/holders.js';
-import {
-  bufferOf,
-  type CallOptions,
-  checkOwner,
-  checkSeconds,
-  checkTtl,
-  type SubscribeOptions,
-} from '../core/options.js';
+import { type CallOptions, checkOwner, checkSeconds, checkTtl } from '../core/options.js';
+import { bufferOf } from '../core/registration.js';
 import { checkThrottling } from '../core/tenure.js';
 import { checkOptions } from '../core/unknown.js';
 import { acquireWaitMs } from '../gen/defaults.js';
 import { leaseAcquire, leaseSubscribe } from '../gen/lease.js';
 import { LeaseMethods } from '../gen/lease_methods.js';
+import {
+  type ListOptions,
+  listOptionNames,
+  type ObserveOptions,
+  observeOptionNames,
+  type SubscribeOptions,
+  subscribeOptionNames,
+} from '../gen/options.js';
 import { grant, hasParted, restOfWait } from './acquire.js';
 import { Lease } from './handle.js';
-import { type LeaseChange, type LeaseEntry, type ListOptions, leasePages, Pager } from './list.js';
-import { InventoryObserver, type ObserveOptions } from './observer.js';
+import { type LeaseChange, type LeaseEntry, leasePages, Pager } from './list.js';
+import { InventoryObserver } from './observer.js';
 import { LeaseService } from './service.js';
 import { LeaseWatcher, Subscription } from './subscription.js';
 
@@ -38,7 +40,7 @@ export interface TryAcquireOptions extends CallOptions {
 
 /** How to take a lease. */
 export interface AcquireOptions extends TryAcquireOptions {
-  /** How long to wait in line while another owner holds, in whole seconds. */
+  /** How long to wait while another owner holds the lease, in whole seconds. */
   readonly waitMs?: number;
 }
 
@@ -57,12 +59,11 @@ export class LeaseClient extends LeaseMethods {
   }
 
   /**
-   * Takes the lease of a concrete route, and waits in line while another owner holds it. When the signal aborts, no lease
-   * is left behind.
+   * Takes the lease of a concrete route, and waits while another owner holds it. When the signal aborts, no lease is
+   * left behind.
    *
-   * Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is released
-   * or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in the wait queue
-   * (L-101).
+   * Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
+   * released or lost. A wait of more than 30 s is served by asking again, which keeps the position in the wait queue.
    *
    * While the broker stops in order, it waits for the next session. In Node, it rejects with `conn.goaway` instead if
    * it is called from a function of `run` that the client is waiting for.
@@ -85,8 +86,8 @@ export class LeaseClient extends LeaseMethods {
 
   /**
    * Takes the lease, calls fn with a signal that aborts when the lease ends or the signal of the options aborts, and
-   * releases the lease when fn has ended. Rejects with the error of fn, or with a LeaseLostError when the lease was lost
-   * and fn has no error of its own (L-105, L-106).
+   * releases the lease when fn has ended. Rejects with the error of fn, or with a LeaseLostError when the lease was
+   * lost and fn has no error of its own.
    *
    * When the client closes or drains, the signal aborts as for a lost lease, with the reason `client_closed`. The lease
    * is renewed until fn has ended or the shutdown's time is up, so that the next holder does not start before.
@@ -148,7 +149,7 @@ export class LeaseClient extends LeaseMethods {
 
   /** Lists the leases that match a selector. Nothing is sent before the first loop. */
   list(selector: string, options: ListOptions = {}): Pager<LeaseEntry> {
-    checkOptions(options, ['pageSize', 'cursor', 'signal']);
+    checkOptions(options, listOptionNames);
     return new Pager(() => leasePages(this.#engine, this.#engine, String(selector), options));
   }
 
@@ -160,7 +161,7 @@ export class LeaseClient extends LeaseMethods {
    * does both.
    */
   async subscribe(selector: string, options: SubscribeOptions = {}): Promise<Subscription<LeaseChange>> {
-    checkOptions(options, ['buffer', 'noEcho', 'signal']);
+    checkOptions(options, subscribeOptionNames);
     const engine = this.#engine;
     const { signal } = options;
     return await engine.operation(leaseSubscribe, selector, async () => {
@@ -181,19 +182,10 @@ export class LeaseClient extends LeaseMethods {
 
   /**
    * Starts an observer, which lives until it is closed. It waits for nothing: a bad selector or option throws here, a
-   * selector that the broker refuses is reported by `ready`.
+   * selector that the broker rejects is reported by `ready`.
    */
   observe(selector: string, options: ObserveOptions = {}): InventoryObserver {
-    checkOptions(options, [
-      'expectedTtlMs',
-      'reconcileMinMs',
-      'reconcileMaxMs',
-      'reconcileJitter',
-      'pageSize',
-      'changeBuffer',
-      'includeRenewals',
-      'maxItems',
-    ]);
+    checkOptions(options, observeOptionNames);
     return new InventoryObserver(this.#engine, selector, options);
   }
 

@@ -132,8 +132,8 @@ export class Held extends Tenure<LeaseLostError, bigint> {
 }
 
 /**
- * A lease that is held. It comes only from an acquire (L-94) and renews itself until it is released or lost. Its members
- * look at the clock before they answer (L-104).
+ * A lease that is held. Only an acquire returns one, and renews itself until it is released or lost. Its members look
+ * at the clock before they answer.
  */
 export class Lease implements AsyncDisposable {
   readonly #held: Held;
@@ -149,7 +149,7 @@ export class Lease implements AsyncDisposable {
     return lease.#held;
   }
 
-  /** What is held. */
+  /** The lease's route. */
   get route(): string {
     return this.#held.key.route;
   }
@@ -160,7 +160,7 @@ export class Lease implements AsyncDisposable {
   }
 
   /**
-   * A number that grows with every grant of the route, also across broker restarts. A resource that refuses smaller
+   * A number that grows whenever the route gets a holder, also across broker restarts. A resource that rejects smaller
    * ones than it has seen is safe from holders that do not know yet that they lost the lease.
    */
   get fencingToken(): bigint {
@@ -183,9 +183,9 @@ export class Lease implements AsyncDisposable {
   }
 
   /**
-   * Aborts when the lease ends: with a LeaseLostError as its reason, or with an AbortError when it was released. That is
-   * before the broker can give the lease to somebody else because the ttl is over or because it has heard nothing of the
-   * session for too long, and never waits for the network (L-95, L-96).
+   * Aborts when the lease ends: with a LeaseLostError as its reason, or with an AbortError when it was released. That
+   * is before the broker can give the lease to somebody else because the ttl is over or because it has heard nothing of
+   * the session for too long, and never waits for the network.
    *
    * Reading it tells the client that work runs under the lease. A close or drain then aborts the signal, and renews the
    * lease until you release it or the shutdown's time is up. So release the lease even if it is lost, and
@@ -223,8 +223,8 @@ export class Lease implements AsyncDisposable {
   }
 
   /**
-   * Ends the lease. It has ended here at once, and the promise waits for the answer of the broker; when the signal aborts
-   * first, the release goes on. It does nothing for a lease that has ended already (L-107). A lease whose signal a
+   * Ends the lease. It has ended here at once, and the promise waits for the answer of the broker; when the signal
+   * aborts first, the release continues. It does nothing for a lease that has ended already. A lease whose signal a
    * shutdown or a stopping broker has aborted has not ended: the client waits for this call.
    */
   async release(options: CallOptions = {}): Promise<void> {

@@ -88,14 +88,14 @@ export function* differences(x: Items, y: Items): Generator<[before: Item | unde
 
 /**
  * An immutable view of the leases that match a selector, in segment order. It is advisory and can be stale at any time:
- * ownership is decided only by acquire, extend and release (OB-70).
+ * ownership is decided only by acquire, extend and release.
  */
 export class Inventory implements Iterable<LeaseEntry> {
   /** Grows by 1 with every change of any lease. */
   readonly version: number;
   /** Identity of the broker process that was listed. */
   readonly brokerLifetime: string;
-  /** Wall clock. */
+  /** When the inventory was taken, by the wall clock. */
   readonly takenAt: Date;
   /** Something may have changed since that was not seen. */
   readonly stale: boolean;

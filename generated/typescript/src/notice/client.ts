@@ -3,7 +3,7 @@
 import { encodeRecord, textBytes } from '../base/codec.js';
 import { invalid, textOf } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
-import type { CallOptions, SubscribeOptions } from '../core/options.js';
+import type { CallOptions } from '../core/options.js';
 import type { Source } from '../core/registration.js';
 import { encode } from '../core/session.js';
 import { type NoticeEvent, type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
@@ -13,6 +13,7 @@ import { noticeBodyMax } from '../gen/bounds.js';
 import type { OperationName } from '../gen/names.js';
 import { noticeFeed, noticeLost, noticeNotify, noticePublish } from '../gen/notice.js';
 import { NoticeMethods } from '../gen/notice_methods.js';
+import { type SubscribeOptions, subscribeOptionNames } from '../gen/options.js';
 import { noticeRoutes } from '../gen/routes.js';
 import { type NoticeRefusal, Publisher } from './publisher.js';
 
@@ -58,9 +59,9 @@ export class NoticeClient extends NoticeMethods {
   }
 
   /**
-   * Hands a notice to the session. It does not wait for the broker, unless that is far behind; `flush` reports whether
-   * it took the notice. The body is copied at once, a text as UTF-8. Notices are sent in the order of their calls; that
-   * of a call which rejects was not sent.
+   * Hands a notice to the session. It does not wait for the broker, unless too much is still unsent; `flush` reports
+   * whether it took the notice. The body is copied at once, a string as UTF-8. Notices are sent in the order of their
+   * calls; that of a call which rejects was not sent.
    *
    * A notice that the broker rejects is logged. If a permission was missing, the next publish to that route rejects with
    * `notice.unauthorized`, unless `flush` has returned the rejection. The one after it is sent again.
@@ -75,8 +76,8 @@ export class NoticeClient extends NoticeMethods {
   }
 
   /**
-   * Waits until the broker has taken or refused every notice that was published before, and returns the refusals since
-   * the last flush. It rejects once with `conn.lost` when a session has ended before that was known.
+   * Waits until the broker has accepted or rejected every notice that was published before, and returns the rejections
+   * since the last `flush`. It rejects once with `conn.lost` when a session has ended before that was known.
    */
   async flush(options: CallOptions = {}): Promise<NoticeRefusal[]> {
     checkOptions(options, ['signal']);
@@ -87,11 +88,11 @@ export class NoticeClient extends NoticeMethods {
   /**
    * Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
    *
-   * When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
-   * itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
+   * When the reader is too slow the oldest notices are dropped. After a reconnect the subscription is restored
+   * automatically. Both leave a gap. What the broker drops for a slow connection is a gap too.
    */
   async subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'noEcho', 'signal']);
+    checkOptions(options, subscribeOptionNames);
     return await subscribe(this.#engine, options.noEcho ? noEchoSource : source, pattern, options);
   }
 }

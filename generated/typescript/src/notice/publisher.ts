@@ -15,9 +15,9 @@ import { noticePublish } from '../gen/notice.js';
 import { noticeRoutes } from '../gen/routes.js';
 import { decodeRefusal } from '../gen/session.js';
 
-/** Publishes that the broker has refused. */
+/** Publishes that the broker has rejected. */
 export interface NoticeRefusal {
-  /** Empty when the broker has not named it, or when too many routes were refused (N-13). */
+  /** The route. It is empty if the broker has not named it, or if too many routes were rejected. */
   readonly route: string;
   readonly code: ErrorCode;
   readonly count: number;

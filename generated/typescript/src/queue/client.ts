@@ -3,33 +3,30 @@
 import { checkSubject, isUnsent } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
 import { checked } from '../core/method.js';
-import { type CallOptions, checkNumber, type SubscribeOptions, units } from '../core/options.js';
 import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
 import { checkOptions } from '../core/unknown.js';
-import { queueBatchMax } from '../gen/bounds.js';
+import {
+  type ConsumeOptions,
+  checkReceiveOptions,
+  consumeOptionNames,
+  type OutboxOptions,
+  outboxOptionNames,
+  type ReceiveOptions,
+  receiveOptionNames,
+  type SubscribeOptions,
+  subscribeOptionNames,
+} from '../gen/options.js';
 import { queueFeed, queueNotify } from '../gen/queue.js';
 import { QueueMethods } from '../gen/queue_methods.js';
 import { queueRoutes } from '../gen/routes.js';
-import { type ConsumeOptions, prepareConsumer } from './consume.js';
+import { prepareConsumer } from './consume.js';
 import type { QueueConsumer } from './consumer.js';
 import { fetchBodies } from './fetch.js';
 import type { QueueHandler } from './job.js';
-import { type QueueMessage, receiveDefaults, reservationOf, secondMs } from './message.js';
-import { Outbox, type OutboxOptions } from './outbox.js';
+import type { QueueMessage } from './message.js';
+import { Outbox } from './outbox.js';
 import { longestWaitMs, queueReceive, take } from './receive.js';
 import { QueueService } from './service.js';
-
-/** Options of `receive`. */
-export interface ReceiveOptions extends CallOptions {
-  /** At most so many messages, up to queue_batch_max; the default is one. */
-  readonly count?: number | undefined;
-  /** For the first message; the default is no wait. */
-  readonly waitMs?: number | undefined;
-  /** After which the messages are delivered again. */
-  readonly reservationMs?: number | undefined;
-  /** Also receives messages that have an attachment. By default they wait for a client that asks for them. */
-  readonly attachments?: boolean | undefined;
-}
 
 const hints = {
   feed: queueFeed,
@@ -58,14 +55,11 @@ export class QueueClient extends QueueMethods {
    * the messages that have no outcome.
    */
   async receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {
-    checkOptions(options, ['count', 'waitMs', 'reservationMs', 'attachments', 'signal']);
+    checkOptions(options, receiveOptionNames);
     return await this.#engine.operation(queueReceive, selector, async (info) => {
-      const { count = receiveDefaults.count, waitMs = receiveDefaults.waitMs } = options;
-      const { reservationMs = receiveDefaults.reservationMs, attachments = false, signal } = options;
-      checkNumber('count', count, 1, queueBatchMax);
-      units('waitMs', waitMs, secondMs);
+      const { count, waitMs, reservationMs, attachments } = checkReceiveOptions(options);
+      const { signal } = options;
       checkSubject(queueReceive, selector);
-      reservationOf(reservationMs);
       // Without the service, the recall of a received message would also count as an unknown record.
       this.#engine.service(QueueService).hasReceived = true;
       // A wait that is longer than one request can have takes several (Q-31).
@@ -93,17 +87,7 @@ export class QueueClient extends QueueMethods {
    * answered its first request. A message can come more than once, with the same id.
    */
   async consume(selector: string, handler: QueueHandler, options: ConsumeOptions = {}): Promise<QueueConsumer> {
-    checkOptions(options, [
-      'concurrency',
-      'reservationMs',
-      'prefetch',
-      'timeoutMs',
-      'attachments',
-      'completeOnReturn',
-      'stopWhenStuck',
-      'traces',
-      'signal',
-    ]);
+    checkOptions(options, consumeOptionNames);
     const engine = this.#engine;
     const start = () => prepareConsumer(engine, selector, handler, options)(options.signal);
     return await engine.background(queueReceive, selector, start);
@@ -111,7 +95,7 @@ export class QueueClient extends QueueMethods {
 
   /** Returns an outbox for a queue, for a producer that must not wait for the broker. Nothing is sent yet. */
   outbox(route: string, options: OutboxOptions = {}): Outbox {
-    checkOptions(options, ['full', 'inDoubt', 'level', 'maxMessages', 'maxBytes'], 'the entry of putEntry');
+    checkOptions(options, outboxOptionNames, 'the entry of putEntry');
     return checked('queue.outbox', route, () => new Outbox(this.#engine, route, options));
   }
 
@@ -120,7 +104,7 @@ export class QueueClient extends QueueMethods {
    * subscription is restored and has gaps, like one to notices. A consumer does not need it.
    */
   async subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'noEcho', 'signal']);
+    checkOptions(options, subscribeOptionNames);
     return await subscribe(this.#engine, hints, pattern, options);
   }
 }

@@ -7,7 +7,8 @@ import type { CallOptions } from '../core/options.js';
 import { record, type Session } from '../core/session.js';
 import { checkNoOptions, signalOf } from '../core/unknown.js';
 import { sdkQueueUnsettledMax } from '../gen/bounds.js';
-import { gapBackoff, queueConcurrency, queueReservationMs, queueStuckLogIntervalMs } from '../gen/defaults.js';
+import { gapBackoff, queueStuckLogIntervalMs } from '../gen/defaults.js';
+import type { ConsumeSettings } from '../gen/options.js';
 import { cancel } from '../gen/session.js';
 import { Alarm } from './alarm.js';
 import { checkConsumer } from './consumer_check.js';
@@ -18,29 +19,6 @@ import { Reporter } from './reporter.js';
 import { ReservationTime } from './reservation.js';
 import { QueueService, type Serving } from './service.js';
 import { Slots } from './slots.js';
-
-/** The fields of ConsumeOptions, each with a value. */
-export interface Settings {
-  readonly concurrency: number;
-  readonly reservationMs: number;
-  readonly prefetch: number;
-  readonly timeoutMs: number;
-  readonly attachments: boolean;
-  readonly completeOnReturn: boolean;
-  readonly stopWhenStuck: boolean;
-  readonly traces: boolean;
-}
-
-export const consumeDefaults: Settings = {
-  concurrency: queueConcurrency,
-  reservationMs: queueReservationMs,
-  prefetch: 0,
-  timeoutMs: 0,
-  attachments: false,
-  completeOnReturn: false,
-  stopWhenStuck: false,
-  traces: true,
-};
 
 /** A TAKE in flight. */
 interface PendingTake {
@@ -55,7 +33,7 @@ interface PendingTake {
 export class QueueConsumer implements AsyncDisposable {
   readonly #engine: Engine;
   readonly #selector: string;
-  readonly #settings: Settings;
+  readonly #settings: ConsumeSettings;
   readonly #outcomes: Outcomes;
   readonly #reporter: Reporter;
   readonly #reservation: ReservationTime;
@@ -75,14 +53,13 @@ export class QueueConsumer implements AsyncDisposable {
   #stuck = false; // it has stopped for that, and waits for no handler
 
   /** @internal */
-  constructor(engine: Engine, selector: string, handler: QueueHandler, settings: Settings) {
-    const { concurrency, reservationMs, prefetch, timeoutMs, completeOnReturn, traces } = settings;
+  constructor(engine: Engine, selector: string, handler: QueueHandler, settings: ConsumeSettings) {
     const advance = (): void => this.#advance();
     const reporter = new Reporter(engine);
-    const reservation = new ReservationTime(reservationMs, reporter);
+    const reservation = new ReservationTime(settings.reservationMs, reporter);
     const outcomes = new Outcomes(engine, reporter, () => this.#changed());
     const alarm = new Alarm(engine.clock, () => this.#ring());
-    const terms = { handler, signalled: seesSignal(handler), completeOnReturn, reservation, timeoutMs, traces };
+    const terms = { handler, signalled: seesSignal(handler), settings, reservation };
     const paused = (route: string, group: string): void => this.#slots.releasePaused(route, group);
     const shop = { engine, ...terms, outcomes, reporter, alarm, paused, overdue: new Set<Job>() };
     this.#engine = engine;
@@ -92,7 +69,7 @@ export class QueueConsumer implements AsyncDisposable {
     this.#reporter = reporter;
     this.#reservation = reservation;
     this.#alarm = alarm;
-    this.#slots = new Slots(shop, concurrency, prefetch, advance);
+    this.#slots = new Slots(shop, advance);
   }
 
   /** Sends the first TAKE, which does not wait, and fails with its error (Q-32). @internal */
@@ -387,7 +364,7 @@ export class QueueConsumer implements AsyncDisposable {
 
   /**
    * Ends the consumer in order: it takes no more messages, releases the prefetched ones, and lets its handlers finish.
-   * It settles like `wait`. When the signal aborts first, the handlers go on until `close`.
+   * It settles like `wait`. When the signal aborts first, the handlers continue until `close`.
    */
   async drain(options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options);

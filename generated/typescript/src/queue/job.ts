@@ -9,6 +9,7 @@ import type { Session } from '../core/session.js';
 import { runWithOwnKey } from '../durable/own_key.js';
 import { handleTraced } from '../durable/propagation.js';
 import { flowStillRunningMessage, queueKeepAfterMs, queueStepPauseMs, queueTimeoutGraceMs } from '../gen/defaults.js';
+import type { ConsumeSettings } from '../gen/options.js';
 import { type QueueDivergence, QueueOutcome, type QueueSettlement } from '../gen/queue.js';
 import { isLarge } from '../transfer/values.js';
 import type { Alarm } from './alarm.js';
@@ -56,11 +57,8 @@ export interface Workshop {
   readonly handler: QueueHandler;
   /** Whether the handler can see its second argument. */
   readonly signalled: boolean;
-  readonly completeOnReturn: boolean;
-  readonly traces: boolean;
+  readonly settings: ConsumeSettings;
   readonly reservation: ReservationTime;
-  /** Zero means no limit. */
-  readonly timeoutMs: number;
   readonly outcomes: Outcomes;
   readonly reporter: Reporter;
   /** The jobs whose handlers still run after their timeout and its grace. */
@@ -134,7 +132,8 @@ export class Job implements Handling {
 
   /** Runs the handler, and hands its outcome to the settler. It never rejects. */
   async run(): Promise<void> {
-    const { engine, timeoutMs } = this.#shop;
+    const { engine } = this.#shop;
+    const { timeoutMs } = this.#shop.settings;
     const now = this.#renewal.keepsFirst ? await this.#keepFirst() : this.startedAt;
     if (timeoutMs > 0) this.#limitAt = now + timeoutMs;
     this.look(now);
@@ -187,7 +186,8 @@ export class Job implements Handling {
     if (this.#rejection !== undefined) return this.#reject(this.#rejection);
     if (this.#snoozing !== undefined) return this.#snooze(this.#snoozing);
     if (this.#settledBy === 'handler') return;
-    const { signalled, completeOnReturn } = this.#shop;
+    const { signalled } = this.#shop;
+    const { completeOnReturn } = this.#shop.settings;
     if (this.cancelled && this.#flowEnd !== undefined && this.#postponed === undefined)
       return this.#interrupted(this.#flowEnd.cause, false);
     if (this.#state !== 'running' && signalled && !completeOnReturn) this.#interrupted(this.#life?.signal.reason, true);
@@ -273,11 +273,11 @@ export class Job implements Handling {
   }
 
   get traces(): boolean {
-    return this.#shop.traces;
+    return this.#shop.settings.traces;
   }
 
   blame(error: unknown): void {
-    if (this.#shop.traces) this.#blamed = error;
+    if (this.#shop.settings.traces) this.#blamed = error;
   }
 
   #explained(settlement: Settlement): Settlement {
@@ -333,7 +333,7 @@ export class Job implements Handling {
   #failureOf(error: unknown): unknown {
     if (this.#suspended) return undefined;
     const mayComplete = error === undefined && this.#postponed === undefined;
-    const completes = mayComplete && (!this.#shop.signalled || this.#shop.completeOnReturn);
+    const completes = mayComplete && (!this.#shop.signalled || this.#shop.settings.completeOnReturn);
     return this.timedOut && !completes && this.#settledBy !== 'handler' ? this.#timeout() : error;
   }
 
@@ -545,7 +545,7 @@ export class Job implements Handling {
   }
 
   #timeout(): DOMException {
-    return new DOMException(`handler timed out after ${this.#shop.timeoutMs} ms`, 'TimeoutError');
+    return new DOMException(`handler timed out after ${this.#shop.settings.timeoutMs} ms`, 'TimeoutError');
   }
 
   /** `thrown` is what the handler has thrown after its timeout. Its stack may show where the handler was waiting. */

@@ -13,7 +13,13 @@ import type { Session } from '../core/session.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import { queueProgressBytesMax, queueReservationSecsMax, queueWorkerPauseMsMax } from '../gen/bounds.js';
 import type { CommitPartComplete } from '../gen/commit.js';
-import { queueReservationMs } from '../gen/defaults.js';
+import {
+  checkRetryOptions,
+  type PauseOptions,
+  pauseOptionNames,
+  type RetryOptions,
+  retryOptionNames,
+} from '../gen/options.js';
 import {
   type QueueDelivery,
   type QueueDivergence,
@@ -43,8 +49,6 @@ export interface Wanted {
   readonly reservationMs: number;
 }
 
-export const receiveDefaults: Wanted = { count: 1, waitMs: 0, reservationMs: queueReservationMs };
-
 /** The unit of waits and reservations. */
 export const secondMs = 1000;
 
@@ -52,26 +56,6 @@ export const secondMs = 1000;
 export function reservationOf(ms: number): bigint {
   checkSeconds('reservationMs', ms, 1, queueReservationSecsMax);
   return BigInt(ms / secondMs);
-}
-
-/** Options of `retry`. */
-export interface RetryOptions extends CallOptions {
-  /**
-   * How long the broker holds the message back, rounded up to milliseconds. The default, which zero also selects, is
-   * the broker's backoff, which grows with the message's attempts.
-   */
-  readonly delayMs?: number | undefined;
-  /**
-   * Reports that this worker cannot decode the body, which a newer one may. A message without a limit of attempts
-   * becomes a dead letter after an hour of such retries (queue_undecodable_ms). The default is false.
-   */
-  readonly undecodable?: boolean | undefined;
-}
-
-/** Options of a message's `pause`. */
-export interface PauseOptions extends CallOptions {
-  /** Pauses the job's queue instead of only its group. The default is false. */
-  readonly wholeQueue?: boolean | undefined;
 }
 
 /** The consumer's side of a message that has a handler. */
@@ -368,9 +352,9 @@ export class QueueMessage {
    * dead letter if it has no attempts left. A reason is cut to 1,024 bytes (queue_reason_bytes_max).
    */
   async retry(reason: string, options: RetryOptions = {}): Promise<void> {
-    checkOptions(options, ['delayMs', 'undecodable', 'signal']);
-    const { delayMs = 0, undecodable, signal } = options;
-    return await this.#settle(signal, () => {
+    checkOptions(options, retryOptionNames);
+    return await this.#settle(options.signal, () => {
+      const { delayMs, undecodable } = checkRetryOptions(options);
       const retry = settlementOf(this.#delivery, QueueOutcome.retry, reason, delayOf(delayMs) || undefined);
       return undecodable ? { ...retry, undecodable: true } : retry;
     });
@@ -396,7 +380,7 @@ export class QueueMessage {
    * It is the delivery's outcome, like `snooze`.
    */
   async pause(durationMs: number, options: PauseOptions = {}): Promise<void> {
-    checkOptions(options, ['wholeQueue', 'signal']);
+    checkOptions(options, pauseOptionNames);
     return await this.#settle(options.signal, () => {
       const pause = pauseOf(durationMs);
       const pauseQueue = options.wholeQueue ? true : undefined;
@@ -410,7 +394,7 @@ export class QueueMessage {
    * reject with `queue.message_not_found`, so the commit takes effect once.
    *
    * A success, or that error, is the delivery's outcome and replaces a handler's own result. After any other error the
-   * delivery has no outcome yet, and the commit can be tried again.
+   * delivery has no outcome yet, and the commit can be retried.
    */
   async commit(commit: Commit, options: CallOptions = {}): Promise<bigint[]> {
     const signal = signalOf(options);

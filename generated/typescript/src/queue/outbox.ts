@@ -6,7 +6,7 @@ import { changed, codeOf, failure, invalid, isTransient, isUnsent, named, ownRef
 import type { OperationInfo } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
 import { bigintOf } from '../core/method.js';
-import { type CallOptions, checkNumber } from '../core/options.js';
+import type { CallOptions } from '../core/options.js';
 import type { Follow, Session } from '../core/session.js';
 import { signalOf } from '../core/unknown.js';
 import { windowOf } from '../core/window.js';
@@ -16,62 +16,32 @@ import { injectedHeaders, withHeaders } from '../durable/propagation.js';
 import { draftOf } from '../durable/sending.js';
 import { queueKeyMs } from '../gen/bounds.js';
 import { CommitLevel, commitSync } from '../gen/commit.js';
-import { outboxBytes, outboxMessages, retryBackoff } from '../gen/defaults.js';
+import { retryBackoff } from '../gen/defaults.js';
+import { checkOutboxOptions, type OutboxOptions, type OutboxSettings } from '../gen/options.js';
 import { encodeQueueEntry, type QueueEntry } from '../gen/queue_methods.js';
 import { uploadLargeBodies } from '../transfer/bodies.js';
 import { type Batch, type Held, OutboxBatches, outboxRequest } from './outbox_batches.js';
 import { Reporter } from './reporter.js';
 import { type Outgoing, QueueService } from './service.js';
 
-/** What `put` does when an outbox is full: wait for room, reject with `request.overload`, or discard the new message. */
-export type OutboxFull = 'block' | 'fail' | 'drop';
-
-/** What an outbox does with messages that may be stored, once the broker can no longer recognise them as duplicates. */
-export type OutboxInDoubt = 'resend' | 'drop';
-
-/** Options of an outbox. */
-export interface OutboxOptions {
-  /** What `put` does when the outbox is full. The default is `block`. */
-  readonly full?: OutboxFull | undefined;
-  /**
-   * What happens to unconfirmed messages after an outage longer than the broker's queue_key_ms. The default, `resend`,
-   * can duplicate them. `drop` can lose them, and counts them as `unknown`.
-   */
-  readonly inDoubt?: OutboxInDoubt | undefined;
-  /** The level up to which a message is held and resent. The default is `stored`. */
-  readonly level?: Level | undefined;
-  /** How many messages the outbox holds at most. The default is 1,024. */
-  readonly maxMessages?: number | undefined;
-  /**
-   * How many bytes of bodies, headers, groups and unique keys it holds at most, unless it has only one message. The
-   * default is 8 MiB.
-   */
-  readonly maxBytes?: number | undefined;
-}
-
 /** What has become of the messages of an outbox since it was made. */
 export interface OutboxCounts {
-  /** They have reached the level `stored` or `replicated`. */
+  /** Messages that have reached the level `stored` or `replicated`. */
   readonly stored: number;
-  /** They have reached the level `accepted`, in an outbox of that level. */
+  /** Messages that have reached the level `accepted`, in an outbox of that level. */
   readonly accepted: number;
-  /** They were sent, and may or may not be in the queue. */
+  /** Messages that were sent, and may or may not be in the queue. */
   readonly unknown: number;
-  /** They are not in the queue, because the outbox ended first. */
+  /** Messages that are not in the queue, because the outbox ended first. */
   readonly unsent: number;
-  /** They were discarded because the outbox was full. */
+  /** Messages that were discarded because the outbox was full. */
   readonly dropped: number;
-  /** They were sent again after a long outage, and may be in the queue twice. They also have one of the other counts. */
+  /**
+   * Messages that were sent again after a long outage, and may be in the queue twice. They also have one of the other
+   * counts.
+   */
   readonly resent: number;
 }
-
-export const outboxDefaults: { readonly [K in keyof OutboxOptions]-?: NonNullable<OutboxOptions[K]> } = {
-  full: 'block',
-  inDoubt: 'resend',
-  level: 'stored',
-  maxMessages: outboxMessages,
-  maxBytes: outboxBytes,
-};
 
 /** A first batch is not resent after this long. Once the broker has forgotten its key, it would be stored twice. */
 const resendMs = queueKeyMs - 10_000;
@@ -99,19 +69,16 @@ function isTooLarge({ request, doubtfulSince }: Batch, { code, text }: FitzError
 /**
  * Sends messages to one queue in the background, in order, across reconnects and broker restarts. Only a long outage
  * can cause duplicates: see `inDoubt`. It holds each message in memory until that has reached the outbox's level.
- * Closing the client flushes it within the close timeout, and rejects with `outbox.abandoned` if messages remain or an
+ * Closing the client sends those within the close timeout, and rejects with `outbox.abandoned` if messages remain or an
  * error has ended the outbox. `drain` waits for longer, and returns such messages as counts instead.
  */
 export class Outbox {
   readonly #engine: Engine;
   readonly #queues: QueueService;
   readonly #route: string;
-  readonly #full: OutboxFull;
-  readonly #inDoubt: OutboxInDoubt;
+  readonly #settings: OutboxSettings;
   readonly #reporter: Reporter;
   readonly #level: CommitLevel;
-  readonly #maxMessages: number;
-  readonly #maxBytes: number;
   readonly #batches: OutboxBatches;
   readonly #counts = { stored: 0, accepted: 0, unknown: 0, unsent: 0, dropped: 0, resent: 0 };
   readonly #life: AbortController = new AbortController(); // its reason is why the outbox has ended
@@ -126,19 +93,12 @@ export class Outbox {
 
   /** @internal */
   constructor(engine: Engine, route: string, options: OutboxOptions) {
-    const { full = outboxDefaults.full, level = outboxDefaults.level, inDoubt = outboxDefaults.inDoubt } = options;
-    const { maxMessages = outboxDefaults.maxMessages, maxBytes = outboxDefaults.maxBytes } = options;
-    if (!['block', 'fail', 'drop'].includes(full)) throw invalid(`full must be one of block, fail, drop, not ${full}`);
-    if (!['resend', 'drop'].includes(inDoubt)) throw invalid(`inDoubt must be one of resend, drop, not ${inDoubt}`);
+    this.#settings = checkOutboxOptions(options);
     this.#engine = engine;
     this.#queues = engine.service(QueueService);
-    this.#inDoubt = inDoubt;
     this.#reporter = new Reporter(engine);
     this.#route = route;
-    this.#full = full;
-    this.#level = levelOf(level);
-    this.#maxMessages = checkNumber('maxMessages', maxMessages, 1, Number.MAX_SAFE_INTEGER);
-    this.#maxBytes = checkNumber('maxBytes', maxBytes, 1, Number.MAX_SAFE_INTEGER);
+    this.#level = levelOf(this.#settings.level);
     this.#batches = new OutboxBatches(route);
   }
 
@@ -151,9 +111,9 @@ export class Outbox {
   }
 
   /**
-   * Is `put` for a message with options. It rejects with `config.invalid` if the broker would reject them, and uses the
-   * client's clock to check `runAt`. A message whose unique key is taken counts as stored. If it is the key of the
-   * calling handler's job, the call rejects with `job.own_key`.
+   * Works like `put` for a message with options. It rejects with `config.invalid` if the broker would reject them, and
+   * uses the client's clock to check `runAt`. A message whose unique key is taken counts as stored. If it is the key of
+   * the calling handler's job, the call rejects with `job.own_key`.
    */
   putEntry(entry: QueueEntry, options: CallOptions = {}): Promise<bigint> {
     const engine = this.#engine;
@@ -189,7 +149,7 @@ export class Outbox {
 
   #hasRoom({ bytes }: Held): boolean {
     const { size, bytes: held } = this.#batches;
-    return size === 0 || (size < this.#maxMessages && held + bytes <= this.#maxBytes);
+    return size === 0 || (size < this.#settings.maxMessages && held + bytes <= this.#settings.maxBytes);
   }
 
   #add(message: Held): number {
@@ -199,8 +159,8 @@ export class Outbox {
   }
 
   async #overflow(message: Held, signal: AbortSignal | undefined): Promise<number> {
-    if (this.#full === 'fail') throw failure('request.overload', 'the outbox is full');
-    if (this.#full === 'drop') {
+    if (this.#settings.full === 'fail') throw failure('request.overload', 'the outbox is full');
+    if (this.#settings.full === 'drop') {
       this.#lose('dropped', 1);
       return 0;
     }
@@ -244,7 +204,7 @@ export class Outbox {
 
   /**
    * Takes no more messages, waits until all have reached the outbox's level, and returns the counts. After the timeout
-   * it gives up the rest, which are counted as unknown or unsent. Without a timeout it outwaits any outage.
+   * it abandons the rest, which are counted as unknown or unsent. Without a timeout it outwaits any outage.
    */
   async drain(timeoutMs?: number): Promise<OutboxCounts> {
     if (timeoutMs !== undefined && (typeof timeoutMs !== 'number' || Number.isNaN(timeoutMs))) {
@@ -433,7 +393,7 @@ export class Outbox {
     const batches = this.#batches;
     const { gone, doubtful } = batches;
     if (doubtful === gone && batches.formed[0]?.request.sequence === 0n) return false;
-    if (this.#inDoubt === 'resend') {
+    if (this.#settings.inDoubt === 'resend') {
       this.#doubted = Math.max(this.#doubted, doubtful);
       this.#counts.resent += doubtful - gone;
       this.#report('fitz.outbox.resent', doubtful - gone, cause);

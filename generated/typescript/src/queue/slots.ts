@@ -14,24 +14,26 @@ export class Slots {
   /** The oldest comes first. */
   readonly running: Set<Job> = new Set();
   readonly #shop: Workshop;
-  readonly #concurrency: number;
-  readonly #prefetch: number;
   readonly #freed: () => void;
   #buffer: Reserved[] = [];
 
   /** `freed` is called whenever a handler has returned. */
-  constructor(shop: Workshop, concurrency: number, prefetch: number, freed: () => void) {
+  constructor(shop: Workshop, freed: () => void) {
     this.#shop = shop;
-    this.#concurrency = concurrency;
-    this.#prefetch = prefetch;
     this.#freed = freed;
+  }
+
+  /** How many handlers may run at a time. */
+  get #concurrency(): number {
+    return this.#shop.settings.concurrency;
   }
 
   /** How many messages to ask for. It is zero while more than half of the prefetched ones are left. */
   get wanted(): number {
+    const { prefetch } = this.#shop.settings;
     const buffered = this.#buffer.length;
-    if (buffered * 2 > this.#prefetch) return 0;
-    const ahead = this.#prefetch > 0 && this.#shop.engine.clock.now() < this.#slowAt ? this.#prefetch : 0;
+    if (buffered * 2 > prefetch) return 0;
+    const ahead = prefetch > 0 && this.#shop.engine.clock.now() < this.#slowAt ? prefetch : 0;
     return Math.min(Math.max(this.#concurrency - this.running.size + ahead - buffered, 0), queueBatchMax);
   }
 

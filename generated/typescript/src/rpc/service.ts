@@ -31,7 +31,7 @@ export class RpcService implements Service {
   /** Every handler may have a result that waits to be sent. */
   unsentMax(): number {
     let handlers = 0;
-    for (const { concurrency } of this.workers) handlers += concurrency;
+    for (const { settings } of this.workers) handlers += settings.concurrency;
     return handlers * rpcResponseBodyMax;
   }
 

@@ -11,7 +11,7 @@ import { insist } from '../core/requests.js';
 import { encode, roomOf, waitOf } from '../core/session.js';
 import { checkOptions } from '../core/unknown.js';
 import { bytesOfHeaders, encodeHeaders, type Header, sendTraced, withHeaders } from '../durable/propagation.js';
-import { type Terms, transact, type WriteOptions } from '../durable/transaction.js';
+import { type Terms, transact } from '../durable/transaction.js';
 import { writeOnce } from '../durable/writing.js';
 import {
   attachmentListBytes,
@@ -21,6 +21,7 @@ import {
   streamHeadersMax,
   streamRecordBytesMax,
 } from '../gen/bounds.js';
+import type { WriteOptions } from '../gen/options.js';
 import {
   type StreamAppendBatchRequest,
   type StreamAppendRequest,
@@ -43,7 +44,7 @@ import {
   whenUploaded,
 } from '../transfer/bodies.js';
 
-/** A record that is to be appended. It is copied at once, a text as UTF-8. */
+/** A record that is to be appended. It is copied at once, a string as UTF-8. */
 export interface StreamEntry {
   readonly body: Uint8Array | string;
   readonly metadata?: Uint8Array | string | undefined;

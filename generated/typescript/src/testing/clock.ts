@@ -55,7 +55,7 @@ export class ManualClock implements Clock {
 
   /**
    * Moves the clock forward. Timers that become due are called before it returns, in the order of their instants, each
-   * while the clock is at its instant. Promises that they settle go on after it has returned.
+   * while the clock is at its instant. Promises that they settle continue after it has returned.
    */
   advance(ms: number): void {
     const end = this.#now + ms;

@@ -1,6 +1,6 @@
 /** What is wrong with bytes, or with a value that cannot be written. */
 export class CodecError extends Error {
-  /** Where the mistake is in the value, in bytes (D-10). */
+  /** The byte offset in the value at which decoding failed. */
   readonly offset: number;
 
   constructor(problem: string, offset: number) {
@@ -385,11 +385,11 @@ export class Writer extends Checks {
   }
 }
 
-/** A refusal by the broker. */
+/** An error response of the broker. */
 export interface Refusal {
-  /** Undefined for the form without a code (E-05). */
+  /** The error's number. It is undefined if the response has none. */
   readonly code?: number | undefined;
-  /** Text for people. */
+  /** The message, which is meant for people. */
   readonly message: string;
 }
 
@@ -436,7 +436,7 @@ export function encodeRecord(type: number, value: Uint8Array): Uint8Array {
   return concat([w.finish(), value]);
 }
 
-/** Splits a transport message into its 1 to `max` records, which share its memory. All are checked first (W-03). */
+/** Splits a transport message into its 1 to `max` records, which share its memory. All are checked first. */
 export function splitRecords(message: Uint8Array, max: number): WireRecord[] {
   const byte = (at: number): number => message[at] ?? Number.NaN;
   const u16 = (at: number): number => byte(at) * 256 + byte(at + 1);

@@ -8,7 +8,7 @@ export interface Address {
   readonly tls: boolean;
   readonly host: string;
   readonly port: number;
-  /** Of a WebSocket. */
+  /** The URL, if the connection is a WebSocket. */
   readonly url: string;
   /** Path of a Unix socket. The host is then empty, and the port 0. */
   readonly socket?: string;

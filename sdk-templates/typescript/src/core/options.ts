@@ -11,21 +11,12 @@ import {
   serviceNameMax,
   tokenBytesMax,
 } from '../gen/bounds.js';
-import {
-  bodyMax,
-  connectTimeoutMs,
-  inFlight,
-  maxFrame,
-  queue,
-  requestTimeoutMs,
-  subscriptionBuffer,
-  transfers,
-} from '../gen/defaults.js';
+import { bodyMax, connectTimeoutMs, inFlight, maxFrame, queue, requestTimeoutMs, transfers } from '../gen/defaults.js';
 import type { Dial } from './transport.js';
 
 /** Options of every call. */
 export interface CallOptions {
-  /** Gives up the call, which then rejects with the reason of the signal. */
+  /** Cancels the call, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -46,9 +37,9 @@ export interface ConnectOptions {
   readonly ownerId?: string;
   /** The client's name in the broker's console: up to 128 bytes, without control characters. The default is none. */
   readonly serviceName?: string;
-  /** Go on trying to connect until the signal aborts, for programs that may start before their broker. */
+  /** Keeps trying to connect until the signal aborts, for programs that may start before their broker. */
   readonly waitForBroker?: boolean;
-  /** Gives up connecting. It does not end a client that is connected. */
+  /** Cancels connecting. It does not end a client that is connected. */
   readonly signal?: AbortSignal;
   readonly hooks?: Hooks;
   /**
@@ -57,11 +48,11 @@ export interface ConnectOptions {
    */
   readonly keepBigInts?: boolean;
 
-  /** For one attempt to connect. */
+  /** The time limit of one attempt to connect. */
   readonly connectTimeoutMs?: number;
-  /** For one request, time to wait in line for a lease not counted. */
+  /** The time limit of one request. The time that an acquire waits for its lease does not count. */
   readonly requestTimeoutMs?: number;
-  /** For closing the client, the release of its leases included. */
+  /** The time limit of closing the client, including the release of its leases. */
   readonly closeTimeoutMs?: number;
   /** Requests that are sent and not answered. */
   readonly inFlight?: number;
@@ -85,7 +76,7 @@ export interface ConnectOptions {
    */
   readonly transfers?: number;
 
-  /** Opens connections in place of the platform, for example through a tunnel. */
+  /** Opens connections instead of the platform, for example through a tunnel. */
   readonly dial?: Dial;
   /** Clock of everything that the client measures. */
   readonly clock?: Clock;
@@ -145,6 +136,31 @@ export function checkNumber(name: string, value: number, min: number, max: numbe
   throw invalid(`${name} must be a whole number from ${min} to ${max}, not ${value}`);
 }
 
+/** Returns a number that is in its range, and may have a fraction. `limit` is the name of the maximum. */
+export function checkRange<T extends number | bigint>(name: string, value: T, min: T, max: T, limit?: string): T {
+  if (typeof value === typeof min && value >= min && value <= max) return value;
+  const range = max === Infinity ? `at least ${min}` : `from ${min} to ${max}`;
+  throw invalid(`${name} must be ${range}${limit ? ` (${limit})` : ''}, not ${value}`);
+}
+
+/** Returns a number that is above 0 and at most `max`. */
+export function checkPositive(name: string, value: number, max: number): number {
+  if (typeof value === 'number' && value > 0 && value <= max) return value;
+  throw invalid(`${name} must be above 0${max < Infinity ? ` and at most ${max}` : ''}, not ${value}`);
+}
+
+/** Returns a word that is one of a list. */
+export function checkWord<W extends string>(name: string, word: W, words: readonly W[]): W {
+  if (words.includes(word)) return word;
+  throw invalid(`${name} must be one of ${words.join(', ')}, not ${word}`);
+}
+
+/** Returns a point in time that the protocol can hold. */
+export function checkInstant(name: string, date: Date): Date {
+  if (date instanceof Date && date.getTime() >= 0) return date;
+  throw invalid(`${name} must be a Date that is not before 1970, not ${date}`);
+}
+
 /** Returns what can be a token. */
 export function checkToken(token: unknown): string {
   const fits = typeof token === 'string' && new TextEncoder().encode(token).length <= tokenBytesMax;
@@ -174,8 +190,8 @@ export function checkTtl(ttlMs: number): void {
 }
 
 /** Checks a time in whole seconds, which is never rounded (L-102). */
-export function checkSeconds(name: string, ms: number, min: number, max: number): void {
-  if (Number.isInteger(ms) && ms % 1000 === 0 && ms >= min * 1000 && ms <= max * 1000) return;
+export function checkSeconds(name: string, ms: number, min: number, max: number): number {
+  if (Number.isInteger(ms) && ms % 1000 === 0 && ms >= min * 1000 && ms <= max * 1000) return ms;
   if (ms === undefined) throw invalid(`${name} is missing`);
   throw invalid(`${name} must be whole seconds from ${min} s to ${max} s, not ${ms} ms`);
 }
@@ -184,29 +200,4 @@ export function checkSeconds(name: string, ms: number, min: number, max: number)
 export function units(name: string, ms: number, unitMs: number): number {
   if (Number.isSafeInteger(ms) && ms >= 0 && ms % unitMs === 0) return ms / unitMs;
   throw invalid(`${name} must be a multiple of ${unitMs}, at least 0, not ${ms}`);
-}
-
-/** How to subscribe. */
-export interface SubscribeOptions extends CallOptions {
-  /**
-   * Items that are kept for the reader beyond the turn of the event loop in which they arrive. One more ends a
-   * subscription of leases, and drops the oldest notice.
-   */
-  readonly buffer?: number;
-  /**
-   * Leaves out the notices that this client publishes, also after a reconnect. Only a subscription to notices accepts
-   * it.
-   */
-  readonly noEcho?: boolean;
-}
-
-/** Largest buffer of a subscription. */
-const bufferMax = 1 << 16;
-
-export const subscribeDefaults = { buffer: subscriptionBuffer as number, noEcho: false };
-
-/** Checks the options of a subscription in a domain, and returns its buffer. */
-export function bufferOf({ buffer, noEcho }: SubscribeOptions, domain: string): number {
-  if (noEcho && domain !== 'notice') throw invalid('noEcho: only a subscription to notices has this option');
-  return checkNumber('buffer', buffer ?? subscribeDefaults.buffer, 1, bufferMax);
 }

@@ -1,9 +1,10 @@
 import { Reader } from '../base/codec.js';
 import type { SubscriptionLostError } from '../base/error.js';
-import { checkSubject, isTransient, refused, subscriptionLost, violation } from '../base/failures.js';
+import { checkSubject, invalid, isTransient, refused, subscriptionLost, violation } from '../base/failures.js';
 import type { Feed } from '../base/operation.js';
 import { retryBackoff } from '../gen/defaults.js';
 import type { SubscriptionLostReason } from '../gen/names.js';
+import { checkSubscribeOptions, type SubscribeOptions } from '../gen/options.js';
 import { decodeRefusal, type SubEnded } from '../gen/session.js';
 import type { Engine } from './engine.js';
 import type { Session } from './session.js';
@@ -216,4 +217,11 @@ function idOf(push: Uint8Array): bigint | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** Checks the options of a subscription in a domain, and returns its buffer. */
+export function bufferOf(options: SubscribeOptions, domain: string): number {
+  const { buffer, noEcho } = checkSubscribeOptions(options);
+  if (noEcho && domain !== 'notice') throw invalid('noEcho: only a subscription to notices has this option');
+  return buffer;
 }

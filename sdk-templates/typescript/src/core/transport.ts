@@ -6,7 +6,7 @@ export interface Transport {
   send(messages: readonly Uint8Array[]): void;
   /** Bytes that were sent and that the network has not taken yet. */
   readonly unsent: number;
-  /** Ends the connection in order behind what was sent, so that the broker knows at once. */
+  /** Ends the connection gracefully after all sent data, so that the broker knows at once. */
   leave(): void;
   /** Ends the connection at once. */
   close(): void;

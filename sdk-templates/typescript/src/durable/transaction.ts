@@ -3,29 +3,13 @@ import { FitzError } from '../base/error.js';
 import { changed, codeOf, failure, isUnsent } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
-import type { CallOptions } from '../core/options.js';
 import { whenLate } from '../core/requests.js';
 import type { Service } from '../core/service.js';
 import { encode, type Follow, type Session } from '../core/session.js';
 import type { ErrorCode } from '../gen/errors.js';
 import type { OperationName } from '../gen/names.js';
-import type { Attachment } from '../transfer/attachment.js';
 import { Writes } from './levels.js';
 import { busy, retrying } from './writing.js';
-
-/** How a commit is stored. By default its success follows the flush, and no crash takes it back. */
-export interface WriteOptions extends CallOptions {
-  /**
-   * Asks for the success before the flush. A crash may then take back the commits of the last storage_flush_ms, each as
-   * a whole.
-   */
-  readonly buffered?: boolean | undefined;
-  /**
-   * A payload from `client.upload` that is stored with the value or record. It is for `put`, `insert` and `set`, and for
-   * an `append` of one entry. A later write of the key replaces it.
-   */
-  readonly attachment?: Attachment | undefined;
-}
 
 /** How a transaction begins, and how it ends without a commit. */
 export interface Terms<Q, Begun> {

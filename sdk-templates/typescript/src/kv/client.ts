@@ -1,13 +1,13 @@
 import { checkSubject } from '../base/failures.js';
 import { type Emit, Sequence } from '../base/sequence.js';
 import type { Engine } from '../core/engine.js';
-import { bigintOf, checked, copyOf, optionalBigint } from '../core/method.js';
-import type { CallOptions, SubscribeOptions } from '../core/options.js';
+import { bigintOf, checked, copyOf } from '../core/method.js';
+import type { CallOptions } from '../core/options.js';
 import { insist } from '../core/requests.js';
 import { waitOf } from '../core/session.js';
 import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
-import { type Terms, transact, type WriteOptions } from '../durable/transaction.js';
+import { type Terms, transact } from '../durable/transaction.js';
 import { writeOnce } from '../durable/writing.js';
 import {
   type KvBeginReply,
@@ -27,27 +27,32 @@ import {
 } from '../gen/kv.js';
 import { KvMethods } from '../gen/kv_methods.js';
 import type { OperationName } from '../gen/names.js';
+import {
+  checkSetOptions,
+  type HoldOptions,
+  holdOptionNames,
+  type ScanOptions,
+  type SetOptions,
+  type SubscribeOptions,
+  scanOptionNames,
+  setOptionNames,
+  subscribeOptionNames,
+  type WriteOptions,
+  writeOptionNames,
+} from '../gen/options.js';
 import { kvRoutes } from '../gen/routes.js';
 import { checkNoAttachment } from '../transfer/attachment.js';
 import { whenUploaded } from '../transfer/bodies.js';
 import { entryOf, type KvEntry, uploadLargeValue } from './entry.js';
 import type { HeldKey } from './held.js';
-import { type HoldOptions, hold } from './hold.js';
+import { hold } from './hold.js';
 import { getMany } from './many.js';
-import { type KvPair, KvTransaction, type ScanOptions, scanOf } from './transaction.js';
+import { type KvPair, KvTransaction, scanOf } from './transaction.js';
 import { ttlOf } from './ttl.js';
 import type { KvChange } from './view.js';
 import { PrefixWatch } from './watch.js';
 
 const hints = { feed: kvFeed, decoders: notices(kvNotify, kvRoutes) };
-
-/** Options of `set`. */
-export interface SetOptions extends WriteOptions {
-  /** How long the key lives, rounded up to milliseconds. The default, which zero also selects, is for ever. */
-  readonly ttlMs?: number | undefined;
-  /** The version that the key must have, or `0n` if it must be absent. By default there is no condition. */
-  readonly ifVersion?: bigint | undefined;
-}
 
 /** What a WRITE does to its key. */
 type Change = Pick<KvWriteRequest, 'verb' | 'value' | 'ttl' | 'ifVersion'>;
@@ -59,7 +64,7 @@ const read: typeof kvRead = { ...kvRead, name: 'kv.get' satisfies OperationName 
 
 /**
  * Reads and changes keyspaces, one for each route such as `kv://acme/config/web`. Keys are any bytes, and are ordered
- * by them. Keys and values are copied at once, a text as UTF-8. A value has at most `bodyMax` bytes.
+ * by them. Keys and values are copied at once, a string as UTF-8. A value has at most `bodyMax` bytes.
  */
 export class KvClient extends KvMethods {
   readonly #engine: Engine;
@@ -88,14 +93,14 @@ export class KvClient extends KvMethods {
 
   /**
    * Runs fn in a read-write transaction, commits that unless fn throws, and returns what fn has returned. A route has
-   * one such transaction at a time: `update` waits for its turn, at most for the request timeout, and runs fn at most
-   * once.
+   * one such transaction at a time: `update` waits for earlier ones, at most for the request timeout, and runs fn at
+   * most once.
    *
    * After an error with the outcome `unknown`, and after the reason of the signal, the transaction may have been
    * committed. After any other it was not.
    */
   async update<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: WriteOptions = {}): Promise<T> {
-    checkOptions(options, ['buffered', 'attachment', 'signal']);
+    checkOptions(options, writeOptionNames);
     const wait = waitOf(this.#engine);
     const opening = { name: 'kv.update', begin: kvBeginWait, request: { route, wait } } as const;
     return await this.#transact(opening, route, fn, options);
@@ -131,7 +136,7 @@ export class KvClient extends KvMethods {
     return (await this.getEntry(route, key, options))?.value;
   }
 
-  /** Is `get` with the key's version and expiry. */
+  /** Works like `get` with the key's version and expiry. */
   async getEntry(route: string, key: Uint8Array | string, options: CallOptions = {}): Promise<KvEntry | undefined> {
     const signal = signalOf(options);
     const engine = this.#engine;
@@ -141,7 +146,9 @@ export class KvClient extends KvMethods {
     });
   }
 
-  /** Is `getEntry` for any number of keys, all as they were at one moment. The result has one item for each key. */
+  /**
+   * Works like `getEntry` for any number of keys, all as they were at one moment. The result has one item for each key.
+   */
   async getMany(
     route: string,
     keys: readonly (Uint8Array | string)[],
@@ -155,7 +162,8 @@ export class KvClient extends KvMethods {
    * elect a leader or to announce a service. If this process dies, the broker deletes the key after `ttlMs`, which is
    * from 1 s to an hour (kv_hold_ms_max). The key outlasts reconnects, restarts and failovers that are shorter than its
    * remaining time. Any write of the key but the handle's `setValue` ends the hold. Key and value must fit one record of
-   * 64 KiB. It rejects with `kv.busy` if the broker gives no other answer for the request timeout.
+   * 64 KiB. It rejects with `kv.busy` if the broker gives no other answer for the request timeout. The signal cancels
+   * the wait, and has no effect once the key is held.
    *
    * A page in the background may get its timers only once a minute, so there a ttl below 3 minutes is invalid.
    * Use a Worker, or set `allowThrottledRenewal`.
@@ -167,7 +175,7 @@ export class KvClient extends KvMethods {
     ttlMs: number,
     options: HoldOptions = {},
   ): Promise<HeldKey> {
-    checkOptions(options, ['waitMs', 'allowThrottledRenewal', 'signal']);
+    checkOptions(options, holdOptionNames);
     return await hold(this.#engine, route, key, value, ttlMs, options);
   }
 
@@ -183,12 +191,12 @@ export class KvClient extends KvMethods {
     value: Uint8Array | string,
     options: WriteOptions = {},
   ): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal']);
+    checkOptions(options, writeOptionNames);
     await this.#write('kv.put', route, key, options, () => ({ verb: KvVerb.put, value: copyOf(value, 'value') }));
   }
 
   /**
-   * Is `put` with a time to live or a condition, and returns the key's new version. It rejects with
+   * Works like `put` with a time to live or a condition, and returns the key's new version. It rejects with
    * `kv.version_conflict` if the condition does not hold.
    */
   async set(
@@ -197,35 +205,33 @@ export class KvClient extends KvMethods {
     value: Uint8Array | string,
     options: SetOptions = {},
   ): Promise<bigint> {
-    checkOptions(options, ['ttlMs', 'ifVersion', 'buffered', 'attachment', 'signal']);
-    return await this.#write('kv.put', route, key, options, () => ({
-      verb: KvVerb.put,
-      value: copyOf(value, 'value'),
-      ttl: ttlOf(options.ttlMs),
-      ifVersion: optionalBigint('ifVersion', options.ifVersion),
-    }));
+    checkOptions(options, setOptionNames);
+    return await this.#write('kv.put', route, key, options, () => {
+      const { ttlMs, ifVersion } = checkSetOptions(options);
+      return { verb: KvVerb.put, value: copyOf(value, 'value'), ttl: ttlOf(ttlMs), ifVersion };
+    });
   }
 
-  /** Is `put` for a key that is absent. Otherwise it rejects with `kv.key_exists`. */
+  /** Works like `put` for a key that is absent. Otherwise it rejects with `kv.key_exists`. */
   async insert(
     route: string,
     key: Uint8Array | string,
     value: Uint8Array | string,
     options: WriteOptions = {},
   ): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal']);
+    checkOptions(options, writeOptionNames);
     await this.#write('kv.insert', route, key, options, () => ({ verb: KvVerb.insert, value: copyOf(value, 'value') }));
   }
 
   /** Removes a key, if it is present. */
   async delete(route: string, key: Uint8Array | string, options: WriteOptions = {}): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal']);
+    checkOptions(options, writeOptionNames);
     await this.#write('kv.delete', route, key, options, () => removal);
   }
 
   /** Removes a key if it has a version. Otherwise it rejects with `kv.version_conflict`. */
   async deleteIf(route: string, key: Uint8Array | string, version: bigint, options: WriteOptions = {}): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal']);
+    checkOptions(options, writeOptionNames);
     await this.#write('kv.delete', route, key, options, () => ({
       ...removal,
       ifVersion: bigintOf('version', version),
@@ -253,11 +259,11 @@ export class KvClient extends KvMethods {
   }
 
   /**
-   * Is `scan` of a transaction in a `view` of its own: what others write meanwhile is not seen. The view lasts from the
-   * first read until the loop ends or is left, at most for kv_tx_age_ms.
+   * Works like a transaction's `scan`, in a `view` of its own: what others write meanwhile is not seen. The view lasts
+   * from the first read until the loop ends or is left, at most for kv_tx_age_ms.
    */
   scan(route: string, options: ScanOptions = {}): AsyncIterableIterator<KvPair> {
-    checkOptions(options, ['prefix', 'start', 'end', 'reverse', 'pageSize', 'signal']);
+    checkOptions(options, scanOptionNames);
     return new Sequence(options.signal, (emit, signal) => {
       const scan = checked('kv.view', route, () => scanOf(options));
       return this.view(route, (tx) => tx.each(scan, emit), { signal });
@@ -269,14 +275,14 @@ export class KvClient extends KvMethods {
    * The subscription is restored and has gaps, like one to notices.
    */
   async watch(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'noEcho', 'signal']);
+    checkOptions(options, subscribeOptionNames);
     return await subscribe(this.#engine, hints, pattern, options);
   }
 
   /**
    * Yields the keys of a route that have a prefix: first all of them, then after a commit those that differ, in the
-   * order of keys. Commits that follow each other closely may come as one. It begins with the first read, goes on over
-   * reconnects and restarts, and ends only with an error or when it is left.
+   * order of keys. Commits that follow each other closely may come as one. It begins with the first read, continues
+   * across reconnects and restarts, and ends only with an error or when it is left.
    *
    * It keeps the prefix in memory, at most obs_view_items_max keys. A write costs what it has changed; a deleted range
    * costs a scan.

@@ -6,26 +6,14 @@ import { codeOf, invalid, isUnsent } from '../base/failures.js';
 import { randomHex } from '../base/random.js';
 import type { Engine } from '../core/engine.js';
 import { copyOf } from '../core/method.js';
-import type { CallOptions } from '../core/options.js';
 import { encode, type Session } from '../core/session.js';
 import { checkThrottling } from '../core/tenure.js';
 import { kvHoldMsMax, kvWaitMsMax } from '../gen/bounds.js';
 import { renewFraction, retryBackoff } from '../gen/defaults.js';
 import { kvExtend, kvHold } from '../gen/kv.js';
+import { checkHoldOptions, type HoldOptions } from '../gen/options.js';
 import { aboutKey, type Claim, Claims, isResendable } from './claims.js';
 import { HeldKey, Holding, holdLost } from './held.js';
-
-/** Options of `hold`. The signal gives up the wait, and means nothing once the key is held. */
-export interface HoldOptions extends CallOptions {
-  /**
-   * How long to wait while the key is present, before failing with `kv.key_exists`. Zero tries once. The default is to
-   * wait until the signal aborts. If the client is disconnected when a wait above zero is over, the error is
-   * `request.timeout`.
-   */
-  readonly waitMs?: number | undefined;
-  /** Allows a ttl below 3 minutes in a page, which loses such a key when the browser slows its timers down. */
-  readonly allowThrottledRenewal?: boolean | undefined;
-}
 
 const ttlMinMs = 1000;
 const holderBytes = 16;
@@ -37,17 +25,17 @@ export function hold(
   key: Uint8Array | string,
   value: Uint8Array | string,
   ttlMs: number,
-  { waitMs = Infinity, allowThrottledRenewal, signal }: HoldOptions,
+  options: HoldOptions,
 ): Promise<HeldKey> {
   return engine.operation(kvHold, route, () => {
     if (typeof ttlMs !== 'number' || !(ttlMs >= ttlMinMs && ttlMs <= kvHoldMsMax)) {
       throw invalid(`ttlMs must be from ${ttlMinMs} to ${kvHoldMsMax} (kv_hold_ms_max), not ${ttlMs}`);
     }
-    if (typeof waitMs !== 'number' || !(waitMs >= 0)) throw invalid(`waitMs must be at least 0, not ${waitMs}`);
+    const { waitMs = Infinity, allowThrottledRenewal } = checkHoldOptions(options);
     if (!allowThrottledRenewal) checkThrottling(engine, 'held key', ttlMs);
     const claim = { route, key: copyOf(key, 'key'), holder: randomHex(holderBytes) };
     const candidate = new Candidate(engine, claim, copyOf(value, 'value'), Math.ceil(ttlMs), waitMs);
-    return underBoth(engine.service(Claims).closing.signal, signal, (either) => candidate.run(either));
+    return underBoth(engine.service(Claims).closing.signal, options.signal, (either) => candidate.run(either));
   });
 }
 

@@ -1,10 +1,9 @@
 import { failure, violation } from '../base/failures.js';
 import { type Emit, Sequence } from '../base/sequence.js';
 import { checked, copyOf } from '../core/method.js';
-import { type CallOptions, checkNumber } from '../core/options.js';
+import type { CallOptions } from '../core/options.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import type { Prepare, Transaction } from '../durable/transaction.js';
-import { kvScanPageMax } from '../gen/bounds.js';
 import {
   type KvPutRequest,
   type KvScanRequest,
@@ -15,6 +14,7 @@ import {
   kvPut,
   kvScan,
 } from '../gen/kv.js';
+import { checkScanOptions, type ScanOptions, scanOptionNames } from '../gen/options.js';
 import { Capability } from '../gen/session.js';
 import { type Attachment, checkAttachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody } from '../transfer/bodies.js';
@@ -27,17 +27,6 @@ export interface KvPair {
   readonly value: Uint8Array;
   /** The payload that was stored with the value, if any. */
   readonly attachment?: Attachment | undefined;
-}
-
-/** Which keys a scan yields: those with the prefix, from `start` on and below `end`. What is empty is no limit. */
-export interface ScanOptions extends CallOptions {
-  readonly prefix?: Uint8Array | string | undefined;
-  readonly start?: Uint8Array | string | undefined;
-  readonly end?: Uint8Array | string | undefined;
-  /** The same keys in descending order. */
-  readonly reverse?: boolean | undefined;
-  /** At most so many pairs are asked for at a time; the default is what fits a reply. */
-  readonly pageSize?: number | undefined;
 }
 
 /** Orders keys by their bytes. */
@@ -54,11 +43,8 @@ export interface Scan {
 
 /** Reads the options of a scan (K-33). */
 export function scanOf(options: ScanOptions): Scan {
-  const { reverse = false, pageSize = 0 } = options;
-  const limit = checkNumber('pageSize', pageSize, 0, kvScanPageMax) || undefined;
-  const prefix = copyOf(options.prefix ?? '', 'prefix');
-  const start = copyOf(options.start ?? '', 'start');
-  const end = copyOf(options.end ?? '', 'end');
+  const { prefix, start, end, reverse, pageSize } = checkScanOptions(options);
+  const limit = pageSize || undefined;
   const low = compare(start, prefix) > 0 ? start : prefix;
   const [high] = [end, behind(prefix)].filter(({ length }) => length > 0).sort(compare);
   // In reverse the wire's end would leave out low itself.
@@ -74,11 +60,11 @@ function behind(prefix: Uint8Array): Uint8Array {
 }
 
 /**
- * A transaction while its function runs. Its operations run in the order of their calls, and are also given up by the
- * signal of the transaction. Keys and values are copied at once, a text as UTF-8.
+ * A transaction while its function runs. Its operations run in the order of their calls, and are also cancelled by the
+ * signal of the transaction. Keys and values are copied at once, a string as UTF-8.
  *
  * `put`, `delete` and `deleteRange` return when the request is sent, so that many of them cost one round trip. When a
- * write fails, the operations behind it and the transaction fail with its error, and nothing is committed (K-32).
+ * write fails, the operations after it and the transaction fail with its error, and nothing is committed.
  */
 export class KvTransaction {
   readonly #transaction: Transaction;
@@ -134,7 +120,9 @@ export class KvTransaction {
     await this.#transaction.write(kvPut, () => this.#pair(key, value), signal, this.#stowing());
   }
 
-  /** Is `put` for a key that expires so long after the commit, rounded up to milliseconds. Zero is for ever. */
+  /**
+   * Works like `put` for a key that expires `ttlMs` after the commit, rounded up to milliseconds. Zero means forever.
+   */
   async putWithTtl(
     key: Uint8Array | string,
     value: Uint8Array | string,
@@ -145,7 +133,7 @@ export class KvTransaction {
     await this.#transaction.write(kvPut, () => this.#expiringPair(key, value, ttlMs), signal, this.#stowing());
   }
 
-  /** Is `put` with a payload from `client.upload`. */
+  /** Works like `put` with a payload from `client.upload`. */
   async putAttachment(
     key: Uint8Array | string,
     value: Uint8Array | string,
@@ -160,13 +148,18 @@ export class KvTransaction {
     await this.#transaction.write(kvPut, pair, signal, this.#stowing(attachment));
   }
 
-  /** Sets the value of a key that is absent. Otherwise it rejects with `kv.key_exists`, and the transaction goes on. */
+  /**
+   * Sets the value of a key that is absent. Otherwise it rejects with `kv.key_exists`, and the transaction continues.
+   */
   async insert(key: Uint8Array | string, value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options);
     await this.#transaction.tryWrite(kvInsert, () => this.#pair(key, value), 'kv.key_exists', signal, this.#stowing());
   }
 
-  /** Is `insert` for a key that expires so long after the commit, rounded up to milliseconds. Zero is for ever. */
+  /**
+   * Works like `insert` for a key that expires `ttlMs` after the commit, rounded up to milliseconds. Zero means
+   * forever.
+   */
   async insertWithTtl(
     key: Uint8Array | string,
     value: Uint8Array | string,
@@ -184,7 +177,7 @@ export class KvTransaction {
     await this.#transaction.write(kvDelete, () => this.#key(key), signal);
   }
 
-  /** Removes the keys from `start` on and below `end`. The broker refuses a start that is not below the end. */
+  /** Removes the keys from `start` on and below `end`. The broker rejects a start that is not below the end. */
   async deleteRange(start: Uint8Array | string, end: Uint8Array | string, options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options);
     const range = () => ({ ...this.#id, start: copyOf(start, 'start'), end: copyOf(end, 'end') });
@@ -193,7 +186,7 @@ export class KvTransaction {
 
   /** Yields pairs, and asks for them page by page. The options are read with the first pair. */
   scan(options: ScanOptions = {}): AsyncIterableIterator<KvPair> {
-    checkOptions(options, ['prefix', 'start', 'end', 'reverse', 'pageSize', 'signal']);
+    checkOptions(options, scanOptionNames);
     const { name, route } = this.#transaction;
     return new Sequence(options.signal, (emit, signal) => {
       const scan = checked(name, route, () => scanOf(options));

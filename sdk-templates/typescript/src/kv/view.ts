@@ -6,7 +6,7 @@ import { compare, type KvPair } from './transaction.js';
 /** A key that has another value than before, or none any more. */
 export interface KvChange {
   readonly key: Uint8Array;
-  /** Empty when the key is deleted. */
+  /** The value. It is empty if the key is deleted. */
   readonly value: Uint8Array;
   readonly deleted: boolean;
   /** The payload that was stored with the value, if any. */

@@ -1,21 +1,22 @@
-import { named, violation } from '../base/failures.js';
+import { violation } from '../base/failures.js';
 import { parseRoute } from '../base/pattern.js';
 import type { Engine } from '../core/engine.js';
-import { type CallOptions, checkNumber } from '../core/options.js';
+import { checked } from '../core/method.js';
 import type { Source } from '../core/registration.js';
 import type { Session } from '../core/session.js';
-import { leaseListPageMax, leaseTtlSecsMax } from '../gen/bounds.js';
+import { leaseTtlSecsMax } from '../gen/bounds.js';
 import { type LeaseCursor, type LeaseItem, leaseChanged, leaseFeed, leaseList } from '../gen/lease.js';
+import { checkListOptions, type ListOptions } from '../gen/options.js';
 import { leaseRoutes } from '../gen/routes.js';
 
 /**
- * One held lease in a listing, a change or an inventory. It is data: nothing leads from it to a lease that is held here
- * (L-94).
+ * One held lease in a listing, a change or an inventory. It is only a description, and cannot extend or release the
+ * lease.
  */
 export interface LeaseEntry extends Readonly<Omit<LeaseItem, 'holderIncarnation' | 'acquiredAt' | 'expiresIn'>> {
-  /** Equal for all leases of one live session and different for every other one. It means nothing else (L-13). */
+  /** An opaque ID that is equal for all leases of one live session, and different for every other session. */
   readonly holderIncarnation: string;
-  /** Wall clock of the broker at the grant. */
+  /** When the lease was acquired, by the broker's clock. */
   readonly acquiredAt: Date;
   /** What was left of the ttl when the broker sent it, or when the inventory was taken. */
   readonly remainingMs: number;
@@ -40,7 +41,7 @@ function leaseEntry(item: LeaseItem): LeaseEntry {
 /** One change of what is held: a route was granted or became free. */
 export interface LeaseChange {
   readonly route: string;
-  /** Of the family since this change: the order of changes within one lifetime of the broker (LI-02). */
+  /** The tenant's revision after this change. It orders the changes until the broker restarts. */
   readonly revision: number;
   /** Who holds it now; undefined when it is free. */
   readonly held: LeaseEntry | undefined;
@@ -57,7 +58,10 @@ function decodeChange(value: Uint8Array): [bigint, LeaseChange] {
   return [subscriptionId, { route, revision: safe(revision), held }];
 }
 
-/** Where a listing goes on. It belongs to the session, the selector and the snapshot of its listing, and soon ends. */
+/**
+ * The position at which a listing continues. It is valid only for the listing's session, selector and snapshot, and
+ * soon expires.
+ */
 export type Cursor = LeaseCursor & { readonly [opaque]: never };
 declare const opaque: unique symbol;
 
@@ -69,17 +73,9 @@ export interface Page<T> {
   readonly cursor: Cursor | undefined;
 }
 
-/** How to list. */
-export interface ListOptions extends CallOptions {
-  /** At most so many items on a page; the default is that of the broker. */
-  readonly pageSize?: number;
-  /** Where to go on; the default is the beginning. */
-  readonly cursor?: Cursor;
-}
-
 /**
  * A listing that has not begun: every loop over it, or over its pages, is a listing of its own, out of one snapshot. A
- * listing that fails never starts again by itself (L-69).
+ * listing that fails is never restarted automatically.
  */
 export class Pager<T> implements AsyncIterable<T> {
   readonly #pages: () => AsyncGenerator<Page<T>, undefined>;
@@ -109,14 +105,11 @@ export async function* leasePages(
   engine: Engine,
   via: Engine | Session,
   selector: string,
-  { pageSize, cursor: start, signal }: ListOptions,
+  options: ListOptions,
 ): AsyncGenerator<LeasePage, undefined> {
-  let limit = 0; // that of the broker
-  try {
-    if (pageSize !== undefined) limit = checkNumber('pageSize', pageSize, 1, leaseListPageMax);
-  } catch (error) {
-    throw named('lease.list', selector, error);
-  }
+  const { signal } = options;
+  // The limit 0 selects that of the broker.
+  const { pageSize: limit = 0, cursor: start } = checked('lease.list', selector, () => checkListOptions(options));
   for (let after = start; ; ) {
     const list = async (): Promise<LeasePage> => {
       const request = { selector, limit, ...(after === undefined ? {} : { cursor: after }) };

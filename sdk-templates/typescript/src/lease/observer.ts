@@ -3,64 +3,36 @@ import { atMost, Deferred, onAbort, orAbort, sleep } from '../base/clock.js';
 import { FitzError, type SubscriptionLostError } from '../base/error.js';
 import { checkSubject, codeOf, failure, invalid, isTransient, named } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
-import { type CallOptions, checkNumber } from '../core/options.js';
+import type { CallOptions } from '../core/options.js';
 import type { Watcher } from '../core/registration.js';
 import type { Session } from '../core/session.js';
 import { signalOf } from '../core/unknown.js';
-import { leaseListPageMax, leaseTtlSecsMax, obsChangeBuffer, obsViewItemsMax } from '../gen/bounds.js';
-import {
-  gapBackoff,
-  gapBackoffResetMs,
-  observerPage,
-  reconcileJitter,
-  reconcileMaxMs,
-  reconcileMinMs,
-} from '../gen/defaults.js';
+import { gapBackoff, gapBackoffResetMs } from '../gen/defaults.js';
 import { SubscriptionLimitError } from '../gen/errors.js';
 import { leaseList } from '../gen/lease.js';
 import type { ObserverState, StaleReason } from '../gen/names.js';
+import { checkObserveOptions, type ObserveOptions, type ObserveSettings } from '../gen/options.js';
 import { aged, differences, find, Inventory, type Item, sameHolding, sorted } from './inventory.js';
 import { type LeaseChange, type LeaseEntry, leaseChanges, leasePages } from './list.js';
 import { Selector } from './selector.js';
 import { LeaseService } from './service.js';
-
-/** How to observe. */
-export interface ObserveOptions {
-  /**
-   * The shortest ttl that the observed leases use. A full listing is made again and again, at intervals of half of it
-   * between `reconcileMinMs` and `reconcileMaxMs`, and of `reconcileMaxMs` when it is not given.
-   */
-  readonly expectedTtlMs?: number;
-  readonly reconcileMinMs?: number;
-  readonly reconcileMaxMs?: number;
-  /** Relative spread of the intervals. */
-  readonly reconcileJitter?: number;
-  /** Items on a page of a listing. */
-  readonly pageSize?: number;
-  /** Changes that are kept for each loop over `changes`. */
-  readonly changeBuffer?: number;
-  /** Changes include renewals, as far as listings show them. */
-  readonly includeRenewals?: boolean;
-  /** Leases that may match; more end the observer. */
-  readonly maxItems?: number;
-}
 
 /** The state of an observer at one moment. */
 export interface ObserverStatus {
   readonly state: ObserverState;
   /** Why the inventory is not current. */
   readonly reason?: StaleReason | undefined;
-  /** There is an inventory. */
+  /** Whether there is an inventory. */
   readonly synced: boolean;
-  /** A listing is running, or has failed and is tried again. */
+  /** Whether a listing is running, or has failed and is being retried. */
   readonly refreshing: boolean;
-  /** Grows with every gap. */
+  /** A number that grows with every gap. */
   readonly generation: number;
   readonly brokerLifetime?: string;
   /** Time of the last complete listing, wall clock. */
   readonly lastSyncAt?: Date;
   readonly lastError?: unknown;
-  /** Complete listings. */
+  /** How many listings have completed. */
   readonly passes: number;
   /** Differences that a listing found and no change explained. */
   readonly driftFound: number;
@@ -68,7 +40,7 @@ export interface ObserverStatus {
   readonly notifications: number;
   /** Changes that slow loops lost, and that the broker dropped. */
   readonly dropped: number;
-  /** Changes that the reader of `statusChanges` has missed before this one, because it was behind. */
+  /** Changes that the reader of `statusChanges` has missed before this one, because it was too slow. */
   readonly missed?: number;
 }
 
@@ -84,36 +56,10 @@ export type InventoryChange =
   | { readonly kind: 'stale'; readonly reason: StaleReason }
   | { readonly kind: 'fresh' };
 
-const hourMs = 3_600_000;
-
-export const observeDefaults: Required<Omit<ObserveOptions, 'expectedTtlMs'>> = {
-  reconcileMinMs,
-  reconcileMaxMs,
-  reconcileJitter,
-  pageSize: observerPage,
-  changeBuffer: obsChangeBuffer,
-  includeRenewals: false,
-  maxItems: obsViewItemsMax,
-};
-
-/** Fills in the defaults and checks the ranges. */
-function complete(options: ObserveOptions) {
-  const get = <K extends keyof typeof observeDefaults>(name: K) => options[name] ?? observeDefaults[name];
-  const minMs = checkNumber('reconcileMinMs', get('reconcileMinMs'), 1000, hourMs);
-  const maxMs = checkNumber('reconcileMaxMs', get('reconcileMaxMs'), minMs, 24 * hourMs);
-  const jitter = get('reconcileJitter');
-  if (!(jitter > 0 && jitter <= 0.5)) throw invalid(`reconcileJitter must be above 0 and at most 0.5, not ${jitter}`);
-  const expected = options.expectedTtlMs;
-  if (expected !== undefined) checkNumber('expectedTtlMs', expected, 1000, leaseTtlSecsMax * 1000);
-  return {
-    /** Time between two listings without its jitter (OB-40). */
-    intervalMs: expected === undefined ? maxMs : Math.min(Math.max(expected / 2, minMs), maxMs),
-    jitter,
-    pageSize: checkNumber('pageSize', get('pageSize'), 1, leaseListPageMax),
-    changeBuffer: checkNumber('changeBuffer', get('changeBuffer'), 1, 1 << 16),
-    includeRenewals: get('includeRenewals'),
-    maxItems: checkNumber('maxItems', get('maxItems'), 1, 10_000_000),
-  };
+/** Returns the time between two listings without its jitter (OB-40). */
+function intervalOf({ expectedTtlMs = Infinity, reconcileMinMs: min, reconcileMaxMs: max }: ObserveSettings): number {
+  if (max < min) throw invalid(`reconcileMaxMs must be at least reconcileMinMs (${min}), not ${max}`);
+  return Math.min(Math.max(expectedTtlMs / 2, min), max);
 }
 
 /** A change of a route; without an item it is free. */
@@ -125,12 +71,13 @@ interface Pushed {
 /**
  * Keeps an inventory of the leases that match a selector: it subscribes, lists once, and applies every change from then
  * on. After every gap (a lost connection, a restart of the broker, a registration that the broker has ended) the
- * inventory is stale until a new listing is complete; nothing is replayed (OB-71 to OB-74).
+ * inventory is stale until a new listing is complete; nothing is replayed.
  */
 export class InventoryObserver implements AsyncDisposable {
   readonly selector: Selector;
   readonly #engine: Engine;
-  readonly #options: ReturnType<typeof complete>;
+  readonly #options: ObserveSettings;
+  readonly #intervalMs: number;
   readonly #life: AbortController = new AbortController(); // its reason is why the observer has ended
   readonly #readers: Set<Channel<ObserverStatus>> = new Set();
   readonly #loops: Set<Channel<InventoryChange>> = new Set();
@@ -165,7 +112,8 @@ export class InventoryObserver implements AsyncDisposable {
   constructor(engine: Engine, selector: string, options: ObserveOptions) {
     this.#engine = engine;
     try {
-      this.#options = complete(options);
+      this.#options = checkObserveOptions(options);
+      this.#intervalMs = intervalOf(this.#options);
       checkSubject(leaseList, selector); // of leases, and of no other domain
       this.selector = Selector.parse(selector);
       engine.enqueue(0)(); // a client that was closed takes no observer
@@ -223,7 +171,7 @@ export class InventoryObserver implements AsyncDisposable {
         this.#wanted = new Deferred();
         try {
           await this.#list(session, gap.signal); // OB-41
-          waitMs = engine.spread(this.#options.intervalMs, this.#options.jitter);
+          waitMs = engine.spread(this.#intervalMs, this.#options.reconcileJitter);
           failures = 0;
         } catch (error) {
           gap.signal.throwIfAborted();
@@ -254,7 +202,7 @@ export class InventoryObserver implements AsyncDisposable {
   #fail(error: unknown): void {
     if (this.#over) return;
     this.#now = { ...this.#now, lastError: error };
-    const overdue = this.#engine.clock.now() - this.#syncedAt >= 3 * this.#options.intervalMs; // OB-36
+    const overdue = this.#engine.clock.now() - this.#syncedAt >= 3 * this.#intervalMs; // OB-36
     this.#move(this.#live && overdue ? 'no_recent_pass' : this.#now.reason);
     const refused = error instanceof FitzError && error.fromBroker && !isTransient(error);
     if (
@@ -434,8 +382,8 @@ export class InventoryObserver implements AsyncDisposable {
 
   /**
    * Yields what changes, beginning with a reset to the current inventory as soon as there is one. Every loop gets every
-   * change; one that falls behind loses what it has not read and gets a reset instead. The loop ends when the observer is
-   * closed, and rejects when the observer has ended by itself.
+   * change; one that is too slow loses what it has not read and gets a reset instead. The loop ends when the observer
+   * is closed, and rejects when the observer has failed.
    */
   changes(options: CallOptions = {}): AsyncIterableIterator<InventoryChange> {
     const signal = signalOf(options);
@@ -494,7 +442,7 @@ export class InventoryObserver implements AsyncDisposable {
 
   /**
    * Waits for the first complete inventory. Rejects with the reason for which the observer has ended; when the signal
-   * aborts, the observer goes on.
+   * aborts, the observer continues.
    */
   async ready(options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options);

@@ -2,7 +2,7 @@ import { invalid, named } from '../base/failures.js';
 import { type Grammar, type Pattern, parseRoute, parseSelector } from '../base/pattern.js';
 import { grammars, leaseRoutes } from '../gen/routes.js';
 
-/** A pattern of routes that was checked once. Calls that take the text of a selector take its `text`. */
+/** A pattern of routes that was checked once. Pass its `text` to calls that take a selector as a string. */
 export class Selector {
   readonly #grammar: Grammar;
   readonly #pattern: Pattern;
@@ -23,7 +23,7 @@ export class Selector {
     }
   }
 
-  /** The text that was parsed. It is the identity of a subscription and never rewritten (R-16). */
+  /** The string that was parsed. It identifies a subscription, and is never rewritten. */
   get text(): string {
     return this.#pattern.text;
   }
@@ -32,7 +32,7 @@ export class Selector {
     return this.text;
   }
 
-  /** Whether a concrete route is one of those that are selected. A text that is no route is not. */
+  /** Whether a concrete route is one of those that are selected. It is false for a string that is no route. */
   matches(route: string): boolean {
     try {
       return this.#pattern.matches(parseRoute(this.#grammar, route));

@@ -7,7 +7,7 @@ import { type LeaseChange, leaseChanges } from './list.js';
 
 /**
  * A raw subscription: it yields everything that happens, and ends with a SubscriptionLostError when something may have
- * been missed. It is not restored (L-75).
+ * been missed. It is not restored.
  */
 export class Subscription<T> implements AsyncIterableIterator<T, undefined>, AsyncDisposable {
   /** What was subscribed to. */
@@ -20,7 +20,7 @@ export class Subscription<T> implements AsyncIterableIterator<T, undefined>, Asy
     this.#changes = changes;
   }
 
-  /** Returns the next change, or waits for it. Behind the last one it rejects with what ended the subscription. */
+  /** Returns the next change, or waits for it. After the last one it rejects with what ended the subscription. */
   next(): Promise<IteratorResult<T, undefined>> {
     return this.#changes.next();
   }

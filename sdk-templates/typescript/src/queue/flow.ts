@@ -4,6 +4,7 @@ import { codeOf, invalid } from '../base/failures.js';
 import { quote } from '../base/logging.js';
 import { stringifiable } from '../base/stringify.js';
 import { flowOtherKindMessage, flowSentInPartMessage, flowSentNothingMessage } from '../gen/defaults.js';
+import { checkStepOptions, type FlowStepOptions, type StepSettings, stepOptionNames } from '../gen/options.js';
 import { type QueueStep, type QueueStepFailure, QueueStepState } from '../gen/queue.js';
 import type { QueueParent, QueueStepJob } from '../gen/queue_methods.js';
 import { chainOf } from './causes.js';
@@ -15,7 +16,7 @@ import type { FlowNames } from './flow_names.js';
 import { ResultOrder, unlisted } from './flow_order.js';
 import type { FlowRun } from './flow_run.js';
 import type { StoredValue } from './flow_store.js';
-import { checkTryOptions, tryStep } from './flow_tries.js';
+import { tryStep } from './flow_tries.js';
 import { FlowValues, type PayloadType, type StoredJson } from './flow_values.js';
 import { delayOf } from './settle.js';
 
@@ -27,26 +28,6 @@ export interface FlowValueOptions<T> {
    * string.
    */
   readonly type?: PayloadType<T> | undefined;
-}
-
-/** Options of a flow's `step`. */
-export interface FlowStepOptions<T> extends FlowValueOptions<T> {
-  /**
-   * How often the function is tried, at least once. The default is 3 (flow_step_attempts), or the job's `maxAttempts`
-   * if that is lower. If it is set and the step's failure escapes the handler, the job becomes a dead letter instead of
-   * being retried.
-   */
-  readonly attempts?: number | undefined;
-  /**
-   * After how many milliseconds a try's signal aborts. A value that the function returns within another 5 s
-   * (queue_timeout_grace) still counts. If it still runs then, no further try begins. By default there is no limit.
-   */
-  readonly timeoutMs?: number | undefined;
-  /**
-   * Says that a deploy has added this step, and that it also runs for the jobs that have passed this point. Without
-   * it, such a job is delayed as diverged. Later runs are not checked for the step. The default is false.
-   */
-  readonly added?: boolean | undefined;
 }
 
 /** Options of a flow's `wait` and `first`. */
@@ -98,7 +79,7 @@ export class Flow {
    * A value has at most 16 MiB (queue_value_bytes_max). One above 16 KiB (queue_result_bytes_max) is downloaded
    * again by every later run that reaches this call.
    *
-   * If `fn` throws anything but a `FinalError`, it is tried again with exponential backoff. After the last try the call
+   * If `fn` throws anything but a `FinalError`, it is retried with exponential backoff. After the last try the call
    * rejects with `StepFailed`. If the flow continues after that, the failure is stored, and later runs get it too. If
    * it escapes the handler first, the job's retry runs the step again.
    *
@@ -119,7 +100,10 @@ export class Flow {
     fn: (signal: AbortSignal) => PromiseLike<T> | T,
     options: FlowStepOptions<T> & { readonly type: PayloadType<T> },
   ): Promise<T>;
-  /** Is `step` for unchecked JSON. Even the first run gets the value as it is stored, so a Date becomes a string. */
+  /**
+   * Works like `step` for unchecked JSON. Even the first run gets the value as it is stored, so a Date becomes a
+   * string.
+   */
   step<T>(
     name: string,
     fn: (signal: AbortSignal) => PromiseLike<T> | T,
@@ -128,10 +112,10 @@ export class Flow {
   step<T>(name: string, fn: (signal: AbortSignal) => PromiseLike<T> | T, options: FlowStepOptions<T> = {}): Promise<T> {
     return this.#run.call(String(name), async (call) => {
       checkFunction(fn);
-      checkFlowOptions(options, ['type', 'attempts', 'timeoutMs', 'added']);
-      checkTryOptions(options);
+      checkFlowOptions(options, stepOptionNames);
+      const settings = { ...checkStepOptions(options), type: options.type };
       if (typeof (options.added ?? false) !== 'boolean') throw invalid('added must be true or false');
-      return await this.#step(call, this.#names.step(name), fn, options, true);
+      return await this.#step(call, this.#names.step(name), fn, settings, true);
     });
   }
 
@@ -140,7 +124,7 @@ export class Flow {
     call: Call,
     step: string,
     fn: (signal: AbortSignal) => PromiseLike<T> | T,
-    options: FlowStepOptions<T>,
+    options: StepSettings & FlowValueOptions<T>,
     hasEffect: boolean,
   ): Promise<T> {
     const run = this.#run;
@@ -207,7 +191,7 @@ export class Flow {
       if (answer === undefined) {
         const step = this.#names.step(call.name);
         const applies = run.store.listed.get(step)?.call !== undefined || !this.#hasPassed();
-        answer = this.#step<unknown>(call, step, () => applies, { added: !applies }, false);
+        answer = this.#step<unknown>(call, step, () => applies, checkStepOptions({ added: !applies }), false);
         this.#patches.set(name, answer);
       } else run.calls.stopAwaiting(call); // the first call stands for both
       const value = await answer;
@@ -325,8 +309,8 @@ export class Flow {
   }
 
   /**
-   * Is `wait` for whichever of some signals or sends is done first, of at most 256 (queue_any_steps_max). It takes only
-   * the winner, so later calls can wait for the others.
+   * Works like `wait` for whichever of some signals or sends is done first, of at most 256 (queue_any_steps_max). It
+   * takes only the winner, so later calls can wait for the others.
    */
   first<T = unknown, Name extends string = string>(
     names: readonly Name[],

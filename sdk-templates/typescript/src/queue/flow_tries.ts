@@ -2,20 +2,15 @@
 
 import { atMost, Deferred } from '../base/clock.js';
 import { cutText } from '../base/codec.js';
-import { invalid, textOf } from '../base/failures.js';
+import { textOf } from '../base/failures.js';
 import { reasonOf } from '../base/thrown.js';
-import { checkNumber } from '../core/options.js';
 import { queueErrorTypeBytesMax, queueReasonBytesMax, queueRetryDelayMsMax } from '../gen/bounds.js';
 import { flowStepAttempts, flowStepBackoff, queueTimeoutGraceMs } from '../gen/defaults.js';
+import type { StepSettings } from '../gen/options.js';
 import { chainOf } from './causes.js';
 import type { FinalError } from './flow_errors.js';
 import type { NewFailure } from './flow_failures.js';
 import type { FlowRun } from './flow_run.js';
-
-export interface TryOptions {
-  readonly attempts?: number | undefined;
-  readonly timeoutMs?: number | undefined;
-}
 
 type Work<T> = (signal: AbortSignal) => PromiseLike<T> | T;
 
@@ -25,18 +20,12 @@ interface FailedTry {
   readonly stillRunning: boolean;
 }
 
-export function checkTryOptions({ attempts, timeoutMs }: TryOptions): void {
-  if (attempts !== undefined) checkNumber('attempts', attempts, 1, Number.MAX_SAFE_INTEGER);
-  if (timeoutMs === undefined || (typeof timeoutMs === 'number' && timeoutMs > 0)) return;
-  throw invalid(`timeoutMs must be above 0, not ${timeoutMs}`);
-}
-
 /** Returns the function's value or its last failure. It rejects if the flow ends before either. */
 export async function tryStep<T>(
   run: FlowRun,
   step: string,
   work: Work<T>,
-  options: TryOptions,
+  options: StepSettings,
 ): Promise<{ value: T } | NewFailure> {
   const { engine, message } = run;
   const { attempts = Math.min(flowStepAttempts, message.maxAttempts || flowStepAttempts), timeoutMs } = options;

@@ -3,10 +3,9 @@ import { concat } from '../base/codec.js';
 import { checkSubject, invalid } from '../base/failures.js';
 import type { OperationInfo } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
-import { type CallOptions as Abortable, checkNumber } from '../core/options.js';
+import type { CallOptions as Abortable } from '../core/options.js';
 import { checkOptions } from '../core/unknown.js';
-import { rpcWorkerCreditMax } from '../gen/bounds.js';
-import { rpcConcurrency } from '../gen/defaults.js';
+import { checkServeOptions, type ServeOptions, serveOptionNames } from '../gen/options.js';
 import { rpcCall } from '../gen/rpc.js';
 import { RpcMethods } from '../gen/rpc_methods.js';
 import type { AttachmentSource } from '../transfer/attachment.js';
@@ -37,17 +36,6 @@ export interface CallOptions extends Abortable {
   readonly download?: WritableStream<Uint8Array> | undefined;
 }
 
-/** Options of a worker. The signal gives up the registration, and means nothing once that has succeeded. */
-export interface ServeOptions extends Abortable {
-  /** Handlers that run at a time. Further calls wait in the broker. */
-  readonly concurrency?: number | undefined;
-  /** Also takes calls that have an attachment. By default they go to other workers, or fail. */
-  readonly attachments?: boolean | undefined;
-}
-
-/** @internal */
-export const serveDefaults: { readonly concurrency: number } = { concurrency: rpcConcurrency };
-
 /** Calls workers and serves calls. A call goes to one worker, at most once. */
 export class RpcClient extends RpcMethods {
   readonly #engine: Engine;
@@ -60,8 +48,8 @@ export class RpcClient extends RpcMethods {
   }
 
   /**
-   * Returns the answer of one worker of the route, all its frames joined. The body is copied at once, a text as UTF-8.
-   * The signal cancels the call.
+   * Returns the answer of one worker of the route, all its frames joined. The body is copied at once, a string as
+   * UTF-8. The signal cancels the call.
    *
    * It rejects with `rpc.route_not_registered` when there is no worker, and with `rpc.backend_error` when the handler
    * has failed. The `outcome` of its error says whether a worker may have run it. The client resends a call only if a
@@ -80,11 +68,11 @@ export class RpcClient extends RpcMethods {
   }
 
   /**
-   * Is `call` with the frames as they come; an error comes once and last. The call is made, and its body copied, with
-   * the first read. Leaving the loop cancels it.
+   * Works like `call` with the frames as they come; an error comes once and last. The call is made, and its body
+   * copied, with the first read. Leaving the loop cancels it.
    *
-   * Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker fails
-   * a call whose connection is too slow for the frames (P-19).
+   * Nothing slows the worker down. A loop that is far too slow fails with `request.overload`, and the broker fails a
+   * call whose connection is too slow for the frames.
    */
   stream(route: string, body: Uint8Array | string, options: CallOptions = {}): AsyncIterableIterator<Uint8Array> {
     checkOptions(options, ['timeoutMs', 'headers', 'upload', 'download', 'signal']);
@@ -111,19 +99,19 @@ export class RpcClient extends RpcMethods {
 
   /**
    * Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`, and returns when the broker
-   * has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns.
+   * has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns. The signal
+   * cancels the registration, and has no effect once that has succeeded.
    */
   async serve(pattern: string, handler: RpcHandler, options: ServeOptions = {}): Promise<RpcWorker> {
-    checkOptions(options, ['concurrency', 'attachments', 'signal']);
+    checkOptions(options, serveOptionNames);
     return await this.#engine.operation(rpcServe, pattern, () => {
-      const { concurrency = serveDefaults.concurrency, signal } = options;
       checkSubject(rpcServe, pattern);
-      checkNumber('concurrency', concurrency, 1, rpcWorkerCreditMax);
+      const settings = checkServeOptions(options);
       if (typeof handler !== 'function') throw invalid('handler must be a function');
       if (this.#served.has(pattern)) throw invalid('the client already serves this pattern');
       this.#served.add(pattern);
-      const worker = new RpcWorker(this.#engine, pattern, handler, concurrency, Boolean(options.attachments));
-      return worker.start(signal, () => this.#served.delete(pattern));
+      const worker = new RpcWorker(this.#engine, pattern, handler, settings);
+      return worker.start(options.signal, () => this.#served.delete(pattern));
     });
   }
 }

@@ -23,10 +23,10 @@ export interface RpcRequest {
   /** The caller's `upload`, if any. Read it once with `client.download`, and pass that the handler's signal. */
   readonly attachment?: Attachment | undefined;
   /**
-   * Sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the caller
-   * (P-19). The body is copied at once, a text as UTF-8. Await it: a frame that still waits when its handler ends is
-   * not sent. In a cancelled handler it rejects with the reason of the signal. A body above 64 KiB does wait until the
-   * caller has read it.
+   * Sends a frame of the answer ahead of the result. It waits while too much is still unsent to the broker, but never
+   * for the caller. The body is copied at once, a string as UTF-8. Await it: a frame that still waits when its handler
+   * ends is not sent. In a cancelled handler it rejects with the reason of the signal. A body above 64 KiB does wait
+   * until the caller has read it.
    */
   send(body: Uint8Array | string): Promise<void>;
   /** Sends a payload of any size to the caller's `download`, and returns when the caller has read all of it. */
@@ -34,7 +34,7 @@ export interface RpcRequest {
 }
 
 /**
- * Serves one call. What it returns is the last frame of the answer, a text as UTF-8. The message of what it throws
+ * Serves one call. What it returns is the last frame of the answer, a string as UTF-8. The message of what it throws
  * reaches the caller as `rpc.backend_error`.
  *
  * The signal aborts when the call is cancelled or past its deadline, or the session or the worker ends. The handler

@@ -7,6 +7,7 @@ import { checkNoOptions, signalOf } from '../core/unknown.js';
 import { rpcCancelGraceMs } from '../gen/bounds.js';
 import { gapBackoff } from '../gen/defaults.js';
 import type { OperationName } from '../gen/names.js';
+import type { ServeSettings } from '../gen/options.js';
 import { rpcSubscribeWorker } from '../gen/rpc.js';
 import { callsOf, half } from './calls.js';
 import type { Invocation, RpcHandler } from './invocation.js';
@@ -16,12 +17,11 @@ export const rpcServe: typeof rpcSubscribeWorker = { ...rpcSubscribeWorker, name
 
 /** Serves the calls of a pattern, in every session of its client, until it is drained or closed. */
 export class RpcWorker implements AsyncDisposable {
-  /** What is served. */
+  /** The pattern of the routes that it serves. */
   readonly pattern: string;
-  /** @internal */ readonly concurrency: number;
+  /** @internal */ readonly settings: ServeSettings;
   readonly #engine: Engine;
   readonly #handler: RpcHandler;
-  readonly #attachments: boolean;
   readonly #serving: AbortController = new AbortController();
   readonly #running: Map<Invocation, Promise<void>> = new Map();
   #withdraw: (() => Promise<void> | undefined) | undefined; // the latest registration
@@ -29,12 +29,11 @@ export class RpcWorker implements AsyncDisposable {
   #closed = false;
 
   /** @internal */
-  constructor(engine: Engine, pattern: string, handler: RpcHandler, concurrency: number, attachments: boolean) {
+  constructor(engine: Engine, pattern: string, handler: RpcHandler, settings: ServeSettings) {
     this.pattern = pattern;
-    this.concurrency = concurrency;
+    this.settings = settings;
     this.#engine = engine;
     this.#handler = handler;
-    this.#attachments = attachments;
   }
 
   /** Registers for the first time (P-44). left is called when the pattern can be served again. @internal */
@@ -60,14 +59,14 @@ export class RpcWorker implements AsyncDisposable {
 
   async #register(session: Session, signal: AbortSignal): Promise<void> {
     const calls = callsOf(session);
-    const attachments = this.#attachments || undefined;
+    const attachments = this.settings.attachments || undefined;
     const labelled = (label: number): void => {
       calls.enlisted.set(half(label), { worker: this });
       this.#withdraw = () => calls.unsubscribe(half(label));
     };
     const request = {
       pattern: this.pattern,
-      maxConcurrent: this.concurrency,
+      maxConcurrent: this.settings.concurrency,
       ext: { cancellation: true },
       attachments,
     };
@@ -105,7 +104,7 @@ export class RpcWorker implements AsyncDisposable {
 
   /** Starts the handler for a call. False: there is no place. @internal */
   take(invocation: Invocation): boolean {
-    if (this.#closed || this.#running.size >= this.concurrency) return false;
+    if (this.#closed || this.#running.size >= this.settings.concurrency) return false;
     const ended = invocation.run(this.#handler, () => this.#running.delete(invocation));
     this.#running.set(invocation, ended);
     return true;
@@ -113,7 +112,7 @@ export class RpcWorker implements AsyncDisposable {
 
   /**
    * Ends the worker in order: it gets no new calls, and those that it has are finished. When the signal aborts first,
-   * the handlers go on until `close`.
+   * the handlers continue until `close`.
    */
   async drain(options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options);

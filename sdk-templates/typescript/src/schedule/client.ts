@@ -1,8 +1,8 @@
 import type { Engine } from '../core/engine.js';
 import { decodeInstant } from '../core/method.js';
-import type { SubscribeOptions } from '../core/options.js';
 import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
 import { checkOptions } from '../core/unknown.js';
+import { type SubscribeOptions, subscribeOptionNames } from '../gen/options.js';
 import { scheduleRoutes } from '../gen/routes.js';
 import { scheduleDue, scheduleFeed, scheduleNotify } from '../gen/schedule.js';
 import { ScheduleMethods } from '../gen/schedule_methods.js';
@@ -26,11 +26,11 @@ export class ScheduleClient extends ScheduleMethods {
   }
 
   /**
-   * Yields the occurrences whose routes match a selector such as `schedule://acme/**`, with the payload as the body. The
-   * subscription is restored and has gaps, like one to notices; an occurrence in a gap does not come again.
+   * Yields the occurrences whose routes match a selector such as `schedule://acme/**`, with the payload as the body.
+   * The subscription is restored and has gaps, like one to notices; an occurrence in a gap is not redelivered.
    */
   async subscribe(selector: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'noEcho', 'signal']);
+    checkOptions(options, subscribeOptionNames);
     return await subscribe(this.#engine, occurrences, selector, options);
   }
 }

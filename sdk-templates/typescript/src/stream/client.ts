@@ -5,12 +5,12 @@ import type { Engine } from '../core/engine.js';
 import { ask } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
-import type { WriteOptions } from '../durable/transaction.js';
+import { type ReadOptions, type StreamConsumeOptions, type WriteOptions, writeOptionNames } from '../gen/options.js';
 import { streamBegin, streamGetMetadata, streamLast } from '../gen/stream.js';
 import { StreamMethods } from '../gen/stream_methods.js';
 import { append, type StreamEntry } from './append.js';
-import { consume, type QueueConsumer, type QueueHandler, type StreamConsumeOptions } from './consume.js';
-import { type ReadOptions, recordOf, StreamReader, type StreamRecord, withFiles } from './reader.js';
+import { consume, type QueueConsumer, type QueueHandler } from './consume.js';
+import { recordOf, StreamReader, type StreamRecord, withFiles } from './reader.js';
 
 /** Describes a log. Of one that was never written every field is 0. */
 export interface StreamInfo {
@@ -21,9 +21,9 @@ export interface StreamInfo {
   readonly areaNext: bigint;
   /** The next offset of its realm. */
   readonly realmNext: bigint;
-  /** At which the broker removes records; 0: none. */
+  /** The age at which the broker removes records, or 0 if it never does. */
   readonly maxAgeMs: number;
-  /** Of one append. */
+  /** How many records one append may have. */
   readonly maxBatchRecords: number;
   readonly maxBatchBytes: number;
 }
@@ -46,7 +46,7 @@ export class StreamClient extends StreamMethods {
    * After any other they were not.
    */
   async append(route: string, entries: readonly StreamEntry[], options: WriteOptions = {}): Promise<bigint> {
-    checkOptions(options, ['buffered', 'attachment', 'signal']);
+    checkOptions(options, writeOptionNames);
     return await append(this.#engine, route, entries, options);
   }
 
@@ -58,9 +58,9 @@ export class StreamClient extends StreamMethods {
   }
 
   /**
-   * Returns a reader that ends behind the last record of the logs that match a selector such as
-   * `stream://acme/orders/*`. Nothing is sent before its loop, which fails with `config.invalid` for a selector or an
-   * option that cannot be.
+   * Returns a reader that ends after the last record of the logs that match a selector such as
+   * `stream://acme/orders/*`. Nothing is sent before its loop, which fails with `config.invalid` for an invalid
+   * selector or option.
    *
    * Without a position it starts at the first record that exists. It then yields every record or fails: with
    * `stream.records_removed` if retention or a delete was faster. Store a record's `cursor` to continue later.
@@ -70,8 +70,8 @@ export class StreamClient extends StreamMethods {
   }
 
   /**
-   * Is `read` with a reader that waits for further records. It misses and repeats none, also over reconnects and
-   * restarts of the broker, and ends only with an error or when it is left. If the broker's data was restored or
+   * Works like `read` with a reader that waits for further records. It misses and repeats none, also over reconnects
+   * and restarts of the broker, and ends only with an error or when it is left. If the broker's data was restored or
    * replaced, that error is `stream.log_replaced`.
    */
   follow(selector: string, options: ReadOptions = {}): StreamReader {
@@ -154,9 +154,10 @@ export class StreamWriter {
   }
 
   /**
-   * Is `append` of the client, and rejects with `stream.concurrency_conflict` unless the log is where the writer expects
-   * it. Only a success moves the writer. So records whose outcome is unknown can be appended again without being stored
-   * twice: for the only writer of a log, unless it is buffered, the conflict then means that they were stored.
+   * Works like the client's `append`, and rejects with `stream.concurrency_conflict` unless the log is where the writer
+   * expects it. Only a success moves the writer. So records whose outcome is unknown can be appended again without
+   * being stored twice: for the only writer of a log, unless it is buffered, the conflict then means that they were
+   * stored.
    */
   async append(entries: readonly StreamEntry[], options: CallOptions = {}): Promise<bigint> {
     const signal = signalOf(options);

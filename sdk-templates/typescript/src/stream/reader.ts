@@ -5,13 +5,13 @@ import { stringifiable } from '../base/stringify.js';
 import type { OperationInfo } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
 import { checked, encodeInstant } from '../core/method.js';
-import { type CallOptions, checkNumber } from '../core/options.js';
 import { persist } from '../core/requests.js';
 import type { Follow } from '../core/session.js';
 import { checkOptions } from '../core/unknown.js';
 import { decodeHeaders, type Header } from '../durable/propagation.js';
 import { streamFetchWaitMsMax, streamReadItemsMax } from '../gen/bounds.js';
 import type { OperationName } from '../gen/names.js';
+import { checkReadOptions, type ReadOptions, type ReadSettings, readOptionNames } from '../gen/options.js';
 import {
   readStreamConditions,
   type StreamCondition,
@@ -29,15 +29,15 @@ import { Removals } from './removals.js';
 /** A record that was read. */
 export interface StreamRecord {
   readonly route: string;
-  /** In its log. */
+  /** The record's offset in its log. */
   readonly offset: bigint;
-  /** Among the logs of its area. */
+  /** The record's offset among the logs of its area. */
   readonly areaOffset: bigint;
-  /** Among the logs of its realm. */
+  /** The record's offset among the logs of its realm. */
   readonly realmOffset: bigint;
-  /** Among all logs; undefined unless the realm of the selector is a wildcard. */
+  /** The record's offset among all logs. It is undefined unless the realm of the selector is a wildcard. */
   readonly globalOffset: bigint | undefined;
-  /** From which a read of the same selector goes on behind this record. */
+  /** The position from which a read of the same selector continues after this record. */
   readonly position: bigint;
   /**
    * The string to store, with which the option `cursor` continues after this record. The SDK always sets it, but a
@@ -50,53 +50,10 @@ export interface StreamRecord {
   readonly type?: string | undefined;
   /** The headers that it was appended with. The SDK always sets them, but a record that a test builds may omit them. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Wall clock of the broker at the commit. */
+  /** When the record was stored, by the broker's clock. */
   readonly createdAt: Date;
   /** The payload that was appended with the record, if any. */
   readonly attachment?: Attachment | undefined;
-}
-
-/** Which records to read; the default is all. Every condition on the type must hold. The signal ends every loop. */
-export interface ReadOptions extends CallOptions {
-  /**
-   * Continues at the `cursor` of a record or a reader of the same selector. Reading fails with `stream.log_replaced` if
-   * the broker's data was restored or replaced since. The empty string means no position, and a decimal number `from`.
-   * Any other cursor excludes `from`, `fromEnd`, `since` and `dataId`. Null, as from a missing key, is no position.
-   */
-  readonly cursor?: string | null | undefined;
-  /**
-   * A position of the same selector, or its decimal string; for one log, the offset of the first record. One beyond the
-   * end fails with `stream.log_replaced`. Store a `cursor` instead, which detects every restore.
-   */
-  readonly from?: bigint | string | undefined;
-  /** Starts after the last record that exists when the first loop begins. It excludes `from` and `since`. */
-  readonly fromEnd?: boolean | undefined;
-  /** Starts at the first record that was stored at or after this time. It excludes `from` and `fromEnd`. */
-  readonly since?: Date | undefined;
-  /**
-   * The reader's `dataId` that was stored with `from`, or its decimal string. Reading fails with `stream.log_replaced`
-   * if the broker's data was restored or replaced since. The default, which zero also selects, trusts `from`.
-   */
-  readonly dataId?: bigint | string | undefined;
-  /**
-   * Fails with `stream.records_removed` even at records that were removed before a reader without a position began. By
-   * default such a reader starts with the records that exist. It excludes `skipRemoved`.
-   */
-  readonly failOnRemoved?: boolean | undefined;
-  /**
-   * Passes over records that retention or a delete has removed, and reports that as the event
-   * `fitz.stream.records_removed`, or without an `event` hook as a warning. By default a reader fails with
-   * `stream.records_removed` at a record after its position that it can no longer get.
-   */
-  readonly skipRemoved?: boolean | undefined;
-  /** The type is one of these. An empty list is no condition. */
-  readonly types?: readonly string[] | undefined;
-  /** The type is none of these. */
-  readonly exceptTypes?: readonly string[] | undefined;
-  /** The type begins with this. */
-  readonly typePrefix?: string | undefined;
-  /** At most so many items are asked for at a time; the default is stream_read_items_max. */
-  readonly pageSize?: number | undefined;
 }
 
 /** The offsets by which a selector is read, by the number of its segments in front of the first wildcard. */
@@ -153,7 +110,7 @@ export async function withFiles(
 }
 
 /** Returns the conditions as the broker takes them, or nothing when there are none. */
-function filterOf({ types = [], exceptTypes = [], typePrefix = '' }: ReadOptions): Uint8Array | undefined {
+function filterOf({ types, exceptTypes, typePrefix }: ReadSettings): Uint8Array | undefined {
   try {
     const clauses: StreamCondition[] = [];
     if (types.length > 0) clauses.push({ kind: 'anyOf', choices: types.map((text) => ({ text })) });
@@ -167,25 +124,11 @@ function filterOf({ types = [], exceptTypes = [], typePrefix = '' }: ReadOptions
 
 /** Checks the options that say where a reader starts, and returns that place (S-63, S-65). */
 function startOf(selector: string, options: ReadOptions): Place {
-  checkOptions(options, [
-    'cursor',
-    'from',
-    'fromEnd',
-    'since',
-    'dataId',
-    'failOnRemoved',
-    'skipRemoved',
-    'types',
-    'exceptTypes',
-    'typePrefix',
-    'pageSize',
-    'signal',
-  ]);
+  checkOptions(options, readOptionNames);
   const cursor = options.cursor ?? '';
   const { from, fromEnd, since, dataId, failOnRemoved, skipRemoved } = options;
   const numbered = placeOf(from ?? undefined, dataId);
   const hasCursor = cursor !== '';
-  if (since !== undefined) encodeInstant('since', since);
   if ([numbered.position, hasCursor, fromEnd, since].filter(Boolean).length > 1) {
     throw invalid('only one of from, cursor, fromEnd and since may be set');
   }
@@ -251,8 +194,8 @@ export class StreamReader implements AsyncIterable<StreamRecord & { readonly cur
   }
 
   /**
-   * Where the reader goes on: behind the last record that it has yielded, and behind what it has passed over since. It
-   * stays valid as `from` of the same selector until the broker's data is restored.
+   * The position at which the reader continues: after the last record that it has yielded, and after those that it has
+   * skipped since. It stays valid as `from` of the same selector until the broker's data is restored.
    */
   get position(): bigint {
     return this.#position;
@@ -260,7 +203,7 @@ export class StreamReader implements AsyncIterable<StreamRecord & { readonly cur
 
   /**
    * The string to store, with which the option `cursor` continues where this reader would. It has the position, the
-   * data's identity and the selector. Before the first reply it is the place that the reader was given, or empty.
+   * data's identity and the selector. Before the first reply it is the position that the reader was given, or empty.
    */
   get cursor(): string {
     if (this.#dataId === undefined && this.#options.cursor) return this.#options.cursor;
@@ -290,13 +233,13 @@ export class StreamReader implements AsyncIterable<StreamRecord & { readonly cur
   }
 
   #query(): Query {
-    const { pageSize = 0 } = this.#options;
     checkSubject(streamFetch, this.#selector);
     if (this.#invalid !== undefined) throw this.#invalid;
+    const settings = checkReadOptions(this.#options);
     return {
       selector: this.#selector,
-      limit: checkNumber('pageSize', pageSize, 0, streamReadItemsMax) || streamReadItemsMax,
-      filter: filterOf(this.#options),
+      limit: settings.pageSize || streamReadItemsMax,
+      filter: filterOf(settings),
       wait: this.#follow ? streamFetchWaitMsMax : 0,
     };
   }

@@ -2,7 +2,7 @@ import { invalid } from '../base/failures.js';
 
 /** A payload of any size that the broker holds. `upload` makes one, and a message, value or record can carry it. */
 export interface Attachment {
-  /** Names the payload in 32 hex digits. Any client of the same family that knows it can read the payload. */
+  /** Names the payload in 32 hex digits. Any client of the same tenant that knows it can read the payload. */
   readonly id: string;
   /** The length in bytes. It is 0 for the attachment of a call, whose length is not known in advance. */
   readonly size: bigint;

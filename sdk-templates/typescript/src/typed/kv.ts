@@ -52,7 +52,7 @@ export class TypedKv<T> {
     return (await this.getEntry(key, options))?.value;
   }
 
-  /** Is `get` with the key's version and expiry. */
+  /** Works like `get` with the key's version and expiry. */
   async getEntry(key: Uint8Array | string, options: CallOptions = {}): Promise<TypedEntry<T> | undefined> {
     const entry = await this.#kv.getEntry(this.route, key, options);
     if (entry === undefined) return undefined;

@@ -128,7 +128,7 @@ export class TypedQueue<T, R = unknown> {
     );
   }
 
-  /** Is `send` that also reports whether the job was a duplicate. */
+  /** Works like `send`, and also reports whether the job was a duplicate. */
   submit(value: T, options: QueueSubmitOptions = {}): Promise<QueueSubmission> {
     const all = { ...options, signal: options.signal };
     return this.#jobs.write(value, { operation: 'queue.submit' }, all.signal, (body) =>
@@ -175,12 +175,14 @@ export class TypedQueue<T, R = unknown> {
     return this.#recordOf('queue.get', await this.#queues.get(this.route, messageId, options));
   }
 
-  /** Is `get` for the job that the client's `getUnique` finds by its unique key. */
+  /** Works like `get` for the job that the client's `getUnique` finds by its unique key. */
   async getUnique(unique: string, options: QueueGetUniqueOptions = {}): Promise<TypedJobRecord<R>> {
     return this.#recordOf('queue.get_unique', await this.#queues.getUnique(this.route, unique, options));
   }
 
-  /** Is `get` that waits until the job is completed, cancelled, dead or unknown, or until `waitMs` have passed. */
+  /**
+   * Works like `get`, but waits until the job is completed, cancelled, dead or unknown, or until `waitMs` have passed.
+   */
   async wait(messageId: bigint | string, waitMs: number, options: QueueWaitOptions = {}): Promise<TypedJobRecord<R>> {
     return this.#recordOf('queue.wait', await this.#queues.wait(this.route, messageId, waitMs, options));
   }

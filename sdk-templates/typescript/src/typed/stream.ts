@@ -71,7 +71,7 @@ export class TypedStream<T> {
     return this.#decoding(this.#streams.read(this.route, options));
   }
 
-  /** Is `read` with a reader that waits for further records. */
+  /** Works like `read` with a reader that waits for further records. */
   follow(options: ReadOptions = {}): TypedReader<T> {
     return this.#decoding(this.#streams.follow(this.route, options));
   }
